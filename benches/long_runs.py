@@ -61,6 +61,8 @@ def dashboard_megabytes(binary: Path, folder: str) -> float:
             if not select.select([terminal], [], [], SILENCE_SECONDS_MAX)[0]:
                 sys.exit(f"{binary} did not reach the end")
             output = output[-len(ENDED) :] + os.read(terminal, 65536)
+            if b"end the tour" in output:
+                os.write(terminal, b"\x1b")
     finally:
         child.kill()
         os.close(terminal)

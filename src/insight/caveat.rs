@@ -31,6 +31,7 @@ pub(crate) enum CaveatKind {
     ExpectationLeftOut,
     FaultRefitted,
     LatencyByBatch,
+    LatencyBeforeSend,
     LessonChanged,
 }
 
@@ -45,6 +46,13 @@ impl Caveat {
 
     pub(crate) fn text(&self) -> String {
         format!("{}: {}", self.summary, self.detail)
+    }
+
+    pub(crate) const fn is_about_latency(&self) -> bool {
+        matches!(
+            self.kind,
+            CaveatKind::LatencyByBatch | CaveatKind::LatencyBeforeSend
+        )
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {

@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::metrics::latency::by_record::{Distribution, RecordLatencies};
+use super::caveat::{Caveat, CaveatKind};
+use super::events::message::count;
+use super::metrics::latency::by_record::{Late, RecordLatencies};
 use super::metrics::latency::windowed::Period;
 use super::names;
 use crate::compact::{Sort, SortedMap};
@@ -16,12 +18,16 @@ pub(crate) struct ServiceLatency {
     pub(crate) name: String,
     /// Never empty. The one that had the longest delay comes first.
     pub(crate) producers: Vec<ProducerIndex>,
-    pub(crate) latency: Distribution,
+    pub(crate) records: u64,
+    /// The p50, p95, p99 and maximum.
+    pub(crate) quantiles: [SimSpan; 4],
+    pub(crate) late: Late,
+    pub(crate) backlog: Late,
     /// The latency above which that producer's records are now late.
     pub(crate) limit: SimSpan,
 }
 
-/// The simulated services that have sent records, those with most late records first. A service
+/// The simulated services that have sent records, those with the longest delay first. A service
 /// without a rate limit delays itself, and so follows the others that were late.
 pub(crate) fn by_service(
     simulation: &Simulation,
@@ -40,22 +46,52 @@ pub(crate) fn by_service(
     for (&name, producers) in &instances {
         let mut producers = producers.clone();
         producers.stable_sort_by_key(|&it| Reverse(latencies.producer(it).map(|it| it.peak)));
+        let latency = latencies.read(simulation, producers.iter().copied(), Period::Run);
         services.push(ServiceLatency {
             name: name.to_owned(),
-            latency: latencies.read(simulation, producers.iter().copied(), Period::Run),
+            records: latency.records(),
+            quantiles: [0.5, 0.95, 0.99, 1.0].map(|it| latency.quantile(it).unwrap_or_default()),
+            late: latency.late,
+            backlog: latency.backlog,
             limit: simulation.latency_limit(producers[0]).latency,
             producers,
         });
     }
-    services.retain(|it| it.latency.records() > 0);
+    services.retain(|it| it.records + it.backlog.records > 0);
     services.stable_sort_by_key(|it| {
-        let late = it.latency.late.records;
+        // In powers of two, so that the number of records decides between similar delays.
+        let delay = it.late.max.max(it.backlog.max).as_nanos().checked_ilog2();
         (
-            late == 0,
+            delay.is_none(),
             simulation.is_unpaced(it.producers[0]),
-            Reverse(late),
+            Reverse(delay),
+            Reverse(it.late.records),
             it.producers[0],
         )
     });
     services
+}
+
+/// The caveat for a limit on these producers' latency, if more than 1% of their records were held
+/// up before `send()`. That is enough to change a p99.
+pub(super) fn held_back(
+    expectation: &str,
+    producers: &[ProducerIndex],
+    simulation: &Simulation,
+    latencies: &RecordLatencies,
+) -> Option<Caveat> {
+    let latency = latencies.read(simulation, producers.iter().copied(), Period::Run);
+    let skipped: u64 = producers
+        .iter()
+        .map(|&it| simulation.records_unsent(it).skipped)
+        .sum();
+    let records = latency.backlog.records + skipped;
+    (records > latency.records() / 100).then(|| {
+        let summary = format!(
+            "\"{expectation}\" leaves out {} held up before send()",
+            count(records, "record")
+        );
+        let detail = "latency starts at send(), so also limit the maximum of ledger.records-unsent";
+        Caveat::new(CaveatKind::LatencyBeforeSend, &summary, detail)
+    })
 }

@@ -92,6 +92,8 @@ measures! {
     BufferFull "buffer_full_seconds" "buffer full" Time MORE 0.1;
     /// Records that a load's rate called for, and that `send()` has not accepted or dropped.
     Unsent "records_unsent" "unsent" Count LESS 10.0;
+    /// Records of open loads that were late before `send()` was called.
+    Backlogged "records_late_before_send" "late before send()" Count LESS 1.0;
     /// Thread time spent waiting for buffer space.
     Blocked "blocked_seconds" "blocked" Seconds LESS 0.001;
     /// Records of a topic's fullest partition over the mean.
@@ -158,7 +160,7 @@ impl Measure {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,
-            Self::Latency | Self::Late => LATENCY_NOISE,
+            Self::Latency | Self::Late | Self::Backlogged => LATENCY_NOISE,
             Self::Acked => ACKED_NOISE,
             _ => NOISE,
         };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::caveat::Caveat;
+use super::delay;
 use super::metrics::latency::by_record::Distribution;
 use super::metrics::latency::windowed::Period;
 use crate::kafka::metric_name::ProducerMetric;
@@ -96,7 +97,7 @@ impl Insight {
         &self,
         simulation: &Simulation,
         producers: impl IntoIterator<Item = ProducerIndex>,
-    ) -> Distribution {
+    ) -> Distribution<'_> {
         self.latency
             .by_record
             .read(simulation, producers, Period::Run)
@@ -108,8 +109,19 @@ impl Insight {
         latency.is_some_and(|it| it.last_late.is_some())
     }
 
-    pub(crate) fn expectation_caveats(&self) -> impl Iterator<Item = Caveat> {
-        self.judge.caveats()
+    /// The expectations on latency that hold, but leave out a delay.
+    pub(crate) fn expectation_caveats(&self, simulation: &Simulation) -> Vec<Caveat> {
+        let mut caveats: Vec<_> = self.judge.caveats().collect();
+        for (name, producers) in self.judge.held_latency_limits() {
+            let delayed = producers.into_iter().filter(|&it| self.has_been_late(it));
+            caveats.extend(delay::held_back(
+                name,
+                &delayed.collect::<Vec<_>>(),
+                simulation,
+                &self.latency.by_record,
+            ));
+        }
+        caveats
     }
 
     /// The ledger of record outcomes.

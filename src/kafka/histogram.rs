@@ -3,6 +3,8 @@
 //! With the precision fixed, adding a value takes a fraction of the instructions of the
 //! `hdrhistogram` crate. A test compares the two.
 
+use std::ops::Range;
+
 /// Buckets per power of two.
 pub(super) const HALF: u64 = 128;
 
@@ -52,24 +54,89 @@ impl Histogram {
         self.counts.is_empty()
     }
 
-    /// The number of values.
-    pub(crate) fn count(&self) -> u64 {
-        self.counts.iter().sum()
-    }
-
-    /// The nearest-rank quantile, rounded up by less than 1/128.
-    pub(crate) fn quantile(&self, quantile: f64) -> Option<u64> {
-        let rank = ((quantile * self.count() as f64).ceil() as u64).max(1);
-        let mut seen = 0;
-        let index = self.counts.iter().position(|count| {
-            seen += count;
-            rank <= seen
-        })?;
-        Some(largest_of((self.first + index) as u64))
+    fn count_in(&self, buckets: &Range<usize>) -> u64 {
+        let index = |bucket: usize| bucket.saturating_sub(self.first).min(self.counts.len());
+        self.counts[index(buckets.start)..index(buckets.end)]
+            .iter()
+            .sum()
     }
 
     pub(crate) fn bytes(&self) -> usize {
         size_of_val(self.counts.as_slice())
+    }
+}
+
+/// Several histograms and single values, read as one distribution without copying them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Union<'a> {
+    histograms: Vec<&'a Histogram>,
+    values: Vec<Bucket>,
+    count: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Bucket {
+    index: u32,
+    count: u32,
+}
+
+impl<'a> Union<'a> {
+    const BUCKETS: Range<usize> = 0..bucket_of(u64::MAX) + 1;
+
+    pub(crate) fn of(histograms: impl IntoIterator<Item = &'a Histogram>) -> Self {
+        let mut union = Self::default();
+        union.include(histograms);
+        union
+    }
+
+    pub(crate) fn include(&mut self, histograms: impl IntoIterator<Item = &'a Histogram>) {
+        for histogram in histograms {
+            self.count += histogram.count_in(&Self::BUCKETS);
+            self.histograms.push(histogram);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn add(&mut self, value: u64, count: u32) {
+        self.count += u64::from(count);
+        self.values.push(Bucket {
+            index: bucket_of(value) as u32,
+            count,
+        });
+    }
+
+    /// The number of values.
+    pub(crate) const fn count(&self) -> u64 {
+        self.count
+    }
+
+    /// The nearest-rank quantile, rounded up by less than 1/128.
+    pub(crate) fn quantile(&self, quantile: f64) -> Option<u64> {
+        let rank = ((quantile * self.count as f64).ceil() as u64).max(1);
+        // The values above the quantile. A bisection counts them, as they fill fewer buckets than
+        // the others.
+        let mut above = self.count.checked_sub(rank)?;
+        let mut buckets = Self::BUCKETS;
+        while buckets.len() > 1 {
+            let upper = buckets.start.midpoint(buckets.end)..buckets.end;
+            match above.checked_sub(self.count_in(&upper)) {
+                Some(rest) => {
+                    above = rest;
+                    buckets.end = upper.start;
+                }
+                None => buckets = upper,
+            }
+        }
+        Some(largest_of(buckets.start as u64))
+    }
+
+    fn count_in(&self, buckets: &Range<usize>) -> u64 {
+        let values = self
+            .values
+            .iter()
+            .filter(|it| buckets.contains(&(it.index as usize)));
+        let histograms = self.histograms.iter().map(|it| it.count_in(buckets));
+        histograms.chain(values.map(|it| u64::from(it.count))).sum()
     }
 }
 
@@ -109,8 +176,11 @@ mod tests {
                 reference.record_n(digits << shift, count).unwrap();
                 halves[half].add(digits << shift, count);
             }
-            let [mut all, other] = halves;
-            all.merge(&other);
+            let [mut merged, other] = halves;
+            merged.merge(&other);
+            let mut all = Union::of([&merged]);
+            all.add(5_000, 70);
+            reference.record_n(5_000, 70).unwrap();
             prop_assert_eq!(all.count(), reference.len());
             for quantile in [0.5, 0.95, 0.99, 0.999, 1.0] {
                 let expected = reference.value_at_quantile(quantile);

@@ -52,8 +52,7 @@ impl Answer {
         Self {
             question: escaped(&question.join(" ")),
             result: result(report, details),
-            notes: latency::sentence(&details.services)
-                .into_iter()
+            notes: latency::sentences(&details.services)
                 .chain(untested(details))
                 .map(|it| it + ".")
                 .collect(),
@@ -207,13 +206,13 @@ fn result(report: &Report, details: &Details) -> String {
     )];
     // Brokers cannot see the records that a real client drops.
     if harms.is_empty() && details.real_clients.is_none() {
-        records.push(
-            match latency::records_late(&details.services) {
-                0 => "none harmed",
-                _ => "none failed or lost",
-            }
-            .to_owned(),
-        );
+        let is_delayed = latency::sentences(&details.services).next().is_some();
+        let clause = if is_delayed {
+            "none failed or lost"
+        } else {
+            "none harmed"
+        };
+        records.push(clause.to_owned());
     }
     records.extend(harms.iter().cloned());
     let waiting = [
@@ -272,13 +271,11 @@ fn untested(details: &Details) -> impl Iterator<Item = String> {
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
-    let by_batch: Vec<_> = caveats()
-        .filter(|it| it.kind == CaveatKind::LatencyByBatch)
-        .collect();
-    let by_batch = by_batch
+    let on_latency: Vec<_> = caveats().filter(|it| it.is_about_latency()).collect();
+    let on_latency = on_latency
         .first()
-        .map(|first| and_more(&first.summary, by_batch.len()));
-    by_batch.into_iter().chain(left_out).chain(commands)
+        .map(|first| and_more(&first.summary, on_latency.len()));
+    on_latency.into_iter().chain(left_out).chain(commands)
 }
 
 /// The causes of the main problem, and those of unsent records if there are more of them.

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::model::rounded;
 use crate::insight::delay::ServiceLatency;
 use crate::insight::events::message::count;
+use crate::insight::metrics::latency::by_record::Late;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::text::strings::{append, escaped};
@@ -12,47 +13,53 @@ use crate::text::strings::{append, escaped};
 /// The most services in the result, and in the table.
 const NAMED_MAX: usize = 2;
 const ROWS_MAX: usize = 10;
-const QUANTILES: [(&str, f64); 4] = [("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("max", 1.0)];
 
-pub(super) fn records_late(services: &[ServiceLatency]) -> u64 {
-    services.iter().map(|it| it.latency.late.records).sum()
-}
-
-/// `Late: 5,900 records of gateway (9.8%) waited up to 6.0 s`.
-pub(super) fn sentence(services: &[ServiceLatency]) -> Option<String> {
-    let late = &services[..services.partition_point(|it| it.latency.late.records > 0)];
-    // One more service is no longer than the summary of it.
-    let (named, others) = late.split_at(if late.len() > NAMED_MAX + 1 {
-        NAMED_MAX
-    } else {
-        late.len()
-    });
-    let mut parts: Vec<_> = named.iter().map(clause).collect();
-    if let Some(longest) = others.iter().map(|it| it.latency.late.max).max() {
-        parts.push(format!(
-            "{} of {} other services waited up to {}",
-            count(records_late(others), "record"),
-            others.len(),
-            number::span(longest)
-        ));
-    }
-    (!parts.is_empty()).then(|| format!("Late: {}", parts.join("; ")))
-}
-
-fn clause(service: &ServiceLatency) -> String {
-    let late = service.latency.late;
-    let share = match late.records as f64 / service.latency.records() as f64 {
-        ..0.001 => "under 0.1%".to_owned(),
-        share => number::percent(share),
+/// `Late: 5,900 records of gateway (9.8%) waited up to 6.0 s`, and the same for the backlog.
+pub(super) fn sentences(services: &[ServiceLatency]) -> impl Iterator<Item = String> {
+    let share = |it: &ServiceLatency| match it.late.records as f64 / it.records as f64 {
+        ..0.001 => " (under 0.1%)".to_owned(),
+        share => format!(" ({})", number::percent(share)),
     };
+    let late = clauses(services, |it| it.late, share).map(|it| format!("Late: {it}"));
+    let backlog = clauses(services, |it| it.backlog, |_| String::new());
+    late.into_iter()
+        .chain(backlog.map(|it| format!("Late before send(), which latency leaves out: {it}")))
+}
+
+fn clauses(
+    services: &[ServiceLatency],
+    late: fn(&ServiceLatency) -> Late,
+    share: fn(&ServiceLatency) -> String,
+) -> Option<String> {
+    let mut named: Vec<_> = services.iter().filter(|it| late(it).records > 0).collect();
+    // One more service is no longer than the summary of it.
+    let others = if named.len() > NAMED_MAX + 1 {
+        named.split_off(NAMED_MAX)
+    } else {
+        Vec::new()
+    };
+    let mut parts: Vec<_> = named
+        .iter()
+        .map(|it| clause(late(it), &(escaped(&it.name) + &share(it))))
+        .collect();
+    if !others.is_empty() {
+        let mut total = Late::default();
+        for service in &others {
+            total.add(late(service));
+        }
+        parts.push(clause(total, &format!("{} other services", others.len())));
+    }
+    (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+fn clause(late: Late, owner: &str) -> String {
     let pending = match late.pending {
         0 => String::new(),
         records => format!(", with {} still waiting", number::count(records)),
     };
     format!(
-        "{} of {} ({share}) waited up to {}{pending}",
+        "{} of {owner} waited up to {}{pending}",
         count(late.records, "record"),
-        escaped(&service.name),
         number::span(late.max)
     )
 }
@@ -65,12 +72,12 @@ pub(super) fn write(text: &mut String, services: &[ServiceLatency]) {
     text.push_str("\nLatency by record, including those that failed or still wait\n");
     let mut rows = vec![["p50", "p99", "max", "late", "if over", "service"].map(str::to_owned)];
     for service in services.iter().take(ROWS_MAX) {
-        let at = |quantile| number::span(service.latency.quantile(quantile).unwrap_or_default());
+        let [p50, _, p99, max] = service.quantiles.map(number::span);
         rows.push([
-            at(0.5),
-            at(0.99),
-            at(1.0),
-            number::count(service.latency.late.records),
+            p50,
+            p99,
+            max,
+            number::count(service.late.records),
             number::span(service.limit),
             escaped(&service.name),
         ]);
@@ -88,19 +95,24 @@ pub(super) fn write(text: &mut String, services: &[ServiceLatency]) {
 
 pub(super) fn extend_json(report: &mut Value, services: &[ServiceLatency]) {
     let millis = |span: SimSpan| rounded(span.as_seconds() * 1e3);
-    report["totals"]["records_late"] = json!(records_late(services));
+    report["totals"]["records_late"] =
+        json!(services.iter().map(|it| it.late.records).sum::<u64>());
     report["record_latency"] = json!({});
     for service in services {
-        let late = service.latency.late;
+        let late = service.late;
         let mut object = json!({
-            "records": service.latency.records(),
+            "records": service.records,
             "records_late": late.records,
             "records_late_pending": late.pending,
+            "records_late_before_send": service.backlog.records,
             "late_limit_ms": millis(service.limit),
             "late_max_ms": (late.records > 0).then(|| millis(late.max)),
         });
-        for (name, quantile) in QUANTILES {
-            object[format!("{name}_ms")] = json!(service.latency.quantile(quantile).map(millis));
+        for (name, quantile) in ["p50_ms", "p95_ms", "p99_ms", "max_ms"]
+            .into_iter()
+            .zip(service.quantiles)
+        {
+            object[name] = json!((service.records > 0).then(|| millis(quantile)));
         }
         report["record_latency"][&service.name] = object;
     }

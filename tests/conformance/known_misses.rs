@@ -4,7 +4,6 @@
 
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
 pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
-    
     (
         "Kafka counts an ISR change only if the `AlterPartition` response reaches the leader before \
          the new metadata. On a broker that is not the active controller, either can come first; \

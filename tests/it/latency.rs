@@ -192,3 +192,43 @@ fn a_rate_step_at_max_leaves_no_records_unsent() {
         assert_near(&report(&text, "")["totals"]["records_unsent"], 200.0);
     }
 }
+
+/// One thread waits for each acknowledgement, so only one record is in the client during the pause.
+/// The 59 that arrive in its first 5.9 s are late before `send()`, and a few more while they drain.
+#[test]
+fn the_backlog_of_an_open_load_is_named_beside_its_latency() {
+    let load = "rate = 10, pacing = 'open', await = 'each'";
+    let expect = "expect = [{ metric = 'producer.app.kdrill-record-latency-p99-ms', below = 100 }]";
+    let text = FREEZE.replace("rate = 1000", load);
+    let whole = report(&(text.clone() + expect), "");
+    // Each takes 6.2 ms of its 100 ms, so 59 / (1 − 0.062) = 63.
+    assert_near(
+        &whole["record_latency"]["app"]["records_late_before_send"],
+        63.0,
+    );
+    assert!(
+        whole["answer"]["result"]
+            .as_str()
+            .unwrap()
+            .contains("Late before send()")
+    );
+    assert_eq!(whole["caveats"][0]["kind"], "latency-before-send");
+    assert_near(
+        &report(&text, "--until 25s")["record_latency"]["app"]["records_late_before_send"],
+        49.0,
+    );
+    with(&text)
+        .run("diff s.toml --b 'timeline=[]' --headless", 1)
+        .has("late before send() 6");
+}
+
+#[test]
+fn a_sweep_by_short_name_fails_every_linger_during_a_stall() {
+    let expect = "expect = [{ metric = 'producer.app.kdrill-record-latency-p99-ms', below = 100 }]";
+    let sandbox = with(&format!("{FREEZE}{expect}"));
+    for linger in ["5ms", "50ms"] {
+        sandbox
+            .run(&format!("sweep s.toml --vary linger.ms={linger}"), 0)
+            .has("0/1");
+    }
+}

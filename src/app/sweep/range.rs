@@ -3,6 +3,7 @@
 //! A range is counted before it is expanded, so an absurd one costs nothing.
 
 use crate::command::units;
+use crate::kafka::config::catalog::Component;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 
@@ -121,10 +122,17 @@ impl Scale {
     }
 }
 
-/// The Kafka property that a path ends in.
+/// The Kafka property that a path ends in, or that a short name is.
 pub(super) fn kafka_key(path: &str) -> Option<&str> {
-    path.rsplit_once(".config.")
-        .map(|(_, key)| key.trim_matches(['"', '\'']))
+    use Component::{Broker, Consumer, Librdkafka, Producer, Topic};
+    if let Some((_, key)) = path.rsplit_once(".config.") {
+        return Some(key.trim_matches(['"', '\'']));
+    }
+    let components = [Producer, Librdkafka, Consumer, Topic, Broker];
+    components
+        .iter()
+        .any(|it| it.find(path).is_some())
+        .then_some(path)
 }
 
 #[derive(Clone, Copy, Debug)]

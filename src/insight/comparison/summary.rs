@@ -175,7 +175,13 @@ impl Summary {
                 Measure::Latency,
                 latency.quantile(0.99).map(SimSpan::as_seconds),
             );
-            self.count(subject, &[(Measure::Late, latency.late.records)]);
+            self.count(
+                subject,
+                &[
+                    (Measure::Late, latency.late.records),
+                    (Measure::Backlogged, latency.backlog.records),
+                ],
+            );
         }
     }
 

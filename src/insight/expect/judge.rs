@@ -33,6 +33,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
@@ -252,6 +253,17 @@ impl Judge {
                 judgement.observed = state.observed();
             }
         }
+    }
+
+    /// The name and producers of each limit on the whole run's latency that has held.
+    pub(crate) fn held_latency_limits(&self) -> impl Iterator<Item = (&str, Vec<ProducerIndex>)> {
+        let all = self.states.iter().zip(&self.judgements);
+        all.filter_map(|(state, judgement)| match state {
+            State::Metric(state) if judgement.outcome == Outcome::Held => {
+                Some((judgement.name.as_str(), state.latency_limited_producers()?))
+            }
+            _ => None,
+        })
     }
 
     /// The expectations on batch latency that would not hold by record.

@@ -7,7 +7,7 @@
 pub(crate) mod by_record;
 pub(crate) mod windowed;
 
-use crate::kafka::histogram::Histogram;
+use crate::kafka::histogram::{Histogram, Union};
 use crate::sim::fact::Flow;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -154,9 +154,9 @@ impl Latency {
     pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
         let index = self.index_of(producer)?;
         match stage {
-            Stage::Total if index >= PRODUCERS_MAX => percentiles_of(&self.shared_total),
-            Stage::Total => percentiles_of(&self.totals[index].over(Period::Run)),
-            _ => percentiles_of(&self.sets[index.min(PRODUCERS_MAX)][stage as usize]),
+            Stage::Total if index >= PRODUCERS_MAX => percentiles_of([&self.shared_total]),
+            Stage::Total => percentiles_of(self.totals[index].over(Period::Run)),
+            _ => percentiles_of([&self.sets[index.min(PRODUCERS_MAX)][stage as usize]]),
         }
     }
 
@@ -176,31 +176,22 @@ impl Latency {
         period: Period,
         quantile: f64,
     ) -> Option<f64> {
-        let micros = self
-            .totals
-            .get(producer.index())?
-            .over(period)
-            .quantile(quantile)?;
+        let micros =
+            Union::of(self.totals.get(producer.index())?.over(period)).quantile(quantile)?;
         Some(micros as f64 / 1e3)
     }
 
     /// One stage over all producers; `None` while no batch was acknowledged.
     pub fn percentiles_of_all(&self, stage: Stage) -> Option<Percentiles> {
-        let mut all = Histogram::default();
-        if stage == Stage::Total {
-            for total in &self.totals {
-                all.merge(&total.over(Period::Run));
-            }
-        } else {
-            for set in &self.sets {
-                all.merge(&set[stage as usize]);
-            }
+        match stage {
+            Stage::Total => percentiles_of(self.totals.iter().flat_map(|it| it.over(Period::Run))),
+            _ => percentiles_of(self.sets.iter().map(|it| &it[stage as usize])),
         }
-        percentiles_of(&all)
     }
 }
 
-fn percentiles_of(histogram: &Histogram) -> Option<Percentiles> {
+fn percentiles_of<'a>(parts: impl IntoIterator<Item = &'a Histogram>) -> Option<Percentiles> {
+    let histogram = Union::of(parts);
     let at = |quantile| histogram.quantile(quantile).map(SimSpan::from_micros);
     Some(Percentiles {
         batches: histogram.count(),

@@ -237,7 +237,11 @@ impl<'a> Replayer<'a> {
         let insight = self.run.insight();
         if symptom == Symptom::Late {
             let services = delay::by_service(simulation, &insight.latency().by_record);
-            let mut producers = services.first()?.producers.iter();
+            let mut producers = services
+                .iter()
+                .find(|it| it.late.records > 0)?
+                .producers
+                .iter();
             return producers.find_map(|&it| Some((it, insight.diagnoses().of_late(it)?)));
         }
         let amount = |&producer: &ProducerIndex| match symptom {

@@ -2,6 +2,7 @@
 //! none yet. It is not part of the digest.
 
 use super::Acknowledged;
+use crate::sim::config::ClientConfig;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -20,6 +21,9 @@ pub(crate) struct RecordLatency {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RecordState {
+    /// A record of an open load was late before `send()` was called. The time counts from its
+    /// arrival, and is no part of its latency.
+    Backlogged,
     /// `send()` is blocked, or has refused a record that the application will send again.
     Unsent,
     /// Queued or in flight.
@@ -30,6 +34,16 @@ pub(crate) enum RecordState {
 }
 
 impl RecordLatency {
+    pub(crate) const fn backlogged(producer: ProducerIndex, records: u32, waited: SimSpan) -> Self {
+        Self {
+            producer,
+            records,
+            latency: waited,
+            state: RecordState::Backlogged,
+            is_late: true,
+        }
+    }
+
     /// For a batch whose `send()` calls are unknown, such as a real client's.
     pub(crate) fn of_batch(batch: &Acknowledged) -> Self {
         Self {
@@ -60,10 +74,13 @@ impl LatencyLimit {
     /// TCP, TLS, `ApiVersions` and SASL on two connections, `Metadata` and `InitProducerId`.
     const START_UP_ROUND_TRIPS: u64 = 14;
 
-    pub(crate) fn new(linger: SimSpan, round_trip: SimSpan, process_start: SimTime) -> Self {
+    pub(crate) fn new(client: &ClientConfig, round_trip: SimSpan, process_start: SimTime) -> Self {
+        let start_up = Self::START_UP + round_trip.times(Self::START_UP_ROUND_TRIPS);
+        // A transactional client sets up its coordinator before it connects to leaders.
+        let stages = 1 + u64::from(client.transactional_id().is_some());
         Self {
-            latency: linger + Self::MARGIN + round_trip.times(Self::ROUND_TRIPS),
-            from: process_start + Self::START_UP + round_trip.times(Self::START_UP_ROUND_TRIPS),
+            latency: client.linger() + Self::MARGIN + round_trip.times(Self::ROUND_TRIPS),
+            from: process_start + start_up.times(stages),
         }
     }
 

@@ -257,6 +257,7 @@ impl Application {
     }
 
     /// Executes the action due at `ctx.now`. The fast loop may continue up to `limit`.
+    #[inline]
     pub fn run<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, limit: SimTime) {
         if self.exit_at <= ctx.now {
             self.wish = Wish::ExitOnFailure;

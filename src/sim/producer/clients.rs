@@ -89,7 +89,7 @@ impl Producer {
         ThreadTime {
             callback_times: times.filter(|(_, time)| *time > SimSpan::ZERO).collect(),
             created: ctx.now,
-            limit: LatencyLimit::new(self.settings.linger(), round_trip, self.process_start),
+            limit: LatencyLimit::new(&self.settings, round_trip, self.process_start),
             ..ThreadTime::default()
         }
     }

@@ -20,6 +20,12 @@ impl Producer {
         application.is_some_and(|it| it.is_unpaced(now))
     }
 
+    pub(crate) fn backlog(&self, now: SimTime) -> impl Iterator<Item = RecordLatency> {
+        self.application
+            .iter()
+            .flat_map(move |it| it.backlog(self.latency_limit(), now))
+    }
+
     /// Visits every record for which `send()` was called, and whose result the application lacks.
     pub(crate) fn waiting_records(&self, now: SimTime, visit: &mut dyn FnMut(RecordLatency)) {
         self.waiting_in_client(now, visit);

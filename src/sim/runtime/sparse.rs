@@ -33,6 +33,7 @@ impl IndexSet {
         self.position(index).map(|it| self.0.remove(it)).is_ok()
     }
 
+    #[inline]
     pub(crate) fn as_slice(&self) -> &[u32] {
         &self.0
     }
@@ -40,6 +41,15 @@ impl IndexSet {
     #[inline]
     pub(crate) fn iter(&self) -> impl Iterator<Item = u32> + Clone {
         self.0.iter().copied()
+    }
+
+    /// The positions in [`Self::as_slice`] of the indexes from `start` on, then of those before it.
+    /// Unlike [`Self::rotated`], this copies nothing, so the set must not change meanwhile.
+    #[inline]
+    pub(crate) fn positions_from(&self, start: u32) -> impl Iterator<Item = usize> + use<> {
+        let length = self.0.len();
+        let first = self.0.partition_point(|&it| it < start);
+        (first..first + length).map(move |it| it.checked_sub(length).unwrap_or(it))
     }
 
     /// All indexes from `start` on, then those before it.

@@ -32,6 +32,14 @@ impl Simulation {
         self.producers[producer.index()].is_unpaced(self.now)
     }
 
+    /// The records of open loads that have not reached `send()`, and are already late.
+    pub(crate) fn backlogged_records(
+        &self,
+        producer: ProducerIndex,
+    ) -> impl Iterator<Item = RecordLatency> {
+        self.producers[producer.index()].backlog(self.now)
+    }
+
     pub(crate) fn latency_limit(&self, producer: ProducerIndex) -> LatencyLimit {
         self.producers[producer.index()].latency_limit()
     }

@@ -22,7 +22,7 @@ const CHART_HEIGHT_MIN: u16 = 3;
 #[derive(Debug)]
 pub(super) struct LatencyPane<'a> {
     scene: &'a Scene<'a>,
-    latency: Distribution,
+    latency: Distribution<'a>,
 }
 
 impl<'a> LatencyPane<'a> {
@@ -50,16 +50,28 @@ impl<'a> LatencyPane<'a> {
         line
     }
 
-    fn legend(&self) -> Line<'static> {
+    /// As many of its parts as fit.
+    fn legend(&self, width: u16) -> Line<'static> {
         let theme = self.scene.theme();
-        let late = match self.latency.late.records {
-            0 => theme.dim("none late"),
-            records => Span::styled(
-                format!("{}{} late", theme.glyphs.alert, number::count(records)),
-                theme.styles.tone.warn,
-            ),
-        };
-        Line::from(vec![late, theme.dim("; slowest record:")])
+        let mut line = Line::default();
+        for (late, label) in [
+            (self.latency.backlog, "late before send()"),
+            (self.latency.late, "late"),
+        ] {
+            if late.records > 0 {
+                let text = format!(
+                    "{}{} {label}  ",
+                    theme.glyphs.alert,
+                    number::count(late.records)
+                );
+                line.push_span(Span::styled(text, theme.styles.tone.warn));
+            }
+        }
+        line.push_span(theme.dim("slowest record:"));
+        while line.spans.len() > 1 && line.width() > width.into() {
+            line.spans.pop();
+        }
+        line
     }
 
     /// The maximum of each column, since a mean would flatten a short stall in a long run.
@@ -133,7 +145,7 @@ impl Panel for LatencyPane<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let lines = [self.percentiles(), self.legend()];
+        let lines = [self.percentiles(), self.legend(area.width)];
         let chart = below(area, lines.len() as u16);
         if chart.height < CHART_HEIGHT_MIN {
             return text::put_lines(buffer, area, &lines[..1]);

@@ -12,6 +12,7 @@ use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::{MetricId, pattern};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::{Config, Peer};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The maximum values kept for a 99th percentile, which is exact up to 100 times as many samples.
@@ -409,6 +410,18 @@ impl MetricState {
             ),
             None => text,
         }
+    }
+
+    /// The producers, if this is an upper bound on their latency by record until the end of the
+    /// run.
+    pub(super) fn latency_limited_producers(&self) -> Option<Vec<ProducerIndex>> {
+        if !self.reads_end || matches!(self.bound, Bound::Above(_)) {
+            return None;
+        }
+        let metrics = self.tracks.iter().flat_map(|it| it.ids.iter());
+        metrics
+            .map(|it| it.timed_producer().filter(|_| it.is_by_record()))
+            .collect()
     }
 
     /// The result by record, if the expectation is on a latency that counts batches.

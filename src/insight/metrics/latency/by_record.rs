@@ -3,7 +3,7 @@
 
 use super::windowed::{Period, Windowed, micros};
 use crate::insight::metrics::series::Series;
-use crate::kafka::histogram::Histogram;
+use crate::kafka::histogram::Union;
 use crate::sim::Simulation;
 use crate::sim::fact::BlockedOn;
 use crate::sim::fact::latency::{RecordLatency, RecordState};
@@ -26,11 +26,14 @@ pub(crate) struct ProducerLatency {
     completed: Windowed,
     late: Late,
     max: SimSpan,
+    /// The records that reached `send()` late, and their longest wait since the last sample.
+    backlog: Late,
+    interval_backlog: SimSpan,
     /// The highest latency since the last sample, and whether a record was late.
     interval_max: SimSpan,
     is_interval_late: bool,
     /// For each sample, the highest latency in milliseconds of a record that has just completed or
-    /// still waits.
+    /// still waits, or its wait before `send()`.
     pub(crate) slowest: Option<Series>,
     /// The age at the last sample of the oldest waiting record, if that was late.
     pub(crate) overdue: Option<SimSpan>,
@@ -63,7 +66,7 @@ impl Late {
         }
     }
 
-    fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         self.records += other.records;
         self.pending += other.pending;
         self.max = self.max.max(other.max);
@@ -72,14 +75,16 @@ impl Late {
 
 /// The latencies of some producers' records.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Distribution {
-    histogram: Histogram,
-    /// These two cover the whole run, whatever the [`Period`].
+pub(crate) struct Distribution<'a> {
+    histogram: Union<'a>,
+    /// The other fields cover the whole run, whatever the [`Period`].
     max: SimSpan,
     pub(crate) late: Late,
+    /// The records of open loads that were late before `send()`. They can be late after it too.
+    pub(crate) backlog: Late,
 }
 
-impl Distribution {
+impl Distribution<'_> {
     pub(crate) fn records(&self) -> u64 {
         self.histogram.count()
     }
@@ -106,6 +111,11 @@ impl RecordLatencies {
             let Some(producer) = self.0.get_mut(group.producer.index()) else {
                 continue;
             };
+            if group.state == RecordState::Backlogged {
+                producer.backlog.add(Late::of(group));
+                producer.interval_backlog = producer.interval_backlog.max(group.latency);
+                continue;
+            }
             producer.completed.add(group.latency, group.records);
             producer.interval_max = producer.interval_max.max(group.latency);
             if group.is_late {
@@ -131,11 +141,18 @@ impl RecordLatencies {
             };
             let completed = std::mem::take(&mut producer.interval_max);
             let waiting = oldest_age(&views[index.index()], now);
-            let slowest = completed.max(waiting.unwrap_or_default());
+            let backlog = simulation
+                .backlogged_records(index)
+                .map(|it| it.latency)
+                .fold(std::mem::take(&mut producer.interval_backlog), SimSpan::max);
+            let slowest = completed.max(waiting.unwrap_or_default()).max(backlog);
             producer.max = producer.max.max(completed);
             producer.overdue =
                 waiting.filter(|&age| simulation.latency_limit(index).is_exceeded(now - age, now));
-            if std::mem::take(&mut producer.is_interval_late) || producer.overdue.is_some() {
+            if std::mem::take(&mut producer.is_interval_late)
+                || producer.overdue.is_some()
+                || backlog > SimSpan::ZERO
+            {
                 producer.last_late = Some(now);
                 producer.peak = producer.peak.max(slowest);
             }
@@ -157,18 +174,21 @@ impl RecordLatencies {
         simulation: &Simulation,
         producers: impl IntoIterator<Item = ProducerIndex>,
         period: Period,
-    ) -> Distribution {
+    ) -> Distribution<'_> {
         let mut all = Distribution::default();
         for index in producers {
             let Some(producer) = self.producer(index) else {
                 continue;
             };
-            all.histogram.merge(&producer.completed.over(period));
+            all.histogram.include(producer.completed.over(period));
             all.max = all.max.max(producer.max).max(producer.interval_max);
             all.late.add(producer.late);
+            all.backlog.add(producer.backlog);
+            for group in simulation.backlogged_records(index) {
+                all.backlog.add(Late::of(&group));
+            }
             simulation.waiting_records(index, |group| {
-                all.histogram
-                    .add(micros(group.latency), group.records.into());
+                all.histogram.add(micros(group.latency), group.records);
                 all.max = all.max.max(group.latency);
                 if group.is_late {
                     all.late.add(Late::of(&group));

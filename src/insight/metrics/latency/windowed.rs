@@ -36,13 +36,11 @@ impl Windowed {
         self.previous = Arc::new(std::mem::take(&mut self.current));
     }
 
-    pub(super) fn over(&self, period: Period) -> Histogram {
-        let mut all = Histogram::clone(match period {
-            Period::Run => &self.ended,
-            Period::Recent => &self.previous,
-        });
-        all.merge(&self.current);
-        all
+    pub(super) fn over(&self, period: Period) -> [&Histogram; 2] {
+        match period {
+            Period::Run => [&self.ended, &self.current],
+            Period::Recent => [&self.previous, &self.current],
+        }
     }
 
     /// Includes the shared windows, because snapshots are seldom within one window of each other.

@@ -205,12 +205,18 @@ table! {
     }
 }
 
+const BY_RECORD: &str = "kdrill-record-latency-";
+
 impl MetricId {
+    pub(crate) fn is_by_record(self) -> bool {
+        self.definition().name.starts_with(BY_RECORD)
+    }
+
     /// The same percentile by record, if this one counts batches.
     pub(crate) fn by_record(self) -> Option<Self> {
         let suffix = self.definition().name.strip_prefix("kdrill-ack-latency-")?;
         let mut all = self.scope.metrics(self.subject);
-        all.find(|it| it.definition().name.strip_prefix("kdrill-record-latency-") == Some(suffix))
+        all.find(|it| it.definition().name.strip_prefix(BY_RECORD) == Some(suffix))
     }
 
     /// The producer, if this is one of its latencies or waiting times.

@@ -75,6 +75,7 @@ impl Disk {
     }
 
     /// Queues a write that starts no earlier than `ready`, and returns its completion time.
+    #[inline]
     pub(super) fn write(&mut self, now: SimTime, ready: SimTime, bytes: u64) -> SimTime {
         self.bytes += bytes;
         let Some(rate) = self.rate else {

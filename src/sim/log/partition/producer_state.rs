@@ -124,10 +124,21 @@ impl ProducerState {
 
     /// Records an appended batch.
     pub fn append(&mut self, part: &Part, base_offset: u64) {
-        self.move_to(part.epoch);
+        self.append_records(part.epoch, part.base_sequence, part.records, base_offset);
+    }
+
+    #[inline]
+    pub(crate) fn append_records(
+        &mut self,
+        epoch: i16,
+        base_sequence: i32,
+        records: u32,
+        base_offset: u64,
+    ) {
+        self.move_to(epoch);
         self.push(Remembered {
-            base_sequence: part.base_sequence,
-            last_sequence: last_sequence(part),
+            base_sequence,
+            last_sequence: next_sequence(base_sequence, records as i32 - 1),
             base_offset,
         });
     }

@@ -49,7 +49,11 @@ enum Entry {
 #[derive(Clone, Copy, Debug)]
 struct DataBatch {
     base_offset: u64,
-    part: Part,
+    producer_id: i64,
+    epoch: i16,
+    base_sequence: i32,
+    records: u32,
+    stored_bytes: u32,
     at: SimTime,
 }
 
@@ -241,10 +245,14 @@ impl ProducerStates {
     /// Records an appended batch, with its offset and time.
     pub fn append(&mut self, part: &Part, (base_offset, at): (u64, SimTime)) {
         self.verifying.remove(&part.producer_id);
-        let part = *part;
+
         self.enter(Entry::Data(DataBatch {
             base_offset,
-            part,
+            producer_id: part.producer_id,
+            epoch: part.epoch,
+            base_sequence: part.base_sequence,
+            records: part.records,
+            stored_bytes: part.stored_bytes,
             at,
         }));
     }
@@ -480,11 +488,9 @@ pub enum Hide {
 impl Entry {
     fn span(&self) -> Span {
         match self {
-            Self::Data(DataBatch {
-                base_offset, part, ..
-            }) => Span::Records(
-                *base_offset..base_offset + u64::from(part.records),
-                (part.producer_id, part.epoch),
+            Self::Data(batch) => Span::Records(
+                batch.base_offset..batch.base_offset + u64::from(batch.records),
+                (batch.producer_id, batch.epoch),
             ),
             Self::Marker(marker) => Span::Marker(*marker),
         }
@@ -494,11 +500,11 @@ impl Entry {
         match self {
             Self::Data(batch) => TransactionalEntry {
                 offset: batch.base_offset,
-                producer: (batch.part.producer_id, batch.part.epoch),
+                producer: (batch.producer_id, batch.epoch),
                 what: EntryKind::Records {
-                    records: batch.part.records,
-                    base_sequence: batch.part.base_sequence,
-                    bytes: batch.part.stored_bytes,
+                    records: batch.records,
+                    base_sequence: batch.base_sequence,
+                    bytes: batch.stored_bytes,
                 },
             },
             Self::Marker(marker) => TransactionalEntry {
@@ -551,9 +557,13 @@ impl States {
     }
 
     fn enter_data(&mut self, batch: &DataBatch) {
-        let part = &batch.part;
-        let state = self.producer((part.producer_id, part.epoch));
-        state.batches.append(part, batch.base_offset);
+        let state = self.producer((batch.producer_id, batch.epoch));
+        state.batches.append_records(
+            batch.epoch,
+            batch.base_sequence,
+            batch.records,
+            batch.base_offset,
+        );
         state.batches.note_write(batch.at);
         state.open_since.get_or_insert(batch.base_offset);
     }

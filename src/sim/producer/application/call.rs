@@ -84,6 +84,16 @@ impl Application {
             return;
         } else if load.config.records_max.is_none_or(|max| load.begun < max) {
             load.follow_steps(ctx.now);
+            if thread.arrives_at < ctx.now
+                && self.source.is_none()
+                && load.is_backlogged(thread, client.thread_time().limit, ctx.now)
+            {
+                ctx.outbox.latency(RecordLatency::backlogged(
+                    self.me,
+                    1,
+                    ctx.now.since(thread.arrives_at),
+                ));
+            }
             load.begun += 1;
             thread.in_hand = Some(load.next(thread, client));
             thread.from_backlog = false;

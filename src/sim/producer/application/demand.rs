@@ -4,8 +4,10 @@
 //! They are the integral of the rate less the records begun, so the send loops do no work for them.
 //! Simplification: a load may be one record per thread behind schedule without that being counted.
 
+use super::thread::Thread;
 use super::{Application, InHand, Load};
 use crate::sim::config::{OnFailed, Pacing};
+use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::unsent::Unsent;
 
@@ -72,6 +74,20 @@ impl Load {
         self.demand.at = now;
     }
 
+    /// Whether a thread's latest record has arrived on a schedule, and is late before it is
+    /// accepted.
+    pub(super) fn is_backlogged(&self, thread: &Thread, limit: LatencyLimit, now: SimTime) -> bool {
+        self.config.pacing == Pacing::Open
+            && limit.is_exceeded(thread.arrives_at, now)
+            && self.left() > 0
+            && self.config.replay.is_none()
+            && !self.is_unpaced(now)
+    }
+
+    fn is_unpaced(&self, now: SimTime) -> bool {
+        self.pace.records_between(now, now).is_none() || self.pace.paced_since(now) > SimTime::ZERO
+    }
+
     /// Whether it has yet to send a second record per thread, and is not late for that.
     fn is_starting(&self, now: SimTime) -> bool {
         let is_prompt = |excused| self.due(now) <= self.begun as f64 + excused;
@@ -95,11 +111,29 @@ impl Load {
 impl Application {
     /// Whether a generated load has had `rate = "max"` by `now`.
     pub(in crate::sim::producer) fn is_unpaced(&self, now: SimTime) -> bool {
-        self.source.is_none()
-            && self.loads.iter().any(|it| {
-                it.pace.records_between(now, now).is_none()
-                    || it.pace.paced_since(now) > SimTime::ZERO
-            })
+        self.source.is_none() && self.loads.iter().any(|it| it.is_unpaced(now))
+    }
+
+    /// For each thread, the records that still wait for it and are late, with the age of the
+    /// oldest.
+    pub(in crate::sim::producer) fn backlog(
+        &self,
+        limit: LatencyLimit,
+        now: SimTime,
+    ) -> impl Iterator<Item = RecordLatency> {
+        self.threads.iter().filter_map(move |thread| {
+            let load = &self.loads[thread.load?];
+            if self.source.is_some() || !load.is_backlogged(thread, limit, now) {
+                return None;
+            }
+            let arrived = load
+                .pace
+                .records_between(thread.arrives_at, now - limit.latency)?;
+            let records = (arrived as u64).min(load.left()) / u64::from(load.config.threads.max(1));
+            let records = u32::try_from(records).unwrap_or(u32::MAX);
+            (records > 0)
+                .then(|| RecordLatency::backlogged(self.me, records, now.since(thread.arrives_at)))
+        })
     }
 
     pub(in crate::sim::producer) fn unsent(&self, now: SimTime) -> Unsent {

@@ -260,6 +260,7 @@ impl Accumulator {
     }
 
     /// Copies the size of a queue's tail to its open batch.
+    #[inline]
     pub fn settle(&mut self, queue: u32) {
         let tail = self.tails[queue as usize];
         if tail.batch != NO_BATCH {
@@ -369,6 +370,7 @@ impl Accumulator {
     }
 
     /// Whether a queue's head may be sent (`batchReady`).
+    #[inline]
     pub fn readiness(
         &self,
         queue: u32,

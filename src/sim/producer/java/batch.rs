@@ -128,6 +128,7 @@ pub struct Batches {
 
 impl Batches {
     /// A new open batch without records.
+    #[inline]
     pub fn open(&mut self, queue: u32, limit: u32, first_ordinal: u64, now: SimTime) -> BatchId {
         self.opened += 1;
         let new = |send_times| Batch {
@@ -171,6 +172,7 @@ impl Batches {
     }
 
     /// Frees a batch's slot.
+    #[inline]
     pub fn close(&mut self, id: BatchId) {
         let batch = &mut self.slots[id];
         batch.stage = Stage::Free;

@@ -94,7 +94,9 @@ impl Client {
         let mut bytes = 0_u64;
         let mut topic = None;
         let mut group = Drained::default();
-        for place in self.accumulator.active().rotated(start) {
+        // A drained queue stays active while its batch is in flight.
+        for position in self.accumulator.active().positions_from(start) {
+            let place = self.accumulator.active().as_slice()[position];
             if self.accumulator.front(place).leader != Some(broker) {
                 continue;
             }

@@ -20,6 +20,7 @@ impl Client {
         self.metrics.prefetch();
     }
 
+    #[inline]
     pub(in crate::sim::producer) fn prefetch_response(&self, slot: Slot, batch: Option<u32>) {
         self.connections.prefetch(slot);
         if let Some(batch) = batch {
@@ -30,6 +31,7 @@ impl Client {
         }
     }
 
+    #[inline]
     pub(in crate::sim::producer) fn prefetch_route(
         &self,
         network: &Network,

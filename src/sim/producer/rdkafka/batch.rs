@@ -50,12 +50,8 @@ pub struct Run {
 
 impl Batch {
     /// Adds a message to the last run, or begins another one.
+    #[inline]
     pub fn push(&mut self, ordinal: u64, message: Message, past: (u32, Persisted), bytes: u32) {
-        if self.messages.capacity() == 0 {
-            // A stalled fleet holds very many batches of one message.
-            self.messages.reserve_exact(1);
-            self.runs.reserve_exact(1);
-        }
         self.messages.push(message);
         if let Some(run) = self.runs.last_mut()
             && run.first + u64::from(run.count) == ordinal

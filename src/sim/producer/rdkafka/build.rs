@@ -46,6 +46,7 @@ impl Filling {
         count == 0 || (count < self.messages_max && self.bytes + size <= self.bytes_max)
     }
 
+    #[inline]
     fn push(&mut self, ordinal: u64, message: Message, past: (u32, Persisted)) {
         let at_ms = message.enqueued.as_millis();
         let index = self.batch.len() as u32;

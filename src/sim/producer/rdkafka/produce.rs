@@ -114,7 +114,9 @@ impl Rdkafka {
 
     fn push(&mut self, place: u32, message: Message) -> Signal {
         self.join_transaction(place, message.enqueued);
-        self.activate(place);
+        if !self.toppars[place as usize].is_active {
+            self.activate(place);
+        }
         let toppar = &mut self.toppars[place as usize];
         let signal = toppar.push(message);
         if signal == Signal::On

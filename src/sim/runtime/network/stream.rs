@@ -105,6 +105,7 @@ impl Stream {
 
     /// Sends `bytes` as the window allows. Returns when the last one leaves, and how long the
     /// window was closed.
+    #[inline]
     pub(super) fn send(&mut self, now: SimTime, bytes: u32, path: Path) -> (SimTime, SimSpan) {
         let mut at = now.max(self.written);
         let mut left = bytes;

@@ -117,7 +117,7 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
     let labels = producer_labels(scene, pane);
     let fits = |label: &&String| {
         let left = width.saturating_sub(text::width(label) + 1);
-        panel.value(left).width() <= usize::from(left)
+        text::width(label) <= width + 1 && panel.value(left).width() <= usize::from(left)
     };
     // With several producers, the producer's name takes priority over the value.
     let is_one_of_several = scene.config().producers.len() > 1;
