@@ -41,9 +41,11 @@ impl Histogram {
         if self.is_empty() {
             self.first = first;
         } else if first < self.first {
+            // By whole octaves, so that falling values do not move the counts each time.
+            let lowest = first - first % HALF as usize;
             self.counts
-                .splice(..0, std::iter::repeat_n(0, self.first - first));
-            self.first = first;
+                .splice(..0, std::iter::repeat_n(0, self.first - lowest));
+            self.first = lowest;
         }
         let start = first - self.first;
         self.counts.resize(self.counts.len().max(start + length), 0);
@@ -70,7 +72,9 @@ impl Histogram {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Union<'a> {
     histograms: Vec<&'a Histogram>,
+    /// The first single values, which would leave a histogram mostly empty, and the others.
     values: Vec<Bucket>,
+    more_values: Histogram,
     count: u64,
 }
 
@@ -82,6 +86,7 @@ struct Bucket {
 
 impl<'a> Union<'a> {
     const BUCKETS: Range<usize> = 0..bucket_of(u64::MAX) + 1;
+    const LISTED_MAX: usize = 32;
 
     pub(crate) fn of(histograms: impl IntoIterator<Item = &'a Histogram>) -> Self {
         let mut union = Self::default();
@@ -99,6 +104,9 @@ impl<'a> Union<'a> {
     #[inline]
     pub(crate) fn add(&mut self, value: u64, count: u32) {
         self.count += u64::from(count);
+        if self.values.len() == Self::LISTED_MAX {
+            return self.more_values.add(value, count.into());
+        }
         self.values.push(Bucket {
             index: bucket_of(value) as u32,
             count,
@@ -135,8 +143,9 @@ impl<'a> Union<'a> {
             .values
             .iter()
             .filter(|it| buckets.contains(&(it.index as usize)));
-        let histograms = self.histograms.iter().map(|it| it.count_in(buckets));
-        histograms.chain(values.map(|it| u64::from(it.count))).sum()
+        let listed: u64 = values.map(|it| u64::from(it.count)).sum();
+        let counted: u64 = self.histograms.iter().map(|it| it.count_in(buckets)).sum();
+        listed + counted + self.more_values.count_in(buckets)
     }
 }
 
@@ -179,8 +188,10 @@ mod tests {
             let [mut merged, other] = halves;
             merged.merge(&other);
             let mut all = Union::of([&merged]);
-            all.add(5_000, 70);
-            reference.record_n(5_000, 70).unwrap();
+            for value in (0..50).map(|it| 9_000 - it * 170) {
+                all.add(value, 7);
+                reference.record_n(value, 7).unwrap();
+            }
             prop_assert_eq!(all.count(), reference.len());
             for quantile in [0.5, 0.95, 0.99, 0.999, 1.0] {
                 let expected = reference.value_at_quantile(quantile);

@@ -75,6 +75,8 @@ pub struct TooManySeries;
 pub struct Sampler {
     /// Metrics that are sampled without a series.
     probes: Vec<Probe>,
+    /// For each of them, when its value is first needed.
+    probe_starts: Vec<SimTime>,
     probe_of: SortedMap<MetricId, usize>,
     entries: Vec<Entry>,
     by_metric: SortedMap<MetricId, SeriesId>,
@@ -151,6 +153,7 @@ impl Sampler {
             entries: Vec::with_capacity(planned),
             by_metric: SortedMap::new(),
             probes: Vec::new(),
+            probe_starts: Vec::new(),
             probe_of: SortedMap::new(),
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(SHOWN_BUCKETS_MIN, BUCKETS_MAX),
@@ -181,11 +184,24 @@ impl Sampler {
 
     /// Keeps only the latest value of each metric.
     pub(crate) fn probe(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
+        self.probe_from(SimTime::ZERO, metrics, config)
+    }
+
+    /// The same for a caller that reads no value before `from`.
+    pub(crate) fn probe_from(
+        &mut self,
+        from: SimTime,
+        metrics: &[MetricId],
+        config: &Config,
+    ) -> Vec<Watched> {
         let probe = |&metric: &MetricId| {
-            Watched::Probe(*self.probe_of.entry(metric).or_insert_with(|| {
+            let index = *self.probe_of.entry(metric).or_insert_with(|| {
                 self.probes.push(Probe::new(metric, config));
+                self.probe_starts.push(from);
                 self.probes.len() - 1
-            }))
+            });
+            self.probe_starts[index] = self.probe_starts[index].min(from);
+            Watched::Probe(index)
         };
         metrics.iter().map(probe).collect()
     }
@@ -342,8 +358,10 @@ impl Sampler {
             entry.probe.sample(reading, self.sample);
             entry.series.push(entry.probe.value);
         }
-        for probe in &mut self.probes {
-            probe.sample(reading, self.sample);
+        for (probe, &start) in self.probes.iter_mut().zip(&self.probe_starts) {
+            if start <= now {
+                probe.sample(reading, self.sample);
+            }
         }
         for (metric, sum) in &mut self.sums {
             sum.push(metric.read(reading));

@@ -127,6 +127,11 @@ impl MetricState {
             }
         );
         let (Window::At(end) | Window::Reduced { to: end, .. }) = check.window;
+        let first_needed = match check.window {
+            _ if end == SimTime::NEVER => SimTime::ZERO,
+            Window::Reduced { from, reduce, .. } if reduce != Reduce::Last => from,
+            _ => end - config.sample,
+        };
         Ok(Self {
             reads_end: end == SimTime::ZERO + config.duration
                 && !is_average
@@ -137,7 +142,9 @@ impl MetricState {
             bound: check.bound,
             across,
             interval: config.sample,
-            tracks: tracks.map(|it| it.with_records(sampler, config)).collect(),
+            tracks: tracks
+                .map(|it| it.with_records(first_needed, sampler, config))
+                .collect(),
             is_closed: false,
             are_gaps_known: false,
         })

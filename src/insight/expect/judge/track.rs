@@ -65,12 +65,17 @@ impl Ord for Ordered {
 }
 
 impl Track {
-    /// Also follows the latency by record, if this track's metrics count batches.
-    pub(super) fn with_records(mut self, sampler: &mut Sampler, config: &Config) -> Self {
+    /// Also follows the latency by record from this time on, if this track's metrics count batches.
+    pub(super) fn with_records(
+        mut self,
+        from: SimTime,
+        sampler: &mut Sampler,
+        config: &Config,
+    ) -> Self {
         let ids: Option<Vec<_>> = self.ids.iter().map(|it| it.by_record()).collect();
         self.by_record = ids.map(|ids| {
             Box::new(Self {
-                metrics: sampler.probe(&ids, config),
+                metrics: sampler.probe_from(from, &ids, config),
                 ids: ids.into(),
                 ..self.clone()
             })
