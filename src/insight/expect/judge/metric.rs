@@ -112,13 +112,7 @@ impl MetricState {
             top_max: top_max as usize,
             by_record: None,
         });
-        let is_rate = metrics.iter().any(|metric| {
-            use MetricUnit::{BytesPerSecond, PerSecond, RecordsPerSecond};
-            matches!(
-                metric.definition().unit,
-                BytesPerSecond | RecordsPerSecond | PerSecond
-            )
-        });
+        let is_rate = metrics.iter().copied().any(is_rate);
         let is_average = matches!(
             check.window,
             Window::Reduced {
@@ -127,11 +121,8 @@ impl MetricState {
             }
         );
         let (Window::At(end) | Window::Reduced { to: end, .. }) = check.window;
-        let first_needed = match check.window {
-            _ if end == SimTime::NEVER => SimTime::ZERO,
-            Window::Reduced { from, reduce, .. } if reduce != Reduce::Last => from,
-            _ => end - config.sample,
-        };
+        let from = first_needed(check.window, config.sample);
+        let tracks = tracks.map(|it| it.with_records(from, sampler, config));
         Ok(Self {
             reads_end: end == SimTime::ZERO + config.duration
                 && !is_average
@@ -142,9 +133,7 @@ impl MetricState {
             bound: check.bound,
             across,
             interval: config.sample,
-            tracks: tracks
-                .map(|it| it.with_records(first_needed, sampler, config))
-                .collect(),
+            tracks: tracks.collect(),
             is_closed: false,
             are_gaps_known: false,
         })
@@ -561,6 +550,24 @@ pub(super) fn number(value: f64) -> String {
     }
     let text = format!("{value:.4}");
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// The time from which samples can affect a window's result.
+fn first_needed(window: Window, interval: SimSpan) -> SimTime {
+    let (Window::At(end) | Window::Reduced { to: end, .. }) = window;
+    match window {
+        _ if end == SimTime::NEVER => SimTime::ZERO,
+        Window::Reduced { from, reduce, .. } if reduce != Reduce::Last => from,
+        _ => end - interval,
+    }
+}
+
+fn is_rate(metric: MetricId) -> bool {
+    use MetricUnit::{BytesPerSecond, PerSecond, RecordsPerSecond};
+    matches!(
+        metric.definition().unit,
+        BytesPerSecond | RecordsPerSecond | PerSecond
+    )
 }
 
 #[cfg(test)]
