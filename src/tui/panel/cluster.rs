@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metrics::latency::Stage;
+use crate::insight::metrics::latency::{Percentiles, Stage};
 use crate::insight::names;
 use crate::insight::why::notes::{self, Note, Replicas};
 use crate::sim::fact::BrokerState;
@@ -53,7 +53,7 @@ pub struct Cluster<'a> {
     /// Each producer's name, and its link to each broker.
     pub producers: Vec<(String, Vec<LinkCell>)>,
     /// Latencies of the chosen producer's batches by stage, once there are any.
-    pub latencies: Vec<(Stage, latencies::Quantiles)>,
+    pub latencies: Vec<(Stage, Percentiles)>,
     /// Bytes that producers sent to brokers in other racks; `None` unless both sides have racks.
     pub cross_rack_bytes: Option<u64>,
     /// The active controller.

@@ -7,9 +7,8 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::metrics::latency::{PRODUCERS_MAX, Stage};
+use crate::insight::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
 use crate::insight::names;
-use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
@@ -18,17 +17,13 @@ use crate::tui::widget::table::{Column, Table};
 /// The width of the table.
 pub(super) const CELLS: u16 = 49;
 
-/// The p50, p95, p99 and maximum.
-pub(super) type Quantiles = [SimSpan; 4];
-
-pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Quantiles)> {
+pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
     let latency = scene.session.insight().latency();
     let of = |stage: Stage| {
         if stage == Stage::Total {
             return Some((stage, by_record(scene)?));
         }
-        let batches = latency.percentiles(scene.producer()?, stage)?;
-        Some((stage, [batches.p50, batches.p95, batches.p99, batches.max]))
+        Some((stage, latency.percentiles(scene.producer()?, stage)?))
     };
     // These two include time inside the client, which is unknown for real clients.
     let is_known = |stage: &Stage| {
@@ -41,13 +36,25 @@ pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Quantiles)> {
         .collect()
 }
 
-fn by_record(scene: &Scene<'_>) -> Option<Quantiles> {
+/// The percentiles count records, and `batches` is still the number of acknowledged batches.
+fn by_record(scene: &Scene<'_>) -> Option<Percentiles> {
     let latency = scene
         .session
         .insight()
         .record_latency(scene.session.simulation(), scene.producer());
     let at = |quantile| latency.quantile(quantile);
-    Some([at(0.5)?, at(0.95)?, at(0.99)?, at(1.0)?])
+    let acknowledged = scene
+        .session
+        .insight()
+        .latency()
+        .percentiles(scene.producer()?, Stage::Total);
+    Some(Percentiles {
+        batches: acknowledged.map_or(0, |it| it.batches),
+        p50: at(0.5)?,
+        p95: at(0.95)?,
+        p99: at(0.99)?,
+        max: at(1.0)?,
+    })
 }
 
 /// A stalled batch is in none of the stages, and an old one never leaves them.
@@ -86,7 +93,8 @@ impl Cluster<'_> {
                     Stage::Total => ("all records", styles.text.strong),
                     _ => (stage.name(), styles.text.plain),
                 };
-                let cells = latency.map(|it| Span::styled(number::span(it), style));
+                let cells = [latency.p50, latency.p95, latency.p99, latency.max]
+                    .map(|it| Span::styled(number::span(it), style));
                 [Span::styled(name, styles.text.dim)]
                     .into_iter()
                     .chain(cells)
