@@ -18,9 +18,8 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProcessState, ProducerView};
 
-/// A producer is delayed when a record or thread has waited this long beyond `linger.ms`. It is
-/// also the time between two explanations of the delay.
-const DELAYED: SimSpan = SimSpan::from_millis(200);
+/// The time between two explanations of a delay.
+const REVIEW: SimSpan = SimSpan::from_millis(200);
 /// How long after a brief fault a client may notice it.
 const AFTERMATH: SimSpan = SimSpan::from_seconds(2);
 /// How long a fault accounts for further retries that have no cause of their own.
@@ -63,7 +62,7 @@ struct Delay {
 
 impl Evidence {
     pub(super) fn is_due(&self, now: SimTime) -> bool {
-        self.delayed.is_none_or(|(at, _)| DELAYED <= now.since(at))
+        self.delayed.is_none_or(|(at, _)| REVIEW <= now.since(at))
     }
 
     pub(super) fn explain_delay(
@@ -81,7 +80,7 @@ impl Evidence {
         let Some(cause) = context.fault(context.delay_cause(producer)) else {
             return;
         };
-        let is_onset = |fault: &Applied| is_new && fault.at <= since + DELAYED;
+        let is_onset = |fault: &Applied| is_new && fault.at <= since + REVIEW;
         if self.origin.is_some() || cause.command.as_deref().is_some_and(is_onset) {
             self.origin.clone_from(&cause.command);
         }
@@ -176,8 +175,7 @@ impl Context<'_> {
         if view.state == ProcessState::Paused {
             return since.or(Some(now));
         }
-        let linger = self.simulation.client_settings(view.index).linger();
-        since.filter(|&since| linger + DELAYED <= now.since(since))
+        since.filter(|&since| self.simulation.latency_limit(view.index).latency < now.since(since))
     }
 
     /// The cause of a producer's current delay.

@@ -5,7 +5,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::trend::unit;
+use super::trend::{RunChart, unit};
 use super::{Extent, Listing, Panel, whole};
 use crate::insight::metrics::latency::by_record::Distribution;
 use crate::kafka::metric_name::MetricUnit::Milliseconds;
@@ -14,8 +14,7 @@ use crate::text::number;
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
-use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_columns};
-use crate::tui::widget::raster::DOTS_X;
+use crate::tui::widget::chart::Sample;
 
 const CHART_HEIGHT_MIN: u16 = 3;
 
@@ -92,7 +91,6 @@ impl<'a> LatencyPane<'a> {
 
     fn draw_chart(&self, area: Rect, buffer: &mut Buffer) {
         let scene = self.scene;
-        let theme = scene.theme();
         let runs = [
             Some(scene.session),
             scene.other().map(|it| it.session),
@@ -106,28 +104,13 @@ impl<'a> LatencyPane<'a> {
             Milliseconds,
             peaks.flatten().map(|it| it.max).fold(1.0, f64::max),
         );
-        let label = unit::label(Milliseconds);
-        let columns = usize::from(plot_columns(area, Chart::label_width(top, label))) * DOTS_X;
-        let layers = [Layer {
-            samples: self.samples(scene.session, columns),
-            shape: Shape::Line,
-            style: theme.styles.chart.reading,
-        }];
-        let chart = Chart {
-            theme,
-            window: scene.window(),
+        let chart = RunChart {
             top,
-            label,
-            layers: &layers,
+            label: unit::label(Milliseconds),
             thresholds: &[],
-            marks: &scene.marks,
+            samples: &|session, columns| self.samples(session, columns),
         };
-        let previous = scene.overlaid().map(|it| self.samples(it, columns));
-        let extras = Extras {
-            previous: &previous.unwrap_or_default(),
-            ..Extras::default()
-        };
-        chart.draw_by(scene.clock(), &extras, area, buffer);
+        chart.draw(scene, area, buffer);
     }
 }
 

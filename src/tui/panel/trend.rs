@@ -288,36 +288,17 @@ impl Trend {
     }
 
     fn draw_chart(&self, scene: &Scene<'_>, top: f64, area: Rect, buffer: &mut Buffer) {
-        let theme = scene.theme();
-        let label = unit::label(self.metric.definition().unit);
-        let cells = plot_columns(area, Chart::label_width(top, label));
-        let means = self.means(scene, usize::from(cells) * DOTS_X);
-        let layers = [Layer {
-            samples: means.iter().map(|mean| mean.map(Sample::of)).collect(),
-            shape: Shape::Line,
-            style: theme.styles.chart.reading,
-        }];
-        let chart = Chart {
-            theme,
-            window: scene.window(),
+        let samples = |session: &Session, columns| {
+            let means = self.means_in(session, scene.window(), columns);
+            means.into_iter().map(|mean| mean.map(Sample::of)).collect()
+        };
+        let chart = RunChart {
             top,
-            label,
-            layers: &layers,
+            label: unit::label(self.metric.definition().unit),
             thresholds: &self.thresholds(scene),
-            marks: &scene.marks,
+            samples: &samples,
         };
-        let previous = scene
-            .overlaid()
-            .map(|it| self.means_in(it, scene.window(), means.len()));
-        let previous = previous
-            .into_iter()
-            .flatten()
-            .map(|mean| mean.map(Sample::of));
-        let extras = Extras {
-            previous: &previous.collect::<Vec<_>>(),
-            ..Extras::default()
-        };
-        chart.draw_by(scene.clock(), &extras, area, buffer);
+        chart.draw(scene, area, buffer);
     }
 
     fn draw_line(
@@ -346,5 +327,41 @@ impl Trend {
             top,
         };
         sparkline.render(line, buffer);
+    }
+}
+
+/// A line chart of the shown run, over that of the run before a what-if.
+pub(super) struct RunChart<'a> {
+    pub(super) top: f64,
+    pub(super) label: fn(f64) -> String,
+    pub(super) thresholds: &'a [f64],
+    /// A run's values in this many columns.
+    pub(super) samples: &'a dyn Fn(&Session, usize) -> Vec<Option<Sample>>,
+}
+
+impl RunChart<'_> {
+    pub(super) fn draw(&self, scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
+        let theme = scene.theme();
+        let cells = plot_columns(area, Chart::label_width(self.top, self.label));
+        let samples = |session| (self.samples)(session, usize::from(cells) * DOTS_X);
+        let layers = [Layer {
+            samples: samples(scene.session),
+            shape: Shape::Line,
+            style: theme.styles.chart.reading,
+        }];
+        let chart = Chart {
+            theme,
+            window: scene.window(),
+            top: self.top,
+            label: self.label,
+            layers: &layers,
+            thresholds: self.thresholds,
+            marks: &scene.marks,
+        };
+        let extras = Extras {
+            previous: &scene.overlaid().map(samples).unwrap_or_default(),
+            ..Extras::default()
+        };
+        chart.draw_by(scene.clock(), &extras, area, buffer);
     }
 }

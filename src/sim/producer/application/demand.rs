@@ -81,7 +81,8 @@ impl Load {
             && limit.is_exceeded(thread.arrives_at, now)
             && self.left() > 0
             && self.config.replay.is_none()
-            && !self.is_unpaced(now)
+            && self.pace.records_between(now, now).is_some()
+            && self.pace.paced_since(now) <= thread.arrives_at
     }
 
     fn is_unpaced(&self, now: SimTime) -> bool {
