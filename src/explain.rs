@@ -18,7 +18,7 @@ mod search;
 use catalog::Rank;
 pub(crate) use diagnosis::{Diagnosis, Revealed, Suspect, Verdict};
 pub(crate) use evidence::Settings;
-pub(crate) use platform::{spell_for_client, unread_client};
+pub(crate) use platform::{spell_for_client, spell_setting, unread_client};
 use scan::{Finding, findings};
 pub(crate) use search::{Symptom, has_words, symptoms};
 

@@ -12,16 +12,17 @@
 //! The parts, from the bottom. Each imports only earlier rows; `tests/tidy/cycles.rs` rejects
 //! cycles.
 //!
-//! 1. `caveat`, `interval`, `measure`, `names`, `placing`
+//! 1. `caveat`, `interval`, `measure`, `names`, `placing`, `repeats`
 //! 2. `events`, `ledger`, `record_trace`
 //! 3. `finding`, `outcome`, and then `metrics`
 //! 4. `delay`, `exposition`, `obstacle`, `real_clients`, `transaction_history`
 //! 5. `monitor`, `pipeline`, `skew`
 //! 6. `expect`, `overview`, `warning`
 //! 7. `why`
-//! 8. `comparison`, `compat`, `fix`, `queries`
+//! 8. `comparison`, `compat`, `queries`
+//! 9. `triage`
 //!
-//! Only `why`, `comparison`, `compat` and `queries` use the whole [`Insight`].
+//! Only `why`, `comparison`, `compat`, `queries` and `triage` use the whole [`Insight`].
 
 pub(crate) mod caveat;
 pub(crate) mod comparison;
@@ -31,7 +32,7 @@ pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
 pub(crate) mod finding;
-pub(crate) mod fix;
+
 pub mod interval;
 pub mod ledger;
 pub(crate) mod measure;
@@ -46,10 +47,12 @@ pub mod placing;
 mod queries;
 pub(crate) mod real_clients;
 pub(crate) mod record_trace;
+pub(crate) mod repeats;
 pub mod skew;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod transaction_history;
+pub(crate) mod triage;
 pub mod warning;
 pub mod why;
 
@@ -416,6 +419,7 @@ impl Insight {
         if self.is_trial {
             return self.warnings.postpone(simulation.now());
         }
+        self.evidence.moves.note(&self.views.partitions, simulation);
         let checkup = Checkup {
             simulation,
             producers: &self.views.producers,

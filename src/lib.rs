@@ -53,6 +53,7 @@ mod os;
 mod promql;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod rehearsal;
+mod remedy;
 pub mod report;
 mod runbook;
 pub mod scenario;

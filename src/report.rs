@@ -20,6 +20,7 @@ mod latency;
 mod model;
 mod openmetrics;
 mod replays;
+mod result;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod serve;
 pub(crate) mod served;

@@ -255,6 +255,7 @@ fn open_with(
         document: Arc::new(document),
         snapshot: sources.snapshot.clone(),
         optional_history: lowered.optional_history,
+        python_clients: lowered.python_clients,
         scenario: Arc::new(scenario),
         setup: lowered.setup,
         specs: lowered.expectations.into(),

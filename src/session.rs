@@ -15,6 +15,8 @@
 mod caveats;
 pub(crate) mod challenge;
 mod compat;
+pub(crate) mod faults;
+pub(crate) mod fix;
 mod focus;
 mod journal;
 mod known;
@@ -49,8 +51,7 @@ use crate::insight::events::log::Marker;
 use crate::insight::exposition::Naming;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
-use crate::insight::metrics::sampler;
-use crate::insight::metrics::sampler::TooManySeries;
+use crate::insight::metrics::sampler::{self, TooManySeries};
 use crate::insight::monitor::Monitor;
 use crate::insight::real_clients::RealClients;
 use crate::logs::Logs;
@@ -137,6 +138,7 @@ pub struct Session {
     trials: Option<Trials>,
     /// Set once `kdrill serve` listens for real clients.
     real_clients: Option<Box<RealClients>>,
+    lookahead: replay::lookahead::Lookahead,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
 }
@@ -183,6 +185,7 @@ impl Session {
             unchanged: None,
             trials: None,
             real_clients: None,
+            lookahead: replay::lookahead::Lookahead::default(),
             output: EventBatch::default(),
             spec,
         };

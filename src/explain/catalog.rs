@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
+use crate::remedy::Remedy;
 use crate::text::pattern::compiled;
 
 /// An error, or a symptom that has no error message.
@@ -162,7 +163,11 @@ pub(super) struct Cause {
     pub(super) title: String,
     pub(super) check: String,
     pub(super) command: Option<String>,
+    #[serde(default)]
     pub(super) fix: String,
+    /// Their advice and settings are appended to `fix` and `set` when the catalogue is read.
+    #[serde(default)]
+    remedies: Vec<Remedy>,
     /// The client settings of the fix, as `name=value` under the Java client's names.
     #[serde(default)]
     pub(super) set: Vec<String>,
@@ -186,6 +191,21 @@ pub(super) struct Cause {
     #[serde(default)]
     pub(super) rules: Vec<Rule>,
     pub(super) cue: Option<Cue>,
+}
+
+impl Cause {
+    fn with_remedies(mut self) -> Self {
+        for remedy in &self.remedies {
+            self.fix.extend((!self.fix.is_empty()).then_some(' '));
+            self.fix += &remedy.plain_advice();
+            for setting in remedy.settings() {
+                if self.set.iter().all(|it| it != setting) {
+                    self.set.push(setting.to_owned());
+                }
+            }
+        }
+        self
+    }
 }
 
 /// Words of a report that put a cause among the first of an unspecific error or symptom, also if
@@ -274,7 +294,12 @@ static CAUSES: LazyLock<SortedMap<String, Cause>> = LazyLock::new(|| {
         include_str!("symptom_causes.toml")
     );
     let table: toml::Table = toml::from_str(text).expect("a valid catalogue");
-    let typed = |(id, it): (String, toml::Value)| (id, it.try_into().expect("a valid cause"));
+    let typed = |(id, it): (String, toml::Value)| {
+        (
+            id,
+            Cause::with_remedies(it.try_into().expect("a valid cause")),
+        )
+    };
     table.into_iter().map(typed).collect()
 });
 

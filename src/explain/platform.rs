@@ -146,6 +146,14 @@ pub(crate) fn spell_for_client(names: &str, set: &[&str]) -> String {
         .join(" ")
 }
 
+/// A Java producer's `name=value` for the client with this id; `None` if it has no such setting.
+pub(crate) fn spell_setting(client: &str, setting: &str) -> Option<String> {
+    Stack::of(&[by_id(client)?])
+        .spell(&[setting.to_owned()], |_| "producer")
+        .set
+        .pop()
+}
+
 impl Platform {
     fn with_bases(&'static self) -> impl Iterator<Item = &'static Self> {
         std::iter::successors(Some(self), |it| by_id(it.base.as_deref()?))

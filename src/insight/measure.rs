@@ -94,6 +94,8 @@ measures! {
     Unsent "records_unsent" "unsent" Count LESS 10.0;
     /// Records of open loads that were late before `send()` was called.
     Backlogged "records_late_before_send" "late before send()" Count LESS 1.0;
+    /// The longest wait of those records.
+    BacklogWait "wait_before_send_max_seconds" "wait before send()" Seconds LESS 0.1;
     /// Thread time spent waiting for buffer space.
     Blocked "blocked_seconds" "blocked" Seconds LESS 0.001;
     /// Records of a topic's fullest partition over the mean.
@@ -141,7 +143,9 @@ impl Measure {
     pub(super) fn combine(self, one: f64, other: f64) -> f64 {
         match self {
             Self::BufferFull => one.min(other),
-            Self::Skew | Self::PeakLag | Self::OpenTime | Self::Latency => one.max(other),
+            Self::Skew | Self::PeakLag | Self::OpenTime | Self::BacklogWait | Self::Latency => {
+                one.max(other)
+            }
             _ => one + other,
         }
     }
@@ -160,7 +164,7 @@ impl Measure {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,
-            Self::Latency | Self::Late | Self::Backlogged => LATENCY_NOISE,
+            Self::Latency | Self::Late | Self::Backlogged | Self::BacklogWait => LATENCY_NOISE,
             Self::Acked => ACKED_NOISE,
             _ => NOISE,
         };

@@ -549,10 +549,29 @@ fn uses_up_quota(producer: ProducerIndex, broker: BrokerIndex, simulation: &Simu
 
 /// The quota that applies to a producer that has started.
 pub(super) fn quota(producer: ProducerIndex, simulation: &Simulation) -> Option<&Quota> {
+    quota_among(simulation.quotas(), producer, simulation)
+}
+
+pub(crate) fn quota_among<'a>(
+    quotas: &'a [Quota],
+    producer: ProducerIndex,
+    simulation: &Simulation,
+) -> Option<&'a Quota> {
     let principal = simulation.principal_of(ClientIndex::Producer(producer))?;
     let user = principal.strip_prefix("User:").unwrap_or(principal);
     let client_id = simulation.client_settings(producer).client_id();
-    quota_of(simulation.quotas(), user, client_id)
+    quota_of(quotas, user, client_id)
+}
+
+/// The producers that are configured with this one's `client.id`, itself included.
+pub(crate) fn with_client_id_of(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+) -> impl Iterator<Item = ProducerIndex> {
+    let id = |it| simulation.client_settings(it).client_id();
+    simulation
+        .exact_producers()
+        .filter(move |&it| id(it) == id(producer))
 }
 
 /// The cause and start time of the longest wait among the application's threads.

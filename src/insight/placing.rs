@@ -2,6 +2,7 @@
 //! partition, or freely by the Java or librdkafka partitioner. Skew analysis builds on this.
 
 pub(crate) mod family;
+pub(crate) mod key_map;
 
 use crate::kafka::custom_partitioner::CustomPartitioner;
 use crate::kafka::rdkafka_partitioner::{Choice, KeyHash, RdkafkaPartitioner};

@@ -3,23 +3,21 @@
 use std::collections::BTreeMap;
 
 use super::caveat::Caveat;
-use super::delay;
+use super::ledger::Account;
 use super::metrics::latency::by_record::Distribution;
 use super::metrics::latency::windowed::Period;
+use super::metrics::metric::{Metric, OwnFigure};
+use super::metrics::series::Series;
+use super::{
+    Aborted, Audit, Diary, EventLog, Insight, Judgement, Latency, Ledger, MetricId, Monitor,
+    Overview, Reading, Sampler, TransactionHistory, Warnings, delay, record_trace, why,
+};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
 use crate::sim::Simulation;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
-
-use super::ledger::Account;
-use super::metrics::metric::{Metric, OwnFigure};
-use super::metrics::series::Series;
-use super::{
-    Aborted, Audit, Diary, EventLog, Insight, Judgement, Latency, Ledger, MetricId, Monitor,
-    Overview, Reading, Sampler, TransactionHistory, Warnings, record_trace, why,
-};
 
 impl Insight {
     /// The series of a metric, if it is sampled.
@@ -113,7 +111,9 @@ impl Insight {
     pub(crate) fn expectation_caveats(&self, simulation: &Simulation) -> Vec<Caveat> {
         let mut caveats: Vec<_> = self.judge.caveats().collect();
         for (name, producers) in self.judge.held_latency_limits() {
-            let delayed = producers.into_iter().filter(|&it| self.has_been_late(it));
+            let delayed = producers
+                .into_iter()
+                .filter(|&it| self.has_been_late(it) || simulation.records_unsent(it).skipped > 0);
             caveats.extend(delay::held_back(
                 name,
                 &delayed.collect::<Vec<_>>(),

@@ -247,17 +247,24 @@ fn cause_among_keys(
 ) -> Cause {
     let topic = fullest.topic;
     let (keys, keyed) = simulation.keys_sent(topic);
-    if 0 < keys && keys < partitions.len() as u64 {
-        return Cause::FewKeys(keys);
-    }
-    let in_partition = simulation.hottest_keys_of(topic, fullest.number, HOTTEST_MAX);
     let total: u64 = partitions
         .iter()
         .map(|partition| partition.records_in)
         .sum();
+    // The keys of other loads may be absent, or too many to be counted.
+    let has_few = |load: Placer<'_>| {
+        (1..=HOTTEST_MAX.max(partitions.len())).contains(&load.load.keys.keys.len())
+    };
+    let is_complete = total <= keyed || placers(simulation.config(), topic).all(has_few);
+    let keyed = if is_complete { keyed } else { total };
+    if is_complete && 0 < keys && keys < partitions.len() as u64 {
+        return Cause::FewKeys(keys);
+    }
+    let in_partition = simulation.hottest_keys_of(topic, fullest.number, HOTTEST_MAX);
     let excess = fullest.records_in as f64 - total as f64 / partitions.len() as f64;
     let is_cause = |records: f64| {
-        let is_frequent = FLAG_FACTOR * keyed as f64 / keys.max(1) as f64 <= records;
+        let is_frequent =
+            !is_complete || FLAG_FACTOR * keyed as f64 / keys.max(1) as f64 <= records;
         CAUSE_SHARE * fullest.records_in as f64 <= records
             || (is_frequent && 0.0 < excess && CAUSE_EXCESS_SHARE * excess <= records)
     };

@@ -10,7 +10,7 @@ mod bottleneck;
 mod cluster;
 mod compat;
 mod compression;
-mod consumer;
+pub(super) mod consumer;
 mod evidence;
 mod group_evidence;
 mod history;
@@ -101,22 +101,6 @@ impl Warning {
     pub(crate) fn kind(&self) -> Option<WarningKind> {
         self.name.parse().ok()
     }
-
-    /// The advice of the reference, for the subject's client.
-    pub(crate) fn fix(&self, simulation: &Simulation) -> &'static str {
-        let config = simulation.config();
-        let is_rdkafka = matches!(self.subject, Subject::Producer(it)
-            if config.producers[it.index()].client.rdkafka().is_some());
-        if let (Some(WarningKind::UnderMinIsr), Subject::Topic(topic)) = (self.kind(), self.subject)
-            && replication::has_too_few_replicas(topic, simulation)
-        {
-            return replication::TOO_FEW_REPLICAS_FIX;
-        }
-        match self.kind().map(WarningKind::definition) {
-            Some(it) if is_rdkafka && !it.rdkafka_fix.is_empty() => it.rdkafka_fix,
-            definition => definition.map_or("", |it| it.fix),
-        }
-    }
 }
 
 /// The subjects that a warning's check examines.
@@ -168,6 +152,18 @@ impl<'a> Checkup<'a> {
     /// The settings in effect, which `set producer` changes without changing the configuration.
     fn client(&self, producer: ProducerIndex) -> &'a ClientConfig {
         self.simulation.client_settings(producer)
+    }
+
+    /// Runs the costly check of a lasting condition: in each of the first ten seconds, in every
+    /// tenth after that, and at the end.
+    fn occasionally(&self, check: impl FnOnce() -> Option<String>) -> Option<Verdict> {
+        const SECONDS: u64 = 10;
+        let second = self.now().as_nanos() / NANOS_PER_SECOND;
+        if SECONDS < second && !second.is_multiple_of(SECONDS) && self.now() < self.simulation.end()
+        {
+            return Some(Verdict::Unsure);
+        }
+        check().map(Verdict::Raised)
     }
 
     fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = &'a PartitionView> {

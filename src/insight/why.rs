@@ -10,19 +10,25 @@ mod aborts;
 mod actions;
 mod cluster;
 mod consumers;
+mod delays;
 mod delivery;
+mod demand;
 mod diagnosis;
+mod error_family;
 mod evidence;
+mod explanation;
 mod findings;
 mod groups;
 mod harm;
 mod history;
+mod mechanism;
 pub(crate) mod notes;
 pub(crate) mod page;
 mod partitioning;
 mod producer;
 pub(crate) mod row;
 mod symptoms;
+mod throughput;
 mod warnings;
 
 use std::sync::Arc;
@@ -38,10 +44,13 @@ use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 
+pub(crate) use demand::Demand;
 pub(crate) use diagnosis::{Diagnoses, Diagnosis};
-pub(crate) use harm::{Family, Harm};
+pub(crate) use explanation::Explanation;
+pub(crate) use harm::Harm;
 use history::Applied;
 pub(super) use history::History;
+pub(crate) use mechanism::Mechanism;
 
 /// The maximum number of effects in a chain.
 pub const LINKS_MAX: usize = 12;
@@ -118,6 +127,10 @@ enum Effect {
     Coordinator(ProducerIndex),
     /// A producer's send rate exceeds its throughput.
     Load(ProducerIndex),
+    /// All in-flight slots of a healthy connection are taken.
+    RoundTrips(ProducerIndex, BrokerIndex),
+    /// A producer offers more than the bandwidth of its link to a broker.
+    LinkSaturated(ProducerIndex, BrokerIndex),
     /// A partition has no leader.
     Leaderless(PartitionIndex),
     /// A broker has lost the leadership of a partition.
@@ -183,28 +196,23 @@ enum Cause {
     /// A setting or circumstance at which the chain ends.
     Root(Link),
     /// One more link, and the command behind it. That command is not a fault in force.
-    Via(Link, Box<Self>),
+    Via(Mechanism, Link, Box<Self>),
     /// No further cause is known.
     Unknown,
 }
 
 impl Cause {
+    /// A root that has remedies.
+    fn setting(mechanism: Mechanism, text: String) -> Self {
+        Self::Via(mechanism, Link::now(text), Box::new(Self::Unknown))
+    }
+
     fn or_else(self, other: impl FnOnce() -> Self) -> Self {
         match self {
             Self::Unknown => other(),
             cause => cause,
         }
     }
-}
-
-/// A chain that may be empty, and where it ends.
-#[derive(Clone, Debug)]
-pub(crate) struct Explanation {
-    chain: Arc<[Link]>,
-    /// Whether it ends at a command that injected a fault, not at the load, a setting or nothing.
-    is_fault: bool,
-    /// The command that the last link describes, if it is one.
-    command: Option<Arc<Applied>>,
 }
 
 /// The context of an analysis: the engine's state and the run's history.
@@ -263,7 +271,7 @@ pub(crate) fn delay_cause(
         simulation,
         insight,
     };
-    context.follow(context.delay_cause(producer))
+    context.holdup(producer, insight.diagnoses().evidence(producer))
 }
 
 /// Adds the diagnoses of some producers. One whose root is shown already keeps only its harm, its
@@ -375,7 +383,9 @@ impl<'a> Context<'a> {
         }
         let is_load = matches!(explained.last(), Some(Effect::Load(_)));
         let is_fault = matches!(cause, Cause::Command(_)) && !is_load;
-        if let Cause::Via(link, fault) = cause {
+        let mut mechanisms: Vec<_> = explained.iter().map(|&it| self.mechanism(it)).collect();
+        if let Cause::Via(mechanism, link, fault) = cause {
+            mechanisms.push(mechanism);
             chain.push(link);
             cause = *fault;
         }
@@ -398,12 +408,17 @@ impl<'a> Context<'a> {
             Cause::Command(applied) => {
                 chain.push(applied.link(self.config()));
                 command = Some(Arc::new(applied));
+                mechanisms.push(Mechanism::Detail);
             }
-            Cause::Root(link) => chain.push(link),
+            Cause::Root(link) => {
+                chain.push(link);
+                mechanisms.push(Mechanism::Reason);
+            }
             Cause::Effect(_) | Cause::Via(..) | Cause::Unknown => {}
         }
         let explanation = Explanation {
             chain: chain.into(),
+            mechanisms: mechanisms.into(),
             is_fault,
             command,
         };
@@ -421,6 +436,8 @@ impl<'a> Context<'a> {
             Effect::NoMetadata(producer) => self.no_metadata(producer),
             Effect::Coordinator(producer) => self.coordinator(producer),
             Effect::Load(producer) => self.load(producer),
+            Effect::RoundTrips(producer, broker) => self.round_trips(producer, broker),
+            Effect::LinkSaturated(producer, broker) => self.link_saturated(producer, broker),
             Effect::Leaderless(partition) => self.leaderless(partition),
             Effect::Deposed(partition, broker) => self.deposed(partition, broker),
             Effect::Truncated(partition) => self.truncated(partition),

@@ -46,6 +46,11 @@ impl<T: Send + 'static> Task<T> {
     }
 }
 
+/// The number of threads that can run at once.
+pub(crate) fn cores() -> usize {
+    thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

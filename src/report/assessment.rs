@@ -1,85 +1,74 @@
 //! The short diagnosis of a finished run that the dashboard's end card shows for a scenario without
-//! a lesson: the report's result and cause, and the fixes that its replays confirmed.
+//! a lesson: the report's result and cause, and the fixes to try.
 
+use super::Report;
 use super::answer::Answer;
+use super::details::Details;
 use super::replays::unbound;
-use super::{Details, Report};
 use crate::compact::Sort;
-use crate::insight::fix::Fix;
 use crate::session::Session;
+use crate::session::fix::Fix;
 use crate::session::replay::fixes::Verdict;
-use crate::session::replay::{Budget, Symptom};
-use crate::text::strings::listed;
+use crate::text::strings::escaped;
 
 /// All texts are escaped.
 pub(crate) struct Assessment {
     pub(crate) result: String,
     /// The cause of the main problem, and what replays showed about it; empty without a problem.
     pub(crate) cause: String,
-    /// The fixes that helped, best first, each with its measured effects.
-    pub(crate) fixes: Vec<(Fix, String)>,
-    /// What the report says about fixes, for a run without one that helped.
+    /// The best fix of each problem first.
+    pub(crate) fixes: Vec<Proposal>,
+    /// What the report says about fixes.
     pub(crate) advice: String,
+}
+
+pub(crate) struct Proposal {
+    pub(crate) fix: Fix,
+    /// Its advice, and its effects if it was tested.
+    pub(crate) evidence: String,
 }
 
 impl Assessment {
     /// Replays the run within the default budget, as `kdrill run` does.
     pub(crate) fn of(session: &Session) -> Self {
-        let details = Details::of(session, Budget::default());
+        let details = Details::with(session, session.tested_findings());
         let answer = Answer::of(&Report::without_producer_metrics(session), &details);
-        let mut fixes: Vec<(Fix, String)> = Vec::new();
-        for problem in &details.findings.problems {
-            for trial in problem
+        let mut trials = Vec::new();
+        for problem in details.findings.leading() {
+            let useful = problem
                 .trials
                 .iter()
-                .filter(|it| it.verdict == Verdict::Helps)
-            {
-                if fixes.iter().all(|(fix, _)| *fix != trial.fix) {
-                    let effects = details.replays(problem).trial(trial, 1);
-                    fixes.push((trial.fix.clone(), unbound(&effects)));
-                }
+                .enumerate()
+                .filter(|(rank, it)| *rank == 0 || it.verdict <= Verdict::Untested);
+            trials.extend(useful.map(|(rank, trial)| (rank, problem, trial)));
+        }
+        trials.stable_sort_by_key(|&(rank, ..)| rank);
+        let mut fixes: Vec<Proposal> = Vec::new();
+        for (_, problem, trial) in trials {
+            let evidence = match trial.verdict {
+                Verdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
+                _ => unbound(&details.replays(problem).recommendation(trial, 1)),
+            };
+            if fixes.iter().all(|it| it.fix != trial.fix) {
+                fixes.push(Proposal {
+                    fix: trial.fix.clone(),
+                    evidence,
+                });
             }
         }
-        let warnings = session.insight().warnings();
-        let main = match details.findings.problems.first().map(|it| it.symptom) {
-            Some(Symptom::Warning(kind)) => {
-                warnings.all().iter().find(|it| it.kind() == Some(kind))
-            }
-            _ => None,
-        };
-        // A warning's text has the numbers of its last check.
-        let why = main.map_or_else(
-            || "Why".to_owned(),
-            |it| format!("At {:.0} s", it.last.as_seconds()),
-        );
-        let chain = match &answer.links[..] {
-            [] => None,
-            [only] => Some(format!("{why}: {only}.")),
-            [first, root] => Some(format!("{why}: {first} ← {root}.")),
-            [first, .., root] => Some(format!("{why}: {first} ← … ← {root}.")),
-        };
-        let others = warnings
-            .active()
-            .filter(|it| main.is_none_or(|main| main.name != it.name));
-        let mut active: Vec<&str> = others.map(|it| it.name).collect();
-        active.stable_sort();
-        active.dedup();
-        let cause: Vec<_> = chain
-            .into_iter()
-            .chain(answer.replays.first().cloned())
-            .collect();
+        let mut cause = answer.main.why;
+        // The dashboard has no --replay-budget to raise.
+        let is_tested = details
+            .findings
+            .leading()
+            .next()
+            .is_some_and(|it| it.explained.attribution.is_confirmed);
+        cause.extend(is_tested.then_some(answer.main.replay));
         Self {
-            result: match active[..] {
-                [] => answer.result(),
-                _ => format!(
-                    "{} Still active at the end: {}.",
-                    answer.result(),
-                    listed(&active, "and")
-                ),
-            },
+            result: answer.result,
             cause: unbound(&cause.join(" ")),
             fixes,
-            advice: unbound(&answer.fix),
+            advice: unbound(&answer.main.fix),
         }
     }
 }

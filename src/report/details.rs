@@ -11,10 +11,11 @@ use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
 use crate::insight::caveat::Caveat;
 use crate::insight::delay::{self, ServiceLatency};
+use crate::insight::triage::Symptom;
 use crate::insight::{Judgement, names};
 use crate::session::Session;
+use crate::session::replay::Budget;
 use crate::session::replay::findings::{Findings, Problem};
-use crate::session::replay::{Budget, Symptom};
 use crate::sim::view::unsent::Unsent;
 
 #[derive(Clone, Debug, Default)]
@@ -24,6 +25,11 @@ pub(crate) struct Details {
     /// Whether the scenario did not run because it does not apply to the cluster of `--on`.
     pub(super) is_skipped: bool,
     pub(super) question: String,
+    /// The closing caption of a lesson that ran as it is written.
+    pub(super) conclusion: Option<String>,
+    /// The names of producers, which keep their case at the start of a sentence.
+    pub(super) names: Vec<String>,
+
     pub(super) findings: Findings,
     pub(super) caveats: Vec<Caveat>,
     /// In the order in which the harm began.
@@ -65,9 +71,13 @@ impl Details {
 
     /// Collects the details, replaying the run within `budget`.
     pub(crate) fn of(session: &Session, budget: Budget) -> Self {
+        Self::with(session, Findings::of(session, budget))
+    }
+
+    pub(super) fn with(session: &Session, findings: Findings) -> Self {
         let config = session.simulation().config();
         let insight = session.insight();
-        let findings = Findings::of(session, budget);
+
         let diagnoses = findings.diagnoses.iter();
         let simulation = session.simulation();
         let unsent = |it| {
@@ -106,6 +116,12 @@ impl Details {
                 .collect(),
             is_known: true,
             is_skipped: false,
+            conclusion: session
+                .closing_caption()
+                .filter(|_| session.follows_its_lesson())
+                .map(str::to_owned),
+            names: config.producers.iter().map(|it| it.name.clone()).collect(),
+
             question: session.scenario().asks().to_owned(),
             findings,
         }
@@ -121,7 +137,7 @@ impl Details {
 
     pub(super) fn problem(&self, symptom: Symptom) -> Option<Replays<'_>> {
         let mut problems = self.findings.problems.iter();
-        Some(self.replays(problems.find(|problem| problem.symptom == symptom)?))
+        Some(self.replays(problems.find(|problem| problem.finding.symptom == symptom)?))
     }
 
     pub(super) fn unsent(&self) -> Unsent {

@@ -9,12 +9,12 @@ use super::Details;
 use super::model::rounded;
 use super::text::line;
 use crate::compact::Sort;
-use crate::insight::events::message::count;
 use crate::insight::names;
+use crate::insight::triage::{Class, Role, Symptom};
 use crate::insight::why::Link;
-use crate::session::replay::Symptom;
 use crate::session::replay::causes::{Attribution, Conclusion};
-use crate::session::replay::findings::{Findings, Revised};
+use crate::session::replay::chains::Revised;
+use crate::session::replay::findings::Findings;
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
 use crate::text::strings::escaped;
@@ -59,7 +59,7 @@ impl Status {
         let problem = findings
             .problems
             .iter()
-            .find(|problem| problem.symptom == symptom);
+            .find(|problem| problem.finding.symptom == symptom);
         let Some(causes) = problem.map(|problem| &problem.causes) else {
             return Self::Untested;
         };
@@ -106,7 +106,7 @@ impl Diagnosis {
             last_seconds: rounded(found.last.as_seconds()),
             chain: [&found.headline(config)]
                 .into_iter()
-                .chain(&explained.links)
+                .chain(explained.cause.links())
                 .map(Step::of)
                 .collect(),
             replay: Status::of(explained.attribution, symptom, findings),
@@ -162,7 +162,7 @@ pub(super) fn text(details: &Details) -> String {
     let mut text = String::new();
     for problem in &details.findings.problems {
         let mut chains: Vec<_> = details.diagnosis.iter().collect();
-        chains.retain(|chain| chain.symptom == problem.symptom);
+        chains.retain(|chain| chain.symptom == problem.finding.symptom);
         chains.stable_sort_by_key(|chain| Reverse(chain.records));
         for chain in chains.iter().take(CHAINS_MAX) {
             chain.write(&mut text);
@@ -170,19 +170,21 @@ pub(super) fn text(details: &Details) -> String {
         if let Some(more @ 1..) = chains.len().checked_sub(CHAINS_MAX) {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");
         }
-        if let Some(explained) = &problem.explained {
-            let what = match problem.symptom {
-                Symptom::Stuck => "stuck: pending for over 5 s at the end",
-                Symptom::Late => "late",
-                _ => "due, but never sent",
-            };
-            let headline = format!("{} {what}", count(problem.amount, "record"));
+        // Late records need their own chain only if none fared worse.
+        let is_shown =
+            problem.finding.role == Role::Problem || problem.finding.symptom.class() < Class::Delay;
+        if let Some(headline) = problem.finding.stall_text().filter(|_| is_shown) {
+            let explained = &problem.explained;
             let mut chain = vec![Step {
                 seconds: None,
                 text: headline,
             }];
-            chain.extend(explained.links.iter().map(Step::of));
-            let status = Status::of(explained.attribution, problem.symptom, &details.findings);
+            chain.extend(explained.cause.links().iter().map(Step::of));
+            let status = Status::of(
+                explained.attribution,
+                problem.finding.symptom,
+                &details.findings,
+            );
             write_chain(&mut text, &chain, status);
         } else if chains.is_empty() {
             continue;

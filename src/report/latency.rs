@@ -72,7 +72,10 @@ pub(super) fn write(text: &mut String, services: &[ServiceLatency]) {
     text.push_str("\nLatency by record, including those that failed or still wait\n");
     let mut rows = vec![["p50", "p99", "max", "late", "if over", "service"].map(str::to_owned)];
     for service in services.iter().take(ROWS_MAX) {
-        let [p50, _, p99, max] = service.quantiles.map(number::span);
+        let [p50, _, p99, max] = service.quantiles.map(|it| match service.records {
+            0 => "-".to_owned(),
+            _ => number::span(it),
+        });
         rows.push([
             p50,
             p99,

@@ -7,10 +7,10 @@ use super::text::line;
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
 use crate::insight::events::message::count;
+use crate::insight::triage::Symptom;
 use crate::insight::warning::WarningKind;
-use crate::session::replay::Symptom;
+use crate::session::faults::Fault;
 use crate::session::replay::causes::{Conclusion, Tested};
-use crate::session::replay::faults::Fault;
 use crate::session::replay::findings::Problem;
 use crate::session::replay::fixes::{Trial, UNDELIVERED, Verdict};
 use crate::text::number;
@@ -38,11 +38,52 @@ pub(super) struct Replays<'a> {
 
 /// `` `broker kill 1` at 10 s ``.
 pub(super) fn command(fault: &Fault) -> String {
+    let when = match fault.times() {
+        1 => "at".to_owned(),
+        times => format!("{times} times from"),
+    };
     format!(
-        "`{}` at {} s",
+        "`{}` {when} {} s",
         escaped(&fault.line),
         rounded(fault.at.as_seconds())
     )
+}
+
+/// `lost 144 → 0, but p99 3 ms → 5 ms`. Each change stays on one line.
+fn with_prices<'a>(effects: &[String], prices: impl Iterator<Item = &'a Change>) -> String {
+    let bound = |text: &String| text.replace(' ', BOND);
+    let effects: Vec<_> = effects.iter().map(bound).collect();
+    let prices: Vec<_> = prices.map(|it| bound(&it.text("→"))).collect();
+    match prices[..] {
+        [] => effects.join(", "),
+        _ => format!("{}, but {}", effects.join(", "), prices.join(", ")),
+    }
+}
+
+/// A lesson's suggestion, with its effect on the lesson's measure.
+pub(super) fn suggestion(trial: &Trial) -> Option<String> {
+    let [before, after] = trial.gauges.as_deref()?;
+    let effect = with_prices(
+        &[format!("{} → {}", before.shown(), after.shown())],
+        trial.prices(),
+    );
+    let text = format!(
+        "{} {}: {}",
+        trial.fix.advice(),
+        trial.fix.label(),
+        before.label()
+    );
+    Some(format!("{} {effect}.", escaped(&text)))
+}
+
+pub(super) fn capitalized(text: &str) -> String {
+    let mut characters = text.chars();
+    characters
+        .next()
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(characters)
+        .collect()
 }
 
 fn faults(tested: &[Tested]) -> Vec<usize> {
@@ -51,8 +92,11 @@ fn faults(tested: &[Tested]) -> Vec<usize> {
 
 impl Replays<'_> {
     /// `3,172 records fail`.
-    fn clause(self, amount: u64) -> String {
-        let (noun, [one, several]) = match self.problem.symptom {
+    pub(super) fn clause(self, amount: u64) -> String {
+        let (noun, [one, several]) = match self.problem.finding.symptom {
+            Symptom::Warning(WarningKind::OffsetsSkipped) => {
+                ("offset", ["is skipped", "are skipped"].map(str::to_owned))
+            }
             Symptom::Warning(kind) if amount == 0 => {
                 return format!("{} is not raised", kind.name());
             }
@@ -63,7 +107,7 @@ impl Replays<'_> {
                 return format!("{} holds for {}", kind.name(), self.value(amount));
             }
             Symptom::Expectations => ("expectation", ["fails", "fail"].map(str::to_owned)),
-            Symptom::Unsent | Symptom::Stuck | Symptom::Late => (
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => (
                 "record",
                 ["is", "are"].map(|verb| format!("{verb} {}", self.name())),
             ),
@@ -85,23 +129,26 @@ impl Replays<'_> {
     }
 
     pub(super) fn name(self) -> &'static str {
-        match self.problem.symptom {
+        match self.problem.finding.symptom {
             Symptom::Records(measure) => measure.label(),
             Symptom::Unsent => Measure::Unsent.label(),
             Symptom::Stuck => "stuck",
             Symptom::Late => Measure::Late.label(),
+            Symptom::Backlogged => Measure::Backlogged.label(),
             Symptom::Expectations => "expectations",
             Symptom::Warning(kind) => kind.name(),
         }
     }
 
     fn value(self, amount: u64) -> String {
-        match self.problem.symptom {
+        match self.problem.finding.symptom {
             Symptom::Warning(WarningKind::SkewedPartitions) if amount == 0 => "none".to_owned(),
             Symptom::Warning(WarningKind::SkewedPartitions) => {
                 format!("{:.1}x", 1.0 + amount as f64 / 100.0)
             }
-            Symptom::Warning(_) => format!("{} s", number::count(amount)),
+            Symptom::Warning(kind) if kind != WarningKind::OffsetsSkipped => {
+                format!("{} s", number::count(amount))
+            }
             _ => number::count(amount),
         }
     }
@@ -121,23 +168,11 @@ impl Replays<'_> {
     fn without(self, (fault, amount): Tested) -> String {
         let instead = match amount {
             0 => String::new(),
-            _ => format!(" instead of {}", self.value(self.problem.amount)),
+            _ => format!(" instead of {}", self.value(self.problem.finding.amount)),
         };
         let command = command(&self.faults[fault]);
         let clause = self.clause(amount);
         format!("Without {command}, {clause}{instead}.")
-    }
-
-    /// The fix for a cause that is itself a change of settings: its replay is the test.
-    pub(super) fn undo(self) -> Option<String> {
-        let mut effects = self.problem.causes.effects.iter();
-        let &(fault, amount) = effects.find(|&&(fault, _)| self.faults[fault].is_setting())?;
-        let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
-        let command = command(&self.faults[fault]);
-        Some(format!(
-            "Leave out {command}: {} {before} → {after}.",
-            self.name()
-        ))
     }
 
     pub(super) fn untested(self) -> &'static str {
@@ -222,6 +257,21 @@ impl Replays<'_> {
         })
     }
 
+    /// The one sentence that says most about the cause of the main part.
+    pub(super) fn evidence(self) -> Option<String> {
+        let causes = &self.problem.causes;
+        let own = causes
+            .effects
+            .iter()
+            .find(|&&(fault, _)| Some(fault) == self.problem.explained.attribution.fault);
+        match own {
+            Some(&own) if !matches!(causes.conclusion, Conclusion::Together(_)) => {
+                Some(self.without(own))
+            }
+            _ => self.causes().into_iter().next(),
+        }
+    }
+
     /// The conclusion, then the evidence that it does not state. Empty without a suspect fault.
     pub(super) fn causes(self) -> Vec<String> {
         let causes = &self.problem.causes;
@@ -251,60 +301,77 @@ impl Replays<'_> {
         sentences
     }
 
-    /// `` `acks=all`: lost 144 → 0, duplicated 0 → 30 ``: the target, side effects, other gains.
+    /// `` `acks=all`: lost 144 → 0, p99 3 ms → 5 ms ``: the target, side effects, other gains.
     pub(super) fn trial(self, trial: &Trial, gains_max: usize) -> String {
-        let label = escaped(&trial.fix.label());
+        let label = capitalized(&escaped(&trial.fix.label()));
         let Some(amount) = trial.amount else {
             return format!("{label} is untested: {}.", self.untested());
         };
-        let own = match self.problem.symptom {
-            Symptom::Records(measure) => Some(measure),
-            Symptom::Unsent => Some(Measure::Unsent),
-            Symptom::Late => Some(Measure::Late),
-            Symptom::Warning(WarningKind::SkewedPartitions) => Some(Measure::Skew),
-            _ => None,
+        let symptom = self.problem.finding.symptom;
+        let [before, after] = [self.problem.finding.amount, amount].map(|it| self.value(it));
+        let mut effects = vec![format!("{} {before} → {after}", self.name())];
+        // The seconds of a warning say less than the measure behind it.
+        let is_timed =
+            matches!(symptom, Symptom::Warning(kind) if kind != WarningKind::SkewedPartitions);
+        let gains = || {
+            trial
+                .changes
+                .iter()
+                .filter(|it| trial.verdict == Verdict::Helps && it.is_better())
         };
-        let [before, after] = [self.problem.amount, amount].map(|it| self.value(it));
-        let is_gain = |change: &&Change| {
-            trial.verdict == Verdict::Helps && change.is_better() && change.measure() != own
-        };
-        let is_price = |change: &&Change| match trial.verdict {
-            Verdict::Postpones => UNDELIVERED.map(Some).contains(&change.measure()),
-            verdict => verdict == Verdict::Helps,
-        };
-        let gains = trial.changes.iter().filter(is_gain).take(gains_max);
-        let others = trial
-            .regressions()
-            .filter(is_price)
-            .chain(gains)
-            .map(|change| change.text("→"));
+        let own = gains().filter(|it| is_timed && it.measure() == symptom.measure());
+        let prices = trial.regressions().filter(|it| match trial.verdict {
+            Verdict::Postpones => UNDELIVERED.map(Some).contains(&it.measure()),
+            Verdict::Helps | Verdict::Harmful => trial.prices().any(|price| price == *it),
+            _ => false,
+        });
+        let others = gains()
+            .filter(|it| it.measure() != symptom.measure())
+            .take(gains_max);
+        effects.extend(own.chain(others).map(|it| it.text("→")));
         let [failed, fail] = trial.failed_expectations;
-        let is_help = trial.verdict == Verdict::Helps;
-        let expectations =
-            (is_help && failed != fail).then(|| format!("failed expectations {failed} → {fail}"));
-        let effects = [format!("{} {before} → {after}", self.name())]
-            .into_iter()
-            .chain(others)
-            .chain(expectations);
-        let effects = effects
-            .map(|it| it.replace(' ', BOND))
-            .collect::<Vec<_>>()
-            .join(", ");
-        match (trial.verdict, trial.fix.caveat) {
-            (Verdict::Helps, _) if trial.stuck > 0 && own == Some(Measure::Failed) => {
-                let stuck = count(trial.stuck, "record");
-                format!("{label} leaves {stuck} stuck, which may fail later: {effects}.")
+        effects.extend(
+            (trial.verdict == Verdict::Helps && failed != fail)
+                .then(|| format!("failed expectations {failed} → {fail}")),
+        );
+        let effects = with_prices(&effects, prices);
+        match (trial.verdict, &trial.broken) {
+            (Verdict::Helps, _)
+                if trial.stuck > 0 && symptom == Symptom::Records(Measure::Failed) =>
+            {
+                format!(
+                    "{label}: {effects}. {} still stuck at the end may fail later.",
+                    count(trial.stuck, "record")
+                )
             }
-            (Verdict::Helps, Some(caveat)) => format!("{label}: {effects}; {caveat}."),
-            (Verdict::Helps, None) => format!("{label}: {effects}."),
+            (Verdict::Helps, _) => format!("{label}: {effects}."),
+            (Verdict::Harmful, Some(name)) => format!(
+                "{label} fails the expectation \"{}\": {effects}.",
+                escaped(name)
+            ),
+            (Verdict::Harmful, None) => format!("{label} does worse harm: {effects}."),
             (Verdict::Postpones, _) => {
-                format!("{label} mostly leaves the records undelivered: {effects}.")
+                format!("{label} leaves the records undelivered or the backlog growing: {effects}.")
             }
             (Verdict::Inconclusive, _) => {
                 format!("{label} differs no more than another seed: {effects}.")
             }
             _ => format!("{label} does not help: {effects}."),
         }
+    }
+
+    /// What to do, what a replay showed, and the price that it cannot show.
+    pub(super) fn recommendation(self, trial: &Trial, gains_max: usize) -> String {
+        let result = self.trial(trial, gains_max);
+        if trial.verdict > Verdict::Untested {
+            return result;
+        }
+        let advice = escaped(&trial.fix.advice());
+        let mut sentences = vec![advice.as_str(), &result];
+        for price in trial.fix.prices() {
+            sentences.push(price);
+        }
+        sentences.join(" ")
     }
 
     /// Writes the causes and fixes as labelled lines. `head` formats a label as a line prefix.
@@ -321,7 +388,7 @@ impl Replays<'_> {
             line(
                 text,
                 &head(if index == 0 { "Fixes" } else { "" }),
-                &self.trial(trial, GAINS_MAX),
+                &self.recommendation(trial, GAINS_MAX),
             );
             if trial.verdict == Verdict::Helps {
                 for set in trial.fix.overrides() {
@@ -371,6 +438,9 @@ impl Replays<'_> {
             json!({
                 "settings": trial.fix.settings(),
                 "set": trial.fix.overrides(),
+                "remedies": trial.fix.remedies,
+                "advice": trial.fix.advice(),
+                "prices": trial.fix.prices().collect::<Vec<_>>(),
                 "verdict": <&str>::from(trial.verdict),
                 "amount": trial.amount,
                 "changes": trial.changes,
@@ -379,7 +449,8 @@ impl Replays<'_> {
         };
         json!({
             "symptom": self.name(),
-            "amount": self.problem.amount,
+            "role": self.problem.finding.role,
+            "amount": self.problem.finding.amount,
             "conclusion": <&str>::from(&causes.conclusion),
             "causes": named,
             "without": without,

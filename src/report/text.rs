@@ -3,13 +3,12 @@
 use std::fmt::Write as _;
 
 use super::answer::Answer;
-use super::latency;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
-use super::{Details, Expected, Happening, Outcome, Report, diagnosis, warnings};
+use super::{Details, Expected, Happening, Outcome, Report, diagnosis, latency, warnings};
 use crate::insight::judge;
 use crate::insight::ledger::DuplicateCause;
-use crate::session::replay::Symptom;
+use crate::insight::triage::Symptom;
 use crate::text::number::{self, plural};
 use crate::text::strings::escaped;
 

@@ -11,9 +11,9 @@ use super::text::line;
 use crate::compact::Sort;
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::triage::Symptom;
+use crate::insight::warning::{Subject, Warning, WarningKind};
 use crate::session::Session;
-use crate::session::replay::Symptom;
 use crate::session::replay::findings::Findings;
 use crate::text::strings::escaped;
 
@@ -24,7 +24,7 @@ pub(super) struct WarningDetails {
     periods: Vec<Period>,
     times_raised: usize,
     total_seconds: f64,
-    pub(super) fix: &'static str,
+    fix: String,
     /// The command or setting at the end of the warning's causal chain.
     cause: Option<String>,
     replay: Status,
@@ -32,7 +32,7 @@ pub(super) struct WarningDetails {
     #[serde(skip)]
     fault: Option<usize>,
     #[serde(skip)]
-    pub(super) kind: Option<WarningKind>,
+    kind: Option<WarningKind>,
     /// The service of the producer that it is about.
     #[serde(skip)]
     service: Option<String>,
@@ -73,7 +73,7 @@ impl WarningDetails {
                 .collect(),
             times_raised: history.count,
             total_seconds: rounded(history.held.as_seconds()),
-            fix: warning.fix(session.simulation()),
+            fix: fix(warning, session, findings).unwrap_or_default(),
             cause: match explained.attribution.fault {
                 Some(fault) => Some(command(&findings.faults[fault])),
                 None => explained.root().map(|root| escaped(&root.text)),
@@ -92,6 +92,26 @@ impl WarningDetails {
         });
         details.collect()
     }
+}
+
+/// The tested fix of the problem that a warning belongs to, or else advice for its own cause.
+fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<String> {
+    let symptom = Symptom::Warning(warning.kind()?);
+    let own = &findings
+        .problems
+        .iter()
+        .find(|it| it.finding.symptom == symptom)?
+        .finding;
+    let part = own.part_of(warning.subject)?;
+
+    let tested = findings.leading().find_map(|it| {
+        it.tested_fix()
+            .filter(|fix| fix.relieved.contains(&symptom) && it.better_advice().is_none())
+    });
+    Some(tested.map_or_else(
+        || session.advice(own, part),
+        |it| escaped(&format!("{} Tested: {}.", it.fix.advice(), it.fix.label())),
+    ))
 }
 
 /// Adds the details to the `warnings` of a JSON report.
@@ -153,14 +173,16 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
                 );
             }
             // A fleet has the same warning many times.
-            if !fixes.contains(&details.fix) {
-                fixes.push(details.fix);
+            if !fixes.contains(&&details.fix) {
+                fixes.push(&details.fix);
                 line(text, &indent, &format!("Fix: {}", details.fix));
             }
             let kind = details.kind.filter(|kind| !kinds.contains(kind));
             kinds.extend(kind);
             let problem = kind.and_then(|kind| all.problem(Symptom::Warning(kind)));
-            let is_main = |it: &Replays<'_>| it.problem.symptom == all.findings.problems[0].symptom;
+            let is_main = |it: &Replays<'_>| {
+                it.problem.finding.symptom == all.findings.problems[0].finding.symptom
+            };
             if let Some(problem) = problem.filter(|it| is_main(it) || !it.problem.trials.is_empty())
             {
                 problem.write(text, |label| format!("{indent}{label:<9}"));

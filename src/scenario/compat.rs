@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use super::view::View;
+use super::{Loaded, Note, Overrides, Problems, Scenario, Source, open};
+use crate::compact::SortedMap;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::extension::Setup;
-
-use super::view::View;
-use super::{Loaded, Note, Overrides, Problems, Scenario, Source, open};
 
 /// Marks a [`Scenario`] that lacks part of its file.
 const INCOMPLETE: &str = "this scenario uses keys that `scenario::load` cannot return; \
@@ -90,6 +90,7 @@ impl Loaded {
                 changes: loaded.changes,
                 snapshot: loaded.snapshot,
                 optional_history: loaded.optional_history,
+                python_clients: loaded.python_clients,
                 ..Arc::new(scenario).into()
             },
             _ => Arc::new(scenario).into(),
@@ -126,6 +127,7 @@ impl From<Arc<Scenario>> for Loaded {
             changes: super::changes::Changes::default(),
             snapshot: super::snapshot::FileSnapshot::default(),
             optional_history: Vec::new(),
+            python_clients: SortedMap::new(),
             note_producers: Vec::new(),
             files: scenario.path.iter().cloned().collect(),
             scenario,

@@ -197,7 +197,7 @@ fn entry(at: SimTime, line: &str) -> String {
 }
 
 /// A time in seconds, with as many decimals as it needs.
-pub(super) fn moment(at: SimTime) -> String {
+pub(crate) fn moment(at: SimTime) -> String {
     let seconds = at.as_nanos() / NANOS_PER_SECOND;
     let nanos = at.as_nanos() % NANOS_PER_SECOND;
     if nanos == 0 {

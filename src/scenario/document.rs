@@ -186,7 +186,33 @@ impl Document {
         }
     }
 
-    fn timeline(&self) -> Vec<(SimTime, String)> {
+    /// The paths of the tables of one kind whose `key` has this text, such as `consumer.1`.
+    pub(crate) fn tables_with(&self, kind: &str, key: &str, text: &str) -> Vec<String> {
+        let tables = children(self.0.get(kind)).unwrap_or_default().into_iter();
+        let path = |(name, node): (String, &Node)| {
+            (written(&node.as_table()?.get(key)?.value) == text).then(|| format!("{kind}.{name}"))
+        };
+        tables.filter_map(path).collect()
+    }
+
+    /// The paths of the tables of one kind that have `key`.
+    pub(crate) fn tables_having(&self, kind: &str, key: &str) -> Vec<String> {
+        let tables = children(self.0.get(kind)).unwrap_or_default().into_iter();
+        tables
+            .filter_map(|(name, node)| node.as_table()?.get(key).map(|_| format!("{kind}.{name}")))
+            .collect()
+    }
+
+    /// The number of tables of one kind.
+    pub(crate) fn count(&self, kind: &str) -> usize {
+        self.0
+            .get(kind)
+            .and_then(Node::as_array)
+            .map_or(0, <[_]>::len)
+    }
+
+    /// The times and commands of `[[timeline]]`, in file order.
+    pub(crate) fn timeline(&self) -> Vec<(SimTime, String)> {
         let entries = self
             .0
             .get("timeline")

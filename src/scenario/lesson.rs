@@ -3,7 +3,6 @@
 
 use super::short_name::short;
 use crate::command::prompt::table::Change;
-use crate::insight::fix;
 use crate::insight::judge::gauge::GaugeSpec;
 
 /// The least share by which `lowers` and `raises` change a value.
@@ -75,7 +74,7 @@ impl Effect {
 impl Suggestion {
     /// The `--set` arguments that apply the suggestion.
     pub(crate) fn overrides(&self) -> Vec<String> {
-        fix::overrides(&self.changes)
+        overrides(&self.changes)
     }
 
     /// The changes without the tables that they are in, such as `acks=all`. Secrets are masked.
@@ -90,6 +89,14 @@ impl Suggestion {
         }
         settings.join(" ")
     }
+}
+
+/// The `--set` arguments for paths and their values.
+pub(crate) fn overrides(changes: &[Change]) -> Vec<String> {
+    changes
+        .iter()
+        .map(|(path, value)| format!("{path}={value}"))
+        .collect()
 }
 
 #[cfg(test)]

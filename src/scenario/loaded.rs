@@ -5,7 +5,18 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::challenge::Challenge;
+use super::changes::Changes;
+use super::document::Document;
+use super::lesson::Lesson;
+use super::served::Served;
+use super::snapshot::FileSnapshot;
+use super::sources::Sources;
+use super::view::View;
+use super::{Clients, Overrides, Problems, Scenario, Source, key_tracking, open_with};
 use crate::command::Names;
+use crate::compact::SortedMap;
+use crate::import::config::PythonClient;
 use crate::insight::caveat::Caveat;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
@@ -18,16 +29,6 @@ use crate::sim::config::{Config, HistoryDetail, Peer};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
-
-use super::challenge::Challenge;
-use super::changes::Changes;
-use super::document::Document;
-use super::lesson::Lesson;
-use super::served::Served;
-use super::snapshot::FileSnapshot;
-use super::sources::Sources;
-use super::view::View;
-use super::{Clients, Overrides, Problems, Scenario, Source, key_tracking, open_with};
 
 /// A scenario with everything that its files specify.
 #[derive(Clone, Debug)]
@@ -62,6 +63,8 @@ pub struct Loaded {
     pub(crate) caveats: Vec<Caveat>,
     /// The topics that have record history only if a command may move their keys.
     pub(super) optional_history: Vec<TopicIndex>,
+    /// By service: the library that the Java client stands in for.
+    pub(crate) python_clients: SortedMap<String, PythonClient>,
 }
 
 impl Loaded {

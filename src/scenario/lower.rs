@@ -36,7 +36,16 @@ mod version;
 
 use std::sync::Arc;
 
+use super::challenge::Challenge;
+use super::changes::Ancestry;
+use super::problem::{Findings, Problem};
+use super::read::Fields;
+use super::sources::Sources;
+use super::tree::{Place, SourceId};
+use super::view::View;
+use super::{Clients, Overrides, key_tracking};
 use crate::compact::SortedMap;
+use crate::import::config::PythonClient;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
@@ -56,14 +65,6 @@ use crate::sim::extension::groups::GroupSetup;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::challenge::Challenge;
-use super::changes::Ancestry;
-use super::problem::{Findings, Problem};
-use super::read::Fields;
-use super::sources::Sources;
-use super::tree::{Place, SourceId};
-use super::view::View;
-use super::{Clients, Overrides, key_tracking};
 use dialect::Dialect;
 
 /// The maximum total number of record keys and sampled value sizes over all producers.
@@ -86,6 +87,7 @@ pub(crate) struct Lowered {
     pub(crate) monitor: Arc<monitor::Setup>,
     pub(crate) naming: Naming,
     pub(crate) optional_history: Vec<TopicIndex>,
+    pub(crate) python_clients: SortedMap<String, PythonClient>,
     pub(crate) end: SimTime,
 }
 
@@ -124,6 +126,7 @@ struct World<'w> {
     monitor: Arc<monitor::Setup>,
     /// The clients that conditions name.
     watched_clients: Vec<Peer>,
+    python_clients: SortedMap<String, PythonClient>,
 }
 
 pub(crate) fn lower(
@@ -225,6 +228,7 @@ fn lower_run(
     focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
     Lowered {
         optional_history,
+        python_clients: world.python_clients,
         end: world.end,
         lesson,
         challenge,
@@ -284,6 +288,7 @@ impl<'w> World<'w> {
             keys: SortedMap::new(),
             monitor: Arc::default(),
             watched_clients: Vec::new(),
+            python_clients: SortedMap::new(),
         }
     }
 

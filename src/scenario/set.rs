@@ -10,11 +10,9 @@ use toml::de::{DeTable, DeValue};
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::problem::{Findings, Problem};
 use super::read::table_spec;
-use super::secrets;
-use super::short_name;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
-
+use super::{secrets, short_name};
 use crate::text::strings::{listed, nearest};
 
 /// The file name that diagnostics show for an override.
@@ -268,6 +266,23 @@ fn put_in_item(
         && spec.field(&name.text).is_none()
     {
         add_item(table, key, name);
+        return Ok(());
+    }
+    // `quota.N={…}` adds a table after the last numbered one.
+    let items = table
+        .get(&key.text)
+        .and_then(Node::as_array)
+        .unwrap_or_default();
+    if let (Merge::Replace, [number], Value::Table(_)) = (merge, rest, &node.value)
+        && number.text.parse() == Ok(items.len() + 1)
+    {
+        let place = node.place;
+        let value = Value::Array(items.iter().cloned().chain([node]).collect());
+        table.put(Entry {
+            key: key.text.clone(),
+            key_place: key.place,
+            node: Node { place, value },
+        });
         return Ok(());
     }
     let none = || {

@@ -1,7 +1,7 @@
 //! The caveats of a run, which reports, comparisons, sweep cells and the dashboard all show.
 
 use super::Session;
-use super::replay::Fault;
+use super::faults::Fault;
 use crate::command::render_action;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::scenario::document::short_time;

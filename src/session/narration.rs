@@ -126,6 +126,25 @@ impl Session {
         &self.spec.scenario.lesson
     }
 
+    /// Whether this is an unchanged lesson that has ended with all its expectations held.
+    pub(crate) fn follows_its_lesson(&self) -> bool {
+        !self.lesson().measures.is_empty()
+            && self.is_over()
+            && !self.is_live()
+            && self.lesson_changed_since().is_none()
+            && self
+                .insight
+                .judgements()
+                .iter()
+                .all(|it| it.outcome == crate::insight::Outcome::Held)
+    }
+
+    /// The caption at the end of the run.
+    pub(crate) fn closing_caption(&self) -> Option<&str> {
+        let (at, caption) = self.captions().next_back()?;
+        (at == self.end()).then_some(caption.say.as_str())
+    }
+
     /// The lesson's suggestions that this run does not have applied.
     pub(crate) fn untried_suggestions(&self) -> impl Iterator<Item = &Suggestion> {
         let scenario = &self.spec.scenario;

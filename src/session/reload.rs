@@ -50,6 +50,15 @@ impl Session {
         next
     }
 
+    /// This run in a changed scenario. With other hosts, its commands are parsed again.
+    pub(super) fn spec_for(&self, scenario: Loaded) -> RunSpec {
+        let mut spec = self.spec.clone();
+        if !scenario.has_hosts_of(&spec.scenario) {
+            (spec.attempt.log, _) = retyped(self.command_log().schedule(), &scenario.config);
+        }
+        spec.with_scenario(scenario)
+    }
+
     /// Whether the indexes in a command or a metric mean the same in both runs.
     pub(crate) fn is_aligned_with(&self, other: &Self) -> bool {
         self.spec.scenario.has_hosts_of(&other.spec.scenario)

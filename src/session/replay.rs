@@ -1,48 +1,56 @@
 //! Tests the explanations of a finished run by replaying it without a fault, or with a fix.
 //!
-//! Invariant: a replay runs in a session of its own and never changes the run that it explains.
+//! Invariants:
+//! - A replay runs in a session of its own and never changes the run that it explains.
+//! - Which replays run, and how far, depends only on counts of events, never on time or cores.
 
 pub(crate) mod causes;
-pub(crate) mod faults;
+pub(crate) mod chains;
 pub(crate) mod findings;
 pub(crate) mod fixes;
+pub(super) mod lookahead;
 pub(crate) mod offers;
+mod outcome;
 
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::str::FromStr;
 
+use super::faults::Fault;
 use super::snapshot::Effort;
 use super::until::Stride;
 use super::{Memory, Session};
-use crate::insight::Outcome as Judged;
-use crate::insight::comparison::{Measure, Summary};
-use crate::insight::judge::STUCK;
-use crate::insight::metrics::reading::{Spread, of_topic};
-use crate::insight::warning::{History, Subject, Warning, WarningKind};
-use crate::insight::why::Diagnosis;
+use crate::compact::Sort;
+use crate::insight::triage::{Symptom, Triage};
+use crate::os::task::{Task, cores};
 use crate::scenario::Loaded;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
-pub(crate) use faults::Fault;
+use outcome::{Backlogs, Outcome};
 
 /// The most snapshots kept of the run, each from just before a fault.
 const SNAPSHOTS_MAX: usize = 16;
-
 /// A replay is budgeted at the run's cost plus 1/N of it.
 const MARGIN_PARTS: u64 = 8;
+/// The events of the largest run that is replayed by default.
+const RUN_EVENTS_MAX: u64 = 12_000_000;
+/// By default, the events for the cause and the fixes of each problem. A fix can make a stalled
+/// run many times as busy, so this does not depend on the run.
+const ESSENTIAL_EVENTS: u64 = 6 * RUN_EVENTS_MAX;
+/// By default, the events for all other replays, such as those with other seeds.
+const EXTRA_EVENTS: u64 = 4_000_000;
 
-/// The engine events that all replays of one run may take together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Budget(u64);
-
-impl Budget {
-    pub(crate) const NONE: Self = Self(0);
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Budget {
+    /// Enough to test each problem of a run of up to [`RUN_EVENTS_MAX`].
+    #[default]
+    Automatic,
+    /// The engine events that all replays of one run may take together.
+    Events(u64),
 }
 
-impl Default for Budget {
-    fn default() -> Self {
-        Self(4_000_000)
-    }
+impl Budget {
+    pub(crate) const NONE: Self = Self::Events(0);
 }
 
 impl FromStr for Budget {
@@ -50,7 +58,7 @@ impl FromStr for Budget {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let (digits, factor) = match text.char_indices().next_back() {
-            _ if text == "unlimited" => return Ok(Self(u64::MAX)),
+            _ if text == "unlimited" => return Ok(Self::Events(u64::MAX)),
             Some((end, 'k')) => (&text[..end], 1_000),
             Some((end, 'M')) => (&text[..end], 1_000_000),
             _ => (text, 1),
@@ -60,26 +68,9 @@ impl FromStr for Budget {
             .ok()
             .and_then(|number: u64| number.checked_mul(factor));
         events
-            .map(Self)
+            .map(Self::Events)
             .ok_or("expected a number of events, such as 50M, or `unlimited`")
     }
-}
-
-/// A measurable problem in a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Symptom {
-    /// The number of records with one kind of harm.
-    Records(Measure),
-    /// The number of records that were due, but that `send()` never accepted.
-    Unsent,
-    /// The number of records that have been pending for [`STUCK`] at the end.
-    Stuck,
-    /// The number of failed expectations.
-    Expectations,
-    /// The number of late records.
-    Late,
-    /// The seconds for which warnings of one kind held, at least one for each.
-    Warning(WarningKind),
 }
 
 /// How a replay differs from the run.
@@ -93,69 +84,6 @@ struct Variation {
     overrides: Vec<String>,
 }
 
-/// The results of a run or replay.
-struct Outcome {
-    summary: Summary,
-    diagnoses: Vec<Diagnosis>,
-    /// The kind of each warning, and the seconds for which it held. For skewed partitions, the
-    /// percentage by which the topic's fullest partition exceeds its mean over the whole run.
-    warnings: Vec<(Option<WarningKind>, u64)>,
-    failed_expectations: u64,
-    stuck: u64,
-}
-
-impl Outcome {
-    fn of(session: &Session) -> Self {
-        let insight = session.insight();
-        let amount = |warning: &Warning, history: &History| match warning.subject {
-            Subject::Topic(topic) if warning.kind() == Some(WarningKind::SkewedPartitions) => {
-                let spread = Spread::of(of_topic(insight.partitions(), topic));
-                spread.map_or(0.0, |spread| (100.0 * (spread.max_over_mean - 1.0)).round())
-            }
-            _ => history.held.as_seconds(),
-        };
-        let warnings = insight.warnings().with_history();
-        let failed = insight
-            .judgements()
-            .iter()
-            .filter(|it| it.outcome == Judged::Failed);
-        Self {
-            summary: session.summary(),
-            diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
-            warnings: warnings
-                .map(|(it, history)| (it.kind(), (amount(it, history) as u64).max(1)))
-                .collect(),
-            failed_expectations: failed.count() as u64,
-            stuck: session
-                .simulation
-                .exact_producers()
-                .map(|it| stuck(session, it))
-                .sum(),
-        }
-    }
-
-    fn amount(&self, symptom: Symptom) -> u64 {
-        match symptom {
-            Symptom::Records(measure) => self.summary.value(measure).unwrap_or(0.0) as u64,
-            Symptom::Unsent => self.amount(Symptom::Records(Measure::Unsent)),
-            Symptom::Stuck => self.stuck,
-            Symptom::Late => self.amount(Symptom::Records(Measure::Late)),
-            Symptom::Expectations => self.failed_expectations,
-            Symptom::Warning(kind) => {
-                let of_kind = self
-                    .warnings
-                    .iter()
-                    .filter(|(other, _)| *other == Some(kind));
-                let amounts = of_kind.map(|&(_, amount)| amount);
-                match kind {
-                    WarningKind::SkewedPartitions => amounts.max().unwrap_or(0),
-                    _ => amounts.sum(),
-                }
-            }
-        }
-    }
-}
-
 /// Why a replay has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Skipped {
@@ -165,30 +93,61 @@ enum Skipped {
     Invalid,
 }
 
-/// Runs each variation once, within a limit.
+/// The part of an automatic budget that pays for a replay.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Priority {
+    Essential,
+    Extra,
+    /// Only the outcomes of earlier replays are used.
+    Known,
+}
+
+/// A replay on another thread.
+struct Running {
+    variation: Variation,
+    task: Task<Played>,
+}
+
+struct Played {
+    events: u64,
+    /// `None` if it did not reach the end.
+    outcome: Option<Outcome>,
+}
+
+/// Runs each variation once, within a budget.
 struct Replayer<'a> {
     run: &'a Session,
+    triage: &'a Triage,
     faults: Vec<Fault>,
     /// Cached outcomes. The first is that of the original run.
     outcomes: Vec<(Variation, Rc<Outcome>)>,
-    /// The unchanged run at time zero and just before each fault, taken on demand.
+    invalid: Vec<Variation>,
+    /// The unchanged run just before each fault, taken on demand.
     snapshots: Vec<Session>,
-    /// In events: the original run's cost, the replays' total so far, and the current limit.
+    budget: Budget,
+    priority: Priority,
+    /// In events: the original run's cost, the replays' total, and what is left at each priority.
     cost: u64,
     spent: u64,
-    limit: u64,
+    essential: u64,
+    extra: u64,
 }
 
 impl<'a> Replayer<'a> {
-    fn new(run: &'a Session) -> Self {
+    fn new(run: &'a Session, triage: &'a Triage, budget: Budget) -> Self {
         Self {
             run,
-            faults: run.applied_faults(),
-            outcomes: vec![(Variation::default(), Rc::new(Outcome::of(run)))],
+            triage,
+            faults: run.suspect_faults(),
+            outcomes: vec![(Variation::default(), Rc::new(Outcome::of(run, triage)))],
+            invalid: Vec::new(),
             snapshots: Vec::new(),
+            budget,
+            priority: Priority::Essential,
             cost: events(run).max(1),
             spent: 0,
-            limit: 0,
+            essential: ESSENTIAL_EVENTS,
+            extra: EXTRA_EVENTS,
         }
     }
 
@@ -196,10 +155,36 @@ impl<'a> Replayer<'a> {
         Rc::clone(&self.outcomes[0].1)
     }
 
-    /// Whether this many full replays are expected to fit in the budget.
-    fn fits_budget(&self, replays: u64) -> bool {
-        let needed = (self.cost + self.cost / MARGIN_PARTS).saturating_mul(replays);
-        self.spent.saturating_add(needed) <= self.limit
+    fn with_priority<T>(&mut self, priority: Priority, work: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = std::mem::replace(&mut self.priority, priority);
+        let result = work(self);
+        self.priority = outer;
+        result
+    }
+
+    /// The events that further replays may take.
+    const fn available(&self) -> u64 {
+        match (self.budget, self.priority) {
+            (_, Priority::Known) => 0,
+            (Budget::Events(limit), _) => limit.saturating_sub(self.spent),
+            (Budget::Automatic, _) if RUN_EVENTS_MAX < self.cost => 0,
+            (Budget::Automatic, Priority::Essential) => self.essential,
+            (Budget::Automatic, Priority::Extra) => self.extra,
+        }
+    }
+
+    const fn charge(&mut self, events: u64) {
+        self.spent += events;
+        let left = match self.priority {
+            Priority::Essential => &mut self.essential,
+            Priority::Extra | Priority::Known => &mut self.extra,
+        };
+        *left = left.saturating_sub(events);
+    }
+
+    /// How many full replays are expected to fit in the budget.
+    const fn affordable(&self) -> u64 {
+        self.available() / (self.cost + self.cost / MARGIN_PARTS)
     }
 
     fn known(&self, variation: &Variation) -> Option<Rc<Outcome>> {
@@ -207,36 +192,92 @@ impl<'a> Replayer<'a> {
         Some(Rc::clone(outcome))
     }
 
-    fn amount(&mut self, variation: Variation, symptom: Symptom) -> Option<u64> {
+    fn amount(&mut self, variation: &Variation, symptom: Symptom) -> Option<u64> {
         Some(self.replay(variation).ok()?.amount(symptom))
     }
 
-    fn replay(&mut self, variation: Variation) -> Result<Rc<Outcome>, Skipped> {
-        if let Some(outcome) = self.known(&variation) {
-            return Ok(outcome);
+    fn replay(&mut self, variation: &Variation) -> Result<Rc<Outcome>, Skipped> {
+        self.replay_all(vec![variation.clone()]);
+        if self.invalid.contains(variation) {
+            return Err(Skipped::Invalid);
         }
-        if self.spent.saturating_add(self.cost) > self.limit {
-            return Err(Skipped::Budget);
+        self.known(variation).ok_or(Skipped::Budget)
+    }
+
+    /// Runs the first variations that fit in the budget in parallel, each with an equal share of
+    /// it.
+    fn replay_all(&mut self, variations: Vec<Variation>) {
+        let most = self
+            .affordable()
+            .max((self.cost <= self.available()).into());
+        let mut due = Vec::new();
+        for it in variations {
+            if (due.len() as u64) < most
+                && self.known(&it).is_none()
+                && !self.invalid.contains(&it)
+                && !due.contains(&it)
+            {
+                due.push(it);
+            }
         }
+        let share = self.available() / due.len().max(1) as u64;
+        // The others can run while this thread takes the snapshots.
+        due.stable_sort_by_key(|it| !it.omitted.is_empty());
+        let mut running = VecDeque::new();
+        for variation in due {
+            if running.len() == cores()
+                && let Some(oldest) = running.pop_front()
+            {
+                self.finish(oldest);
+            }
+            match self.start(&variation, share) {
+                Ok(task) => running.push_back(Running { variation, task }),
+                Err(Skipped::Invalid) => self.invalid.push(variation),
+                Err(Skipped::Budget) => {}
+            }
+        }
+        for replay in running {
+            self.finish(replay);
+        }
+    }
+
+    fn finish(&mut self, Running { variation, task }: Running) {
+        if let Ok(Played { events, outcome }) = task.wait() {
+            self.charge(events);
+            self.outcomes
+                .extend(outcome.map(|it| (variation, Rc::new(it))));
+        }
+    }
+
+    fn start(&mut self, variation: &Variation, share: u64) -> Result<Task<Played>, Skipped> {
+        crate::os::interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
+        let spent = self.spent;
+        let shares_start =
+            variation.seed == 0 && variation.overrides.is_empty() && self.faults.len() > 1;
         let mut session = match variation.omitted.first() {
-            Some(&first) if variation.seed == 0 => self.before(self.faults[first].at)?,
-            _ => self.start(&variation)?,
+            Some(&first) if shares_start => self.before(self.faults[first].at, share)?,
+            _ => self.open(variation)?,
         };
-        // Only replays with the same seed and settings contribute causal chains.
-        if variation.seed > 0 || !variation.overrides.is_empty() {
+        let share = share.saturating_sub(self.spent - spent);
+        if variation.seed > 0 {
             session.insight.stop_diagnosing();
         }
         for &fault in &variation.omitted {
             session.omit(&self.faults[fault].commands);
         }
-        self.advance(&mut session, self.run.now())?;
-        session.finish();
-        let outcome = Rc::new(Outcome::of(&session));
-        self.outcomes.push((variation, Rc::clone(&outcome)));
-        Ok(outcome)
+        let end = self.run.now();
+        let culprits = self.triage.culprits.clone();
+        Ok(Task::start(move || {
+            let start = events(&session);
+            let outcome = play(&mut session, end, start.saturating_add(share), &culprits);
+            Played {
+                events: events(&session) - start,
+                outcome: outcome.ok(),
+            }
+        }))
     }
 
-    fn start(&self, variation: &Variation) -> Result<Session, Skipped> {
+    fn open(&self, variation: &Variation) -> Result<Session, Skipped> {
         let spec = &self.run.spec;
         let mut scenario = match &variation.overrides[..] {
             [] => Loaded::clone(&spec.scenario),
@@ -249,7 +290,7 @@ impl<'a> Replayer<'a> {
             scenario.edit_config(|config| config.seed = self.seed(variation.seed));
         }
         Ok(Session::start(
-            spec.with_scenario(scenario),
+            self.run.spec_for(scenario),
             Memory::ForwardsOnly,
         ))
     }
@@ -259,43 +300,48 @@ impl<'a> Replayer<'a> {
     }
 
     /// A copy of the run from before any event at time `at`.
-    fn before(&mut self, at: SimTime) -> Result<Session, Skipped> {
-        if self.snapshots.is_empty() {
-            self.snapshots.push(self.run.rerun());
-        }
-        let ahead = self
-            .faults
+    fn before(&mut self, at: SimTime, share: u64) -> Result<Session, Skipped> {
+        let earlier = self
+            .snapshots
             .iter()
-            .map(|fault| fault.at)
-            .filter(|&due| due <= at);
-        for due in ahead.collect::<Vec<_>>() {
-            let last = self.snapshots.len() - 1;
-            let stop = due - SimSpan::from_nanos(1);
-            if self.snapshots[last].now() < stop && self.snapshots.len() < SNAPSHOTS_MAX {
-                let mut session = self.snapshots[last].clone();
-                self.advance(&mut session, stop)?;
-                self.snapshots.push(session);
+            .filter(|it| it.now() < at)
+            .max_by_key(|it| it.now());
+        let mut session = earlier.map_or_else(|| self.run.rerun(), Session::clone);
+        let stop = at - SimSpan::from_nanos(1);
+        if session.now() < stop {
+            let start = events(&session);
+            let reached = advance(&mut session, stop, start.saturating_add(share));
+            self.charge(events(&session) - start);
+            reached?;
+            if self.snapshots.len() < SNAPSHOTS_MAX {
+                self.snapshots.push(session.clone());
             }
         }
-        let earlier = self.snapshots.iter().rfind(|session| session.now() < at);
-        Ok(earlier.unwrap_or(&self.snapshots[0]).clone())
-    }
-
-    /// Advances a replay and charges its events. A replay busier than the run stops at the limit.
-    fn advance(&mut self, session: &mut Session, to: SimTime) -> Result<(), Skipped> {
-        let start = events(session);
-        let most = start.saturating_add(self.limit.saturating_sub(self.spent));
-        let is_spent = |session: &Session| most < events(session);
-        let _interrupted = session.advance_until("replaying", to, Stride::Samples, &is_spent);
-        self.spent += events(session) - start;
-        (to <= session.now()).then_some(()).ok_or(Skipped::Budget)
+        Ok(session)
     }
 }
 
-fn stuck(session: &Session, producer: ProducerIndex) -> u64 {
-    let simulation = session.simulation();
-    let limit = simulation.client_settings(producer).linger() + STUCK;
-    simulation.records_waiting(producer, limit)
+/// Plays a replay to `end`, unless it passes `events_max`.
+fn play(
+    session: &mut Session,
+    end: SimTime,
+    events_max: u64,
+    culprits: &[ProducerIndex],
+) -> Result<Outcome, Skipped> {
+    advance(session, Backlogs::start(end), events_max)?;
+    let backlogs = Backlogs::of(session);
+    advance(session, end, events_max)?;
+    session.finish();
+    Ok(Outcome::of_replay(session, &backlogs, culprits))
+}
+
+fn advance(session: &mut Session, to: SimTime, events_max: u64) -> Result<(), Skipped> {
+    let is_spent = |session: &Session| events_max < events(session);
+    let _interrupted = session.advance_until("replaying", to, Stride::Samples, &is_spent);
+    if session.now() < to.min(session.end()) {
+        return Err(Skipped::Budget);
+    }
+    Ok(())
 }
 
 fn events(session: &Session) -> u64 {

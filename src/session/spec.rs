@@ -66,6 +66,13 @@ impl RunSpec {
         scenario.prepared_for(&typed, &config)
     }
 
+    /// A quick test, which takes a scenario that was loaded again for another one.
+    pub(super) fn is_same_run(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.scenario, &other.scenario)
+            && self.omitted == other.omitted
+            && self.attempt.log.schedule() == other.attempt.log.schedule()
+    }
+
     pub(super) fn omits(&self, at: SimTime, operation: &Operation) -> bool {
         self.omitted
             .iter()

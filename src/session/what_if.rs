@@ -4,7 +4,8 @@ pub(crate) mod keys;
 
 use std::sync::Arc;
 
-use super::replay::faults::Fault;
+use super::faults::Fault;
+use super::fix::Fix;
 use super::{Memory, Session};
 use crate::command::prompt::table::Change;
 use crate::command::{self, CommandProblem};
@@ -207,6 +208,21 @@ impl Session {
                     )
                 })
         })
+    }
+
+    /// The same run from the start, with a fix. Unlike a typed what-if, it may add clients.
+    pub(crate) fn what_if_fixed(&self, fix: &Fix) -> Result<Self, CommandProblem> {
+        self.reopen_unchanged()?;
+        let scenario = self
+            .spec
+            .scenario
+            .with_sets(&scenario::lesson::overrides(&fix.changes))
+            .map_err(|it| first_problem(&it))?;
+        let mut spec = self.spec_for(scenario);
+        spec.omitted
+            .extend(fix.omitted.iter().flat_map(|it| it.commands.clone()));
+        spec.what_ifs.push(fix.settings());
+        Ok(self.successor(spec, Memory::Snapshots))
     }
 
     /// The same run from the start, without a fault.

@@ -451,6 +451,7 @@ impl Producer {
         ctx: &mut Context<'_>,
         micro_records_per_second: u64,
     ) -> Result<(), &'static str> {
+        self.time_backlog(ctx);
         let application = self
             .application
             .as_mut()

@@ -29,7 +29,8 @@ use tokio::time::Instant;
 
 use crate::command::prompt::table::RehearsalCommand;
 use crate::command::screen::Branch;
-use crate::insight::why::{Link, with_diagnoses};
+use crate::insight::triage;
+use crate::insight::why::Link;
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
@@ -40,9 +41,8 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::frontend::input::signals;
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::panel::partitions::key_map;
-use crate::tui::render::cue;
-use crate::tui::render::draw;
 use crate::tui::render::scene::{Scene, ask_for_series};
+use crate::tui::render::{cue, draw};
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
@@ -326,7 +326,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
             }
             let simulation = run.session.simulation();
             let insight = run.session.insight();
-            let mut chains = with_diagnoses(question, simulation, insight);
+            let mut chains = triage::explain(question, simulation, insight);
             if run.model.focus == Pane::Partitions && chains.is_empty() {
                 let finding = key_map::finding(&run.scene());
                 chains.extend(finding.map(|text| vec![Link { at: None, text }]));

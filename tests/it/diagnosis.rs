@@ -2,6 +2,8 @@
 //! setting.
 
 mod decoys;
+mod library;
+mod remedies;
 mod replays;
 
 use kdrill::scenario::{Overrides, Source, open};
@@ -250,7 +252,7 @@ fn why_at(file: &str, at: f64) -> String {
 fn an_awaited_send_is_traced_to_its_linger() {
     let why = why_at("awaited-linger.toml", 15.5);
     assert!(
-        why.contains("linger.ms=1000") && why.contains("lower linger.ms"),
+        why.contains("linger.ms=1000") && why.contains("cannot fill"),
         "{why}"
     );
     assert!(

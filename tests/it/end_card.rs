@@ -210,7 +210,7 @@ fn a_scenario_without_a_lesson_gets_the_fixes_that_replays_confirm() {
         .type_in("E")
         .lacks("Wait for the replicas")
         .shows("Try acks=all")
-        .shows("Tested in a replay")
+        .shows("lost 144 → 0")
         .press(&[ENTER]);
     let [before, after] = shown(&stage.text(), "lost").unwrap();
     assert!(before > 0.0 && after <= 0.0);
@@ -219,6 +219,36 @@ fn a_scenario_without_a_lesson_gets_the_fixes_that_replays_confirm() {
         .type_in("E")
         .shows("none harmed")
         .lacks("Try ");
+}
+
+#[test]
+fn enter_tries_a_fix_that_adds_consumers_or_leaves_out_a_fault() {
+    let base = "scenario = { title = 't', duration = '40s' }\ncluster.brokers = 1\n\
+        topic = [{ name = 't', partitions = 4 }]\n\
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 1000 }] }]\n";
+    for (rest, choice, measure) in [
+        (
+            "consumer = [{ group = 'g', topic = 't', rate = 400 }]",
+            "Try members=4",
+            "lag",
+        ),
+        (
+            "timeline = [{ at = '5s', do = 'link cut p 1 --for 9s' }]",
+            "Try without link cut",
+            "p99",
+        ),
+    ] {
+        // The second Enter replaces the first what-if, so it has the same baseline.
+        let stage = own(&format!("{base}{rest}"))
+            .type_in("E")
+            .shows(choice)
+            .press(&[ENTER]);
+        let [before, after] =
+            shown(&stage.text(), measure).unwrap_or_else(|| panic!("{}", stage.text()));
+        assert!(2.0 * after < before, "{}", stage.text());
+        let again = stage.press(&[ENTER]).shows("(shown)");
+        assert_eq!(shown(&again.text(), measure), Some([before, after]));
+    }
 }
 
 #[test]

@@ -196,6 +196,24 @@ fn a_rate_step_at_max_leaves_no_records_unsent() {
 /// One thread waits for each acknowledgement, so only one record is in the client during the pause.
 /// The 59 that arrive in its first 5.9 s are late before `send()`, and a few more while they drain.
 #[test]
+fn a_backlog_counts_as_late_although_it_is_discarded_or_waits_behind_retries() {
+    let open = FREEZE.replace("rate = 1000", "rate = 1000, pacing = 'open'");
+    let late = |report: &Value| report["record_latency"]["app"]["records_late_before_send"].clone();
+    // One batch fills the buffer, so records wait from 20 s, and are late 0.11 s after that.
+    let tiny = "--set producer.app.config.buffer.memory=16384";
+    for command in ["rate app 0", "producer crash app"] {
+        let added = format!("{tiny} --set \"timeline.2={{at='25s', do='{command}'}}\"");
+        assert_near(&late(&report(&open, &added)), 4_890.0);
+    }
+    let retried = report(
+        &open,
+        &format!("{tiny} --set max.block.ms=0 --set producer.app.load.1.on-refused=retry"),
+    );
+    assert!(late(&retried).as_u64() >= Some(5_890));
+    assert_near(&retried["totals"]["records_acked"], 60_000.0);
+}
+
+#[test]
 fn the_backlog_of_an_open_load_is_named_beside_its_latency() {
     let load = "rate = 10, pacing = 'open', await = 'each'";
     let expect = "expect = [{ metric = 'producer.app.kdrill-record-latency-p99-ms', below = 100 }]";

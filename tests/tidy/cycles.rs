@@ -214,7 +214,7 @@ fn the_parts_of_insight_have_no_cycle() {
     report(&cycles(&graph));
     assert_eq!(
         readers,
-        ["comparison", "compat", "queries", "why"],
+        ["comparison", "compat", "queries", "triage", "why"],
         "see src/insight.rs"
     );
 }

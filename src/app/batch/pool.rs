@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 
 use crate::os::progress::STACK_BYTES;
+use crate::os::task::cores;
 
 /// The number of concurrent runs, and the flag that stops them early.
 #[derive(Clone, Copy, Debug)]
@@ -16,7 +17,6 @@ pub(crate) struct Pool<'a> {
 
 /// The requested number of jobs, or one per core.
 pub(crate) fn jobs(requested: Option<u16>) -> usize {
-    let cores = || thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get);
     requested.map_or_else(cores, usize::from)
 }
 

@@ -66,7 +66,7 @@ pub struct RunOptions {
     #[command(flatten)]
     pub(crate) cluster: ClusterOptions,
     /// Engine events for the replays that test a report's causes and fixes: a number such as 50M,
-    /// 0 or unlimited; 4M by default. Implies --headless.
+    /// 0 or unlimited. By default, a run of up to 12M events is tested. Implies --headless.
     #[arg(long, value_name = "EVENTS")]
     pub(crate) replay_budget: Option<Budget>,
 }

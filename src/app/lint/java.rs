@@ -6,6 +6,7 @@ use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
+use crate::remedy::Remedy;
 
 /// The limit when counting the records that fit into a batch.
 const RECORDS_MAX: u32 = 1_000_000;
@@ -126,9 +127,12 @@ fn partitions(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning
     let share = open as f64 / settings.buffer_memory as f64;
     let most = settings.buffer_memory / batch;
     let warning = if share > 0.5 {
-        " Open batches alone use most of the pool: lower batch.size or raise buffer.memory."
+        format!(
+            " Open batches alone use most of the pool. {}",
+            Remedy::SmallerBatches.plain_advice()
+        )
     } else {
-        ""
+        String::new()
     };
     let text = format!(
         "one open batch for each of {} partitions uses {} ({:.1} % of the pool); {most} \

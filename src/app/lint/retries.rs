@@ -1,6 +1,7 @@
 //! What `retries` and the backoff mean in time and attempts, for either client library.
 
 use super::{Meaning, meaning, span};
+use crate::remedy::Remedy;
 
 /// After this many retries, every backoff has reached its maximum.
 const DOUBLINGS_MAX: u32 = 64;
@@ -53,9 +54,10 @@ impl Retries<'_> {
         };
         let advice = match self.expiry_key {
             Some(key) => format!(
-                ", although {key} is {}. {counted} To outlast a broker failure, set \
-                 retries=2147483647 and limit the time with {key}",
+                ", although {key} is {}. {counted} {} Set {}",
                 span(self.expiry),
+                Remedy::Retry.plain_advice(),
+                Remedy::Retry.settings().join(" "),
             ),
             None => format!(". {counted} To outlast a broker failure, raise retries"),
         };

@@ -13,7 +13,7 @@ use crate::rehearsal::{Mode, Rehearsal, Verdict};
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::transplant::{Host, Incident, Victims};
 use crate::scenario::{self, Loaded, Overrides, Problem, Source};
-use crate::session::replay::Fault;
+use crate::session::faults::Fault;
 use crate::session::{Memory, Session};
 use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;

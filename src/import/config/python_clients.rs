@@ -68,6 +68,19 @@ impl PythonClient {
         matches!(self, Self::KafkaPython(it) if it.unwrap_or(ASSUMED_RELEASE) < release)
     }
 
+    /// Its id in the catalogue of `explain`.
+    pub(crate) const fn id(self) -> &'static str {
+        match self {
+            Self::KafkaPython(_) => "kafka-python",
+            Self::Aiokafka => "aiokafka",
+        }
+    }
+
+    /// Whether it has no delivery timeout, so that the request timeout expires its batches.
+    pub(crate) fn expires_with_request(self) -> bool {
+        self == Self::Aiokafka || self.is_before(2, 2, 0)
+    }
+
     /// A note on the behaviour that the Java client's settings cannot reproduce.
     fn differences(self) -> String {
         let own = if self == Self::Aiokafka {

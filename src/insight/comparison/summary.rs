@@ -172,6 +172,11 @@ impl Summary {
             let latency = insight.record_latency(simulation, [producer]);
             self.add(
                 subject,
+                Measure::BacklogWait,
+                Some(latency.backlog.max.as_seconds()),
+            );
+            self.add(
+                subject,
                 Measure::Latency,
                 latency.quantile(0.99).map(SimSpan::as_seconds),
             );

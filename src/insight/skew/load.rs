@@ -190,10 +190,16 @@ impl Reason {
                 cause.text_for(hot.topic, simulation),
                 "real client's choice".to_owned(),
             ),
-            (Cause::FewKeys(1), _) if placers(config, hot.topic).any(is_empty) => (
-                "every key is empty, and is hashed like any other".to_owned(),
-                "every key is empty".to_owned(),
-            ),
+            (Cause::FewKeys(1), _)
+                if placers(config, hot.topic)
+                    .filter(|it| it.first_key().is_some())
+                    .all(is_empty) =>
+            {
+                (
+                    "every key is empty, and is hashed like any other".to_owned(),
+                    "every key is empty".to_owned(),
+                )
+            }
             (Cause::Hashing | Cause::Chance, Some((producer, known))) => {
                 let name = names::producer(config, producer);
                 let brief = format!("{name} knows {known} of {count} partitions");

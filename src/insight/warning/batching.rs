@@ -6,6 +6,7 @@ use crate::insight::names::linger_setting;
 use crate::sim::config::{AwaitAcks, ClientConfig, TransactionEnd};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
+use crate::sim::view::ThreadState;
 use crate::text::number;
 
 /// A batch with fewer records than this is tiny.
@@ -119,7 +120,16 @@ fn size_limit(client: &ClientConfig, records: f64, bytes: f64) -> Option<&'stati
 
 /// Batches hold hardly more than one record, and that limits the producer or loads the brokers.
 pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    let (_, _, name) = checkup.producer(producer)?;
+    let (view, _, name) = checkup.producer(producer)?;
+    // The window outlasts the application's last send.
+    let has_script = !checkup.config().producers[producer.index()]
+        .script
+        .is_empty();
+    if (view.rate_asked == 0.0 && !has_script)
+        || view.threads.iter().all(|it| it.state == ThreadState::Done)
+    {
+        return None;
+    }
     let batches = match Batches::of(producer, checkup) {
         Ok(batches) if TINY_RECORDS <= batches.records => return None,
         Ok(batches) => batches,
@@ -138,7 +148,7 @@ pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     }
     let loads = &checkup.config().producers[producer.index()].loads;
     let commits_each = |ends| matches!(ends, TransactionEnd::Records(..=2));
-    let advice = if loads.is_empty() || loads.iter().any(|it| it.await_acks != AwaitAcks::None) {
+    let advice = if loads.iter().all(|it| it.await_acks != AwaitAcks::None) {
         "and waits for them: send asynchronously".to_owned()
     } else if loads
         .iter()

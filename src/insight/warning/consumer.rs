@@ -1,10 +1,19 @@
-//! Warning checks for consumer groups: growing lag, idle members and stalled rebalances.
+//! Warning checks for consumer groups: lag, skipped offsets, and idle, slow or stalled members.
 
 use super::group_evidence::GroupEvidence;
 use super::{Checkup, Verdict, records_per_second};
+use crate::compact::SortedMap;
+use crate::insight::events::message::count;
+use crate::insight::finding::Observed;
 use crate::insight::names;
-use crate::sim::ids::GroupIndex;
-use crate::sim::view::{GroupState, GroupView, LoopState, ProcessState};
+use crate::kafka::settings::OffsetReset;
+use crate::sim::Simulation;
+use crate::sim::fact::{Fact, MemberLoss, Stamped};
+use crate::sim::ids::{ConsumerIndex, GroupIndex};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{
+    GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
+};
 use crate::text::number::{self, plural};
 
 /// Seconds over which unread records must grow without a break.
@@ -38,7 +47,8 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
         return Some(Verdict::Unsure);
     }
     let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
-    if grown == 0 || grown < enough || !evidence.grew_every_second(GROWS_SECONDS) {
+    let is_steady = enough <= grown && evidence.grew_every_second(GROWS_SECONDS);
+    if grown == 0 || !(is_steady || evidence.trends_up(enough.max(GROWS_RECORDS / 10))) {
         return None;
     }
     let rate = |records: u64| records_per_second(records as f64 / GROWS_SECONDS as f64);
@@ -101,4 +111,119 @@ pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Opti
         evidence.unstable_seconds,
         view.state.name(),
     )))
+}
+
+/// The offsets that a group has passed over without reading them, and why.
+pub(crate) fn skipped_text(group: &GroupView, simulation: &Simulation) -> Option<String> {
+    let config = simulation.config();
+
+    let mut offsets = 0;
+    let mut is_added = false;
+    let mut is_deleted = false;
+    for &GroupPartitionView { partition, .. } in &group.partitions {
+        let skipped = simulation.skipped(group.index, partition);
+        is_added |= skipped.at_start > 0;
+        offsets += skipped.total();
+        let log_start = || simulation.partition_state(partition).log_start_offset;
+        is_deleted = is_deleted
+            || skipped
+                .gaps
+                .last()
+                .is_some_and(|gap| gap.start < log_start());
+    }
+    if offsets == 0 {
+        return None;
+    }
+    let member = config.consumers.iter().find(|it| it.group == group.index)?;
+    let reset = match member.settings.offset_reset {
+        OffsetReset::Earliest => " (auto.offset.reset=earliest)",
+        OffsetReset::Latest => " (auto.offset.reset=latest)",
+        OffsetReset::None => "",
+    };
+    let skipped = format!("{} skipped", count(offsets, "offset"));
+    Some(match (is_deleted, is_added) {
+        (true, _) => format!("{skipped} after unread records were deleted{reset}"),
+        (false, true) => format!("{skipped} in added partitions{reset}"),
+        (false, false) => skipped,
+    })
+}
+
+pub(super) fn offsets_skipped(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, _, name) = view_of(group, checkup)?;
+    checkup.occasionally(|| {
+        Some(format!(
+            "group {name} has {}",
+            skipped_text(view, checkup.simulation)?
+        ))
+    })
+}
+
+pub(super) fn poll_interval_exceeded(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    Some(Verdict::Raised(
+        checkup
+            .evidence
+            .poll_timeouts
+            .recent(group, checkup.simulation)?
+            .text,
+    ))
+}
+
+/// A member counts as failing for this many `max.poll.interval.ms` after it exceeded that.
+const POLL_INTERVALS: u64 = 2;
+
+/// The consumers whose present process has exceeded `max.poll.interval.ms`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PollTimeouts(SortedMap<ConsumerIndex, PollTimeout>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct PollTimeout {
+    times: u64,
+    last: SimTime,
+}
+
+impl PollTimeouts {
+    pub(super) fn observe(&mut self, stamped: &Stamped) {
+        match stamped.fact {
+            // A new process may have another limit.
+            Fact::ConsumerStarted { consumer } => {
+                self.0.remove(&consumer);
+            }
+            Fact::MemberLeft {
+                consumer,
+                why: MemberLoss::PollInterval,
+            } => {
+                let timeout = self.0.entry(consumer).or_default();
+                timeout.times += 1;
+                timeout.last = stamped.at;
+            }
+            _ => {}
+        }
+    }
+
+    /// A running member that has recently left this group.
+    pub(crate) fn recent(&self, group: GroupIndex, simulation: &Simulation) -> Option<Observed> {
+        let config = simulation.config();
+        let mut members = self
+            .0
+            .iter()
+            .filter(|(it, _)| config.consumers[it.index()].group == group);
+        members.find_map(|(&member, &PollTimeout { times, last })| {
+            let view = simulation.consumer(member);
+            let limit_ms = config.consumers[member.index()]
+                .settings
+                .max_poll_interval_ms;
+            let is_recent = view.stage == MemberStage::Unjoined
+                || simulation.now().since(last)
+                    <= SimSpan::from_millis(limit_ms).times(POLL_INTERVALS);
+            (view.state == ProcessState::Running && is_recent).then(|| Observed {
+                at: Some(last),
+                text: format!(
+                    "{} has left the group {} for exceeding max.poll.interval.ms ({limit_ms} ms)",
+                    names::consumer(config, member),
+                    plural(times, "once", &count(times, "time"))
+                ),
+                seen: None,
+            })
+        })
+    }
 }

@@ -3,6 +3,8 @@
 
 use std::collections::VecDeque;
 
+use super::consumer::PollTimeouts;
+use super::replication::Moves;
 use crate::compact::SortedSet;
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::obstacle;
@@ -30,6 +32,8 @@ pub(crate) struct Evidence {
     groups: Vec<GroupEvidence>,
     pub(super) rebalances: RebalanceEvidence,
     pub(super) aborts: AbortEvidence,
+    pub(crate) moves: Moves,
+    pub(crate) poll_timeouts: PollTimeouts,
     /// The first sample of the present second.
     second: Option<SimTime>,
     groups_noted: Option<SimTime>,
@@ -80,6 +84,8 @@ impl Evidence {
             groups: Vec::new(),
             rebalances: RebalanceEvidence::default(),
             aborts: AbortEvidence::default(),
+            poll_timeouts: PollTimeouts::default(),
+            moves: Moves::default(),
             second: None,
             groups_noted: None,
             previous_second: SimTime::ZERO,
@@ -135,6 +141,7 @@ impl Evidence {
     pub(crate) fn observe(&mut self, stamped: &Stamped) {
         self.rebalances.observe(stamped);
         self.aborts.observe(stamped);
+        self.poll_timeouts.observe(stamped);
         if let Some((producer, _)) = producer_of(&stamped.fact).zip(exception_of(&stamped.fact))
             && let Some(evidence) = self.producers.get_mut(producer.index())
         {

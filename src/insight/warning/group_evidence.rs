@@ -5,10 +5,13 @@ use std::collections::VecDeque;
 use super::evidence::SECONDS;
 use crate::sim::view::{GroupPartitionView, GroupState, GroupView};
 
+/// The windows of [`SECONDS`] that show a trend.
+const TREND_WINDOWS: usize = 3;
+
 /// The recent history of one group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct GroupEvidence {
-    /// At each of the last checkups, oldest first; [`SECONDS`] + 1 at most.
+    /// At each of the last checkups, oldest first.
     seconds: VecDeque<Reads>,
     /// Checkups in a row at which it had members and no stable generation.
     pub(super) unstable_seconds: u64,
@@ -37,7 +40,7 @@ impl GroupEvidence {
         let is_unjoined = view.state != GroupState::Stable && 0 < reads.written;
         let has_read = self.seconds.back().map(read) != Some(read(&reads));
         self.is_stuck = is_unjoined || (0 < reads.unread && !has_read);
-        if self.seconds.len() > SECONDS {
+        if self.seconds.len() >= TREND_WINDOWS * SECONDS {
             self.seconds.pop_front();
         }
         self.seconds.push_back(reads);
@@ -54,6 +57,22 @@ impl GroupEvidence {
         let last = self.seconds.len().checked_sub(1)?;
         let first = last.checked_sub(seconds)?;
         Some((self.seconds[first], self.seconds[last]))
+    }
+
+    /// Whether the least number of unread records rose by `step` from window to window. Large polls
+    /// hide that from one second to the next.
+    pub(super) fn trends_up(&self, step: u64) -> bool {
+        let least = |window: usize| {
+            self.seconds
+                .iter()
+                .skip(window * SECONDS)
+                .take(SECONDS)
+                .map(|it| it.unread)
+                .min()
+                .unwrap_or(0)
+        };
+        self.seconds.len() == TREND_WINDOWS * SECONDS
+            && (1..TREND_WINDOWS).all(|it| least(it - 1) + step <= least(it))
     }
 
     /// Whether the unread records grew in each of the last `seconds` seconds.

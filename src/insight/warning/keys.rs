@@ -1,9 +1,12 @@
-//! Warning checks for keys that are split over partitions or consumed out of order. They apply to
-//! topics whose records are tracked individually.
+//! Warning checks for keys: split over partitions, serialized or placed inconsistently, consumed
+//! out of order, or sent twice.
 
 use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::placing::Placer;
+use crate::insight::placing::family::deserialized;
+use crate::insight::placing::key_map::{Finding, KeyScope, Placements, join, keyed_loads};
+use crate::insight::{names, repeats, skew};
 use crate::sim::ids::{GroupIndex, TopicIndex};
 
 /// Records of one key are on several partitions.
@@ -39,4 +42,108 @@ pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Op
         names::partition(config, first.partition),
         first.overtaken_on.name().number,
     )))
+}
+
+/// The first sampled key with this finding, as the key map shows it. Without a topic, those of a
+/// join are examined.
+fn key_with(
+    is_match: fn(Finding) -> bool,
+    topic: Option<TopicIndex>,
+    checkup: &Checkup<'_>,
+) -> Option<String> {
+    let scope = KeyScope {
+        simulation: checkup.simulation,
+        original: checkup.config(),
+        topic,
+        is_secret: false,
+        is_fleet: false,
+    };
+    let rows = Placements::read(scope, &|_| true).rows;
+    let row = rows.iter().find(|it| is_match(it.finding))?;
+    Some(skew::shown(&row.name))
+}
+
+pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    checkup.occasionally(|| {
+        let config = checkup.config();
+        let serializer = |load: &Placer<'_>| Some(deserialized(load.first_key()?).0);
+        let mut loads = keyed_loads(config, topic);
+        let one = loads.next()?;
+        let other = loads.find(|it| serializer(it) != serializer(&one))?;
+        let key = key_with(
+            |it| matches!(it, Finding::Serialized(_)),
+            Some(topic),
+            checkup,
+        )?;
+        Some(format!(
+            "producers {} and {} use different serializers for key {key} of topic {}, so Kafka \
+             partitions and compacts it as different keys",
+            names::producer(config, one.producer),
+            names::producer(config, other.producer),
+            names::topic(config, topic)
+        ))
+    })
+}
+
+pub(super) fn not_co_partitioned(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let config = checkup.config();
+    let member = checkup.simulation.members_of(group).next()?;
+    if config.consumers[member.index()].topics.len() < 2 {
+        return None;
+    }
+    checkup.occasionally(|| {
+        let (_, topics) = join(config).filter(|(reader, _)| *reader == group)?;
+        let key = key_with(|it| it == Finding::Unaligned, None, checkup)?;
+        let [one, other] = topics.map(|it| names::topic(config, it));
+        Some(format!(
+            "topics {one} and {other} are not co-partitioned: their producers put key {key} on \
+             different partitions, so a join in group {} would miss it",
+            names::group(config, group)
+        ))
+    })
+}
+
+pub(super) fn salted_compacted(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    if !checkup
+        .simulation
+        .topic_settings(topic)?
+        .cleanup_policy
+        .compacts()
+    {
+        return None;
+    }
+    checkup.occasionally(|| {
+        let key = key_with(|it| matches!(it, Finding::Salted(_)), Some(topic), checkup)?;
+        Some(format!(
+            "key {key} of compacted topic {} is salted: compaction keeps a value for each salt, \
+             and readers cannot tell which is the latest",
+            names::topic(checkup.config(), topic)
+        ))
+    })
+}
+
+pub(super) fn repeated_records(checkup: &Checkup<'_>) -> Option<Verdict> {
+    checkup.occasionally(|| {
+        let config = checkup.config();
+        // Only scripted records have a value to compare.
+        if config.producers.iter().all(|it| it.script.is_empty()) {
+            return None;
+        }
+        let mut all = checkup.partitions.iter().flat_map(|it| {
+            repeats::find(
+                checkup.simulation,
+                it.index,
+                it.log_start_offset..it.last_stable_offset,
+            )
+        });
+        let repeat = all.find(|it| it.has_value && it.is_new_session)?;
+        Some(format!(
+            "{} sent key {} with a value that {} already had at offset {}: idempotence does not \
+             cover another instance or a restart",
+            names::producer(config, repeat.producer),
+            skew::shown(repeat.key),
+            names::partition(config, repeat.partition),
+            repeat.original
+        ))
+    })
 }

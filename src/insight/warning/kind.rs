@@ -6,6 +6,7 @@ use strum::VariantArray;
 use super::table::{DEFINITIONS, WarningKind};
 use super::{Checkup, Scope, Subject, Verdict};
 use crate::insight::finding::Observed;
+use crate::remedy::Remedy;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
@@ -15,9 +16,8 @@ pub(crate) struct Definition {
     pub(crate) summary: &'static str,
     #[cfg(test)]
     pub(super) trigger: &'static str,
-    pub(super) fix: &'static str,
-    /// Replaces `fix` for a librdkafka producer, unless it is empty.
-    pub(super) rdkafka_fix: &'static str,
+    /// For the condition itself. Those for its cause come first.
+    pub(crate) remedies: &'static [Remedy],
     /// Where a finding's `why` chain ends if no command caused it.
     pub(crate) cause: &'static str,
 }
@@ -94,21 +94,16 @@ impl WarningKind {
 pub(crate) fn reference() -> String {
     let rows = WarningKind::VARIANTS.iter().map(|kind| {
         let Definition {
-            trigger,
-            fix,
-            rdkafka_fix,
-            ..
+            trigger, remedies, ..
         } = kind.definition();
-        let fix = match *rdkafka_fix {
-            "" => (*fix).to_owned(),
-            _ => format!("Java: {fix} librdkafka: {rdkafka_fix}"),
-        };
+        let fix = crate::remedy::alternatives(remedies);
         format!("| `{}` | {trigger} | {fix} |\n", kind.name())
     });
     format!(
         "# Warnings\n\n\
          kdrill checks these conditions once per simulated second. A warning is active while \
-         its condition holds,\nand stays in the report afterwards.\n\n\
+         its condition holds,\nand stays in the report afterwards. There, its fix \
+         follows its cause; the table has the general ones.\n\n\
          | Warning | Trigger | Fix |\n|---|---|---|\n{}",
         rows.collect::<Vec<_>>().concat()
     )

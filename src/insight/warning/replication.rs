@@ -1,20 +1,13 @@
 //! Warning checks for partitions that are offline or below `min.insync.replicas`.
 
 use super::{Checkup, Verdict};
+use crate::compact::SortedMap;
+use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::Simulation;
-use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
-
-pub(super) const TOO_FEW_REPLICAS_FIX: &str = "Raise the replication factor above \
-    `min.insync.replicas`, or lower the minimum. From Kafka 3.7, brokers cap it at the factor.";
-
-/// Whether a topic would be under min ISR even with all its replicas in sync.
-pub(super) fn has_too_few_replicas(topic: TopicIndex, simulation: &Simulation) -> bool {
-    let first = simulation.find_partition(TopicPartition { topic, number: 0 });
-    let first = first.map(|partition| simulation.partition_state(partition));
-    first.is_some_and(|partition| partition.replicas.len() < partition.min_isr)
-}
 
 /// A partition has no leader (Kafka's `OfflinePartitionsCount`).
 pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
@@ -77,4 +70,57 @@ pub(in crate::insight) fn leader_candidates(partition: &PartitionView) -> Vec<Br
     }
     candidates.retain(|it| partition.replicas.contains(it));
     candidates
+}
+
+/// How long new replicas may fail to gain on their leaders.
+const MOVE_STALLED: SimSpan = SimSpan::from_seconds(30);
+
+/// The progress of each topic's reassignments.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Moves(SortedMap<TopicIndex, Move>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Move {
+    /// The new replicas, and the records that they lack.
+    replicas: usize,
+    lag: u64,
+    /// The lowest lag of these replicas so far, and its time.
+    least: u64,
+    since: SimTime,
+}
+
+impl Moves {
+    pub(crate) fn note(&mut self, partitions: &[PartitionView], simulation: &Simulation) {
+        let earlier = std::mem::take(&mut self.0);
+        for view in partitions.iter().filter(|it| !it.adding.is_empty()) {
+            let progress = self.0.entry(view.topic).or_default();
+            for replica in simulation
+                .log_view(view.index)
+                .replicas()
+                .filter(|it| view.adding.contains(&it.broker) && !view.isr.contains(&it.broker))
+            {
+                progress.replicas += 1;
+                progress.lag += view.log_end_offset.saturating_sub(replica.end_offset);
+            }
+        }
+        for (topic, progress) in self.0.iter_mut() {
+            let best = earlier
+                .get(topic)
+                .filter(|it| it.replicas == progress.replicas && it.least <= progress.lag);
+            progress.least = best.map_or(progress.lag, |it| it.least);
+            progress.since = best.map_or(simulation.now(), |it| it.since);
+        }
+    }
+}
+
+pub(super) fn reassignment_stalled(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let progress = checkup.evidence.moves.0.get(&topic)?;
+    (progress.lag > 0 && MOVE_STALLED <= checkup.now().since(progress.since)).then(|| {
+        Verdict::Raised(format!(
+            "the reassignment of topic {} does not catch up: its new replicas lack {}, and copy no \
+             faster than producers write",
+            names::topic(checkup.config(), topic),
+            count(progress.lag, "record")
+        ))
+    })
 }

@@ -1,11 +1,13 @@
 //! Root-cause analysis of why a transaction was aborted, and why its producer was fenced.
 
 use super::evidence::Evidence;
-use super::{Cause, Context, Explanation, Link};
-use crate::insight::names;
-use crate::insight::names::transactional_id;
+use super::{Cause, Context, Explanation, Link, Mechanism};
+use crate::insight::names::{self, transactional_id};
 use crate::insight::transaction_history::Activity;
-use crate::sim::command::Command;
+use crate::insight::warning::WarningKind;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{Command, ProducerFault};
+use crate::sim::config::Peer;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::SimTime;
@@ -51,12 +53,27 @@ impl Context<'_> {
                 "the application aborted the transaction",
                 failure()
                     .or_else(|| self.fault(self.process_change(producer, abort.started)))
-                    .or_else(|| self.rebalance(producer, abort.started)),
+                    .or_else(|| self.rebalance(producer, abort.started))
+                    .or_else(|| evidence.last_error.clone()),
             ),
         };
+        // Aborting is right for the work of a process that has ended, and on the application's
+        // request.
+        let is_intended = cause.as_ref().is_none_or(|it| {
+            it.mechanisms().all(|it| it == Mechanism::Stopped)
+                && matches!(
+                    it.command(),
+                    Some((_, Step::Command(Command::Producer(..))))
+                )
+        });
+        let mechanism = if is_intended {
+            Mechanism::Intended
+        } else {
+            Mechanism::Reason
+        };
         cause
-            .unwrap_or_else(|| self.follow(Cause::Unknown))
-            .after(Link::since(abort.at, text.to_owned()))
+            .unwrap_or_default()
+            .after(mechanism, Link::since(abort.at, text.to_owned()))
     }
 
     /// Why the epoch of a producer's transactional id was bumped since it initialized.
@@ -85,13 +102,21 @@ impl Context<'_> {
         );
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
+        let crash = Step::Command(Command::Producer(producer, ProducerFault::Crash));
+        let change = self.process_change(producer, abort.started);
+        let has_crashed = matches!(change, Cause::Command(it) if it.step == crash);
+        let mechanism = if has_crashed {
+            Mechanism::Intended
+        } else {
+            Mechanism::of_producer(WarningKind::TransactionTimedOut, producer)
+        };
         evidence
             .longest_delay(abort.started)
             .or_else(stopped)
             .or_else(|| self.fault(self.delay_cause(producer)))
             .or_else(|| self.earlier_fault(producer, evidence))
             .unwrap_or_else(|| self.follow(Cause::Root(Link::since(abort.started, setting))))
-            .after(Link::since(abort.at, text))
+            .after(mechanism, Link::since(abort.at, text))
     }
 
     /// The fault behind a rebalance of the group that feeds a producer, if there was one since a
@@ -107,7 +132,10 @@ impl Context<'_> {
             self.last(|it| matches!(it, Fact::GroupRebalancing { group: it, .. } if *it == group));
         let text = format!("group {} rebalanced", names::group(self.config(), group));
         let link = Link::since(at.filter(|&at| since <= at)?, text);
-        Some(self.follow(self.member_change(group)).after(link))
+        Some(
+            self.follow(self.member_change(group))
+                .after(Mechanism::Reason, link),
+        )
     }
 
     /// Another producer that initialized the same transactional id later, and when.
@@ -127,15 +155,51 @@ impl Context<'_> {
             .filter_map(|it| later(it).or_else(|| is_starting(&it)))
             .max_by_key(|it| it.1)?;
         let text = format!(
-            "{} initialized the same transactional.id, {}",
+            "{} initialized the same transactional.id, {}, which fenced {}",
             names::producer(config, fencer),
-            names::shown(id)
+            names::shown(id),
+            names::producer(config, producer)
         );
         let cloned = self.caused_by(
             |command| matches!(command, Command::CloneProducer { clone, .. } if *clone == fencer),
         );
         let cause = cloned.or_else(|| self.process_change(fencer, initialized_at));
-        Some((self.follow(cause).after(Link::since(at, text)), at))
+        Some((
+            self.follow(cause)
+                .after(self.fencing_kind(producer), Link::since(at, text)),
+            at,
+        ))
+    }
+
+    /// What it means that the producers with this one's transactional id fence one another.
+    pub(super) fn fencing_kind(self, producer: ProducerIndex) -> Mechanism {
+        let config = self.config();
+        let id = transactional_id(config, producer);
+        let sharing: Vec<_> = config
+            .producer_indices()
+            .filter(|&it| transactional_id(config, it) == id)
+            .collect();
+        // An instance that was stopped or cut off, or has no lasting load, is meant to be replaced.
+        let is_replaced = |&it: &ProducerIndex| {
+            let fault = self.caused_by(|command| match *command {
+                Command::Producer(other, fault) => other == it && fault != ProducerFault::Restart,
+                Command::Link(one, other, _) => [one, other].contains(&Peer::Producer(it)),
+                _ => false,
+            });
+            matches!(fault, Cause::Command(_)) || config.producers[it.index()].loads.is_empty()
+        };
+        let has_returned = |it: &ProducerIndex| {
+            let lane = self.insight.transaction_history().producers.get(it);
+            lane.and_then(|it| it.last(Activity::Fenced))
+                .is_some_and(|fenced| Some(fenced) < self.last_start(*it))
+        };
+        if !sharing.iter().any(is_replaced) {
+            Mechanism::SharedId
+        } else if sharing.iter().any(has_returned) {
+            Mechanism::Refencing
+        } else {
+            Mechanism::Intended
+        }
     }
 
     fn last_start(self, producer: ProducerIndex) -> Option<SimTime> {

@@ -4,7 +4,7 @@
 use std::mem::discriminant;
 
 use super::history::Applied;
-use super::{Cause, Context, Link};
+use super::{Cause, Context, Link, Mechanism};
 use crate::insight::names;
 use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::command::operation::Step;
@@ -37,7 +37,7 @@ pub(super) fn attribute_to(change: Option<Change<'_>>) -> Cause {
 /// The cause of a symptom that has outlasted its fault.
 pub(super) fn ended(repair: Change<'_>, fault: Cause) -> Cause {
     let link = Link::since(repair.applied.at, "the fault has since ended".to_owned());
-    Cause::Via(link, Box::new(fault))
+    Cause::Via(Mechanism::Detail, link, Box::new(fault))
 }
 
 impl<'a> Context<'a> {

@@ -6,10 +6,9 @@ use super::{CHAINS_MAX, Cause, Context, Effect, Link};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::events::action;
 use crate::insight::events::message::{count, link_state, state_words};
-use crate::insight::names;
-use crate::insight::obstacle;
 use crate::insight::warning::Subject;
 use crate::insight::warning::replication::leader_candidates;
+use crate::insight::{names, obstacle};
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};
 use crate::sim::config::Peer;
@@ -203,6 +202,30 @@ impl Context<'_> {
             view.isr.len(),
             view.min_isr,
         );
+        // One outage is often too many only because of the one before it.
+        let latest = self.replica_outside_isr(&view);
+        let earlier = view
+            .replicas
+            .iter()
+            .find(|&it| !view.isr.contains(it) && Some(*it) != latest);
+        let text = match earlier.zip(view.leader) {
+            Some((&broker, leader)) => {
+                let rack = |it: BrokerIndex| self.config().brokers[it.index()].rack.as_ref();
+                let is_same_rack = rack(broker).is_some() && rack(broker) == latest.and_then(rack);
+                let state = match obstacle::of_follower(broker, leader, self.simulation) {
+                    Some(it) if it.is_outage() && is_same_rack => {
+                        "shares a rack with another missing replica"
+                    }
+                    Some(it) if it.is_outage() => "is out of sync too",
+                    _ => "is running, but has not caught up",
+                };
+                format!(
+                    "{text}; broker {} {state}",
+                    names::broker(self.config(), broker)
+                )
+            }
+            None => text,
+        };
         (Link { at, text }, self.lost_follower(&view))
     }
 
@@ -291,6 +314,15 @@ impl Context<'_> {
         self.simulation.broker(broker).state != BrokerState::Running
     }
 
+    pub(super) fn lacks_quorum(self) -> bool {
+        let controllers = &self.config().controllers;
+        let down = controllers
+            .iter()
+            .filter(|&&it| self.simulation.is_broker_down(it))
+            .count();
+        controllers.len() > 1 && controllers.len() <= 2 * down
+    }
+
     /// When a broker's process or registration last changed.
     fn last_state_change(self, broker: BrokerIndex) -> Option<SimTime> {
         self.last(
@@ -305,9 +337,14 @@ impl Context<'_> {
             .last_state_change(broker)
             .filter(|_| state != BrokerState::Starting);
         let text = format!(
-            "broker {} {}",
+            "broker {} {}{}",
             names::broker(self.config(), broker),
-            state_words(state)
+            state_words(state),
+            if self.lacks_quorum() {
+                "; the controllers have no quorum, so nothing fails over"
+            } else {
+                ""
+            }
         );
         let command = self.outage_command(broker);
         let commanded_at = match &command {
@@ -371,15 +408,15 @@ impl Context<'_> {
     }
 
     /// For an overload that no present fault explains, blames the largest backlog of an earlier
-    /// one, or else the producer with the highest target rate.
-    fn heaviest_load(self) -> Cause {
+    /// one, or else the service that offers most bytes.
+    pub(super) fn heaviest_load(self) -> Cause {
         let producers = self.insight.producers().iter().rev();
         let draining = producers
             .clone()
             .filter(|view| self.backlog_origin(view.index).is_some());
         let heaviest = draining
             .max_by(|a, b| a.fill().0.total_cmp(&b.fill().0))
-            .or_else(|| producers.max_by(|a, b| a.rate_asked.total_cmp(&b.rate_asked)));
+            .or_else(|| producers.max_by_key(|it| self.service_bytes(it) as u64));
         heaviest.map_or(Cause::Unknown, |view| {
             Cause::Effect(Effect::Load(view.index))
         })

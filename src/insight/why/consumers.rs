@@ -1,11 +1,11 @@
 //! Root-cause analysis of consumer lag, open or hanging transactions, and transaction coordinators.
 
 use super::actions::{attribute_to, joins};
-use super::{Cause, Context, Effect, Link};
+use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::count;
-use crate::insight::names::transactional_id;
-use crate::insight::warning::Subject;
-use crate::insight::{names, obstacle};
+use crate::insight::names::{self, transactional_id};
+use crate::insight::obstacle;
+use crate::insight::warning::{Subject, WarningKind};
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
@@ -92,11 +92,13 @@ impl<'a> Context<'a> {
             .filter_map(GroupPartitionView::lag)
             .sum();
         let text = format!("group {name} has a lag of {}", count(lag, "record"));
+        (Link::now(text), self.lag_cause(view, lag))
+    }
+
+    fn lag_cause(self, view: &GroupView, lag: u64) -> Cause {
+        let group = view.index;
         if let Some(partition) = self.stuck_at(group) {
-            return (
-                Link::now(text),
-                Cause::Effect(Effect::OpenTransaction(partition)),
-            );
+            return Cause::Effect(Effect::OpenTransaction(partition));
         }
         let mut read = view.partitions.iter();
         let mut members = self
@@ -105,21 +107,34 @@ impl<'a> Context<'a> {
             .iter()
             .filter(|it| it.group == group);
         let paused = members.find(|it| it.state == ProcessState::Paused && !it.assigned.is_empty());
-        let cause = if let Some(effect) = self.blocked_source(group) {
+        if let Some(effect) = self.blocked_source(group) {
             Cause::Effect(effect)
         } else if let Some(member) = paused {
             let text = format!(
                 "consumer {} is paused",
                 names::consumer(self.config(), member.index)
             );
-            Cause::Via(Link::now(text), Box::new(self.member_change(group)))
+            Cause::Via(
+                Mechanism::AbsentMember,
+                Link::now(text),
+                Box::new(self.member_change(group)),
+            )
         } else if let Some(link) = self.poll_timeout(group) {
             let text = "processing the max.poll.records of one poll() takes longer than that";
             let root = || Cause::Root(Link::now(text.to_owned()));
+            let paused = || self.pause_of(group);
             let slowed = self.rate_change(|peer| peer == Peer::Group(group));
-            Cause::Via(link, Box::new(slowed.or_else(root)))
+            Cause::Via(
+                Mechanism::Condition(WarningKind::PollIntervalExceeded, Subject::Group(group)),
+                link,
+                Box::new(slowed.or_else(paused).or_else(root)),
+            )
         } else if let Some(link) = self.absent_member(view) {
-            Cause::Via(link, Box::new(self.member_change(group)))
+            Cause::Via(
+                Mechanism::AbsentMember,
+                link,
+                Box::new(self.member_change(group)),
+            )
         } else if view.state != GroupState::Stable {
             let text = format!(
                 "the group is in state {}: consumption is paused",
@@ -128,7 +143,11 @@ impl<'a> Context<'a> {
             let at = self.last(|fact| {
                 matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
             });
-            Cause::Via(Link { at, text }, Box::new(self.member_change(group)))
+            Cause::Via(
+                Mechanism::Condition(WarningKind::RebalanceStalls, Subject::Group(group)),
+                Link { at, text },
+                Box::new(self.member_change(group)),
+            )
         } else if let Some(unavailable) = read.find_map(|it| self.leader_unavailable(it.partition))
         {
             Cause::Effect(unavailable)
@@ -138,8 +157,7 @@ impl<'a> Context<'a> {
             Cause::Effect(Effect::SlowConsumers(group))
         } else {
             Cause::Unknown
-        };
-        (Link::now(text), cause)
+        }
     }
 
     /// The hot partition that has most of a group's lag.

@@ -1,10 +1,11 @@
 //! Root-cause analysis of undelivered records: maps a producer's obstacle, such as a dead leader or
 //! a quota, to the next effect or command in the causal chain.
 
-use super::{Cause, Context, Effect, Link};
+use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection, longest_wait};
+use crate::insight::warning::WarningKind;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BlockedOn, Fact, Node};
@@ -24,7 +25,17 @@ impl Context<'_> {
         bottleneck: Option<Bottleneck>,
     ) -> Cause {
         let Some(bottleneck) = bottleneck else {
-            return Cause::Effect(Effect::Load(producer));
+            let connections = self.simulation.producer(producer).connections;
+            let busiest = connections
+                .iter()
+                .filter(|it| it.in_flight > 0)
+                .max_by_key(|it| it.in_flight);
+            return Cause::Effect(match busiest.map(|it| it.node) {
+                Some(Node::Broker(it)) => {
+                    self.connection_limit(producer, it, Obstacle::InFlightLimit)
+                }
+                _ => Effect::Load(producer),
+            });
         };
         Cause::Effect(match (bottleneck.awaited, bottleneck.brokers.first()) {
             (Awaited::Metadata, _) => Effect::NoMetadata(producer),
@@ -47,12 +58,20 @@ impl Context<'_> {
             (Obstacle::Linger, _)
                 if matches!(wait(), Some((BlockedOn::Acks | BlockedOn::Reports, _))) =>
             {
-                Cause::Root(Link::now(
+                Cause::setting(
+                    Mechanism::Linger,
                     text()
                         + ", and cannot fill while the application waits for each \
-                           acknowledgement: lower linger.ms, or send without waiting",
-                ))
+                              acknowledgement",
+                )
             }
+            (Obstacle::Linger, _) => {
+                Cause::setting(Mechanism::Linger, text() + &self.open_batches(producer))
+            }
+            (Obstacle::Unpolled, _) => Cause::setting(
+                Mechanism::of_producer(WarningKind::ReportsUnpolled, producer),
+                text(),
+            ),
             _ => Cause::Root(Link::now(text())),
         }
     }
@@ -85,7 +104,7 @@ impl Context<'_> {
             (Obstacle::Overloaded, _) | (_, None) => {
                 return self.broker_finding(broker).unwrap_or(Cause::Unknown);
             }
-            (_, Some(producer)) => Effect::Load(producer),
+            (_, Some(producer)) => self.connection_limit(producer, broker, obstacle),
         })
     }
 

@@ -7,16 +7,16 @@
 
 use std::sync::Arc;
 
+use super::delays::{Delay, Delays};
 use super::evidence::{Evidence, Interruption};
 use super::harm::{Harm, Incident};
 use super::{Cause, Chain, Context, Explanation, Link};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
-use crate::insight::warning::WarningKind;
+use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::{Insight, names};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Disconnect, Exception, Fact, Node, Stamped};
@@ -32,6 +32,9 @@ const REVIEW: SimSpan = SimSpan::from_seconds(5);
 /// The maximum producers whose clues are updated per sample, which bounds the cost in a fleet.
 const UPDATES_MAX: usize = 8;
 
+/// The fewest samples between two checks of a producer's unsent records.
+const TURN_SAMPLES: usize = 10;
+
 /// One kind of harm with one cause.
 #[derive(Clone, Debug)]
 pub(crate) struct Diagnosis {
@@ -44,17 +47,6 @@ pub(crate) struct Diagnosis {
     /// The first exception that the application got.
     exception: Option<Arc<Exception>>,
     pub(crate) cause: Explanation,
-}
-
-impl Explanation {
-    pub(crate) fn links(&self) -> &[Link] {
-        &self.chain
-    }
-
-    /// The step at which the chain ends and its time, unless it ends at a setting.
-    pub(crate) fn command(&self) -> Option<(SimTime, &Step)> {
-        self.command.as_ref().map(|it| (it.at, &it.step))
-    }
 }
 
 impl Diagnosis {
@@ -95,8 +87,12 @@ pub(crate) struct Diagnoses {
     counted: Counts,
     /// The producer whose clues are updated first in the next sample.
     next: usize,
-    /// The cause of each warning at the time when it was first raised, in their order.
+    /// The number of samples so far.
+    samples: usize,
+    /// The cause of each warning when it was first raised, in their order.
     warnings: Vec<Explanation>,
+    /// By the index of a warning about a group's lag: its causes over time.
+    lags: SortedMap<usize, Delays>,
 }
 
 /// The diagnostic state of a producer that has had delays or errors.
@@ -105,7 +101,7 @@ struct Watch {
     evidence: Evidence,
     counted: Counts,
     harms: SortedMap<Harm, Ongoing>,
-    lateness: Option<Lateness>,
+    delays: Delays,
 }
 
 #[derive(Clone, Debug)]
@@ -115,13 +111,6 @@ struct Ongoing {
     new: Option<(i64, SimTime)>,
     /// The index of its diagnosis, and when that was made.
     diagnosis: Option<(usize, SimTime)>,
-}
-
-/// The cause of a producer's longest delay, and the age of its oldest record when that was found.
-#[derive(Clone, Debug)]
-struct Lateness {
-    age: SimSpan,
-    cause: Explanation,
 }
 
 /// The ledger's counts of harm that emits no facts, in the order of [`Counts::harms`].
@@ -161,16 +150,22 @@ impl Diagnoses {
         all
     }
 
-    /// Why a producer's records were late, if a sample saw them wait or retry.
-    pub(crate) fn of_late(&self, producer: ProducerIndex) -> Option<Explanation> {
-        let watch = self.watches.get(&producer)?;
-        let longest = watch.lateness.as_ref().map(|it| it.cause.clone());
-        longest.or_else(|| watch.evidence.latest().map(|(cause, _)| cause))
+    /// The causes that samples saw hold a producer up.
+    pub(crate) fn delays(&self, producer: ProducerIndex) -> &[Delay] {
+        self.watches.get(&producer).map_or(&[], |it| &it.delays.all)
+    }
+
+    /// The fault that last made a producer wait or retry, however briefly.
+    pub(crate) fn last_fault(&self, producer: ProducerIndex) -> Option<Explanation> {
+        self.evidence(producer)?.latest().map(|(cause, _)| cause)
     }
 
     /// `index` is the warning's index among all warnings.
     pub(crate) fn of_warning(&self, index: usize) -> Option<&Explanation> {
-        self.warnings.get(index)
+        self.lags
+            .get(&index)
+            .and_then(Delays::longest)
+            .or(self.warnings.get(index))
     }
 
     pub(in crate::insight) fn observe(&mut self, batch: &EventBatch, config: &Config) {
@@ -289,38 +284,59 @@ impl Diagnoses {
             }
         }
         self.explain_warnings(context);
-        self.explain_lateness(context);
+        self.review_lag(context);
+        self.review_delays(context);
     }
 
-    /// Explains the oldest late record of one producer whose delay has doubled since its last
-    /// explanation. One per sample bounds the cost in a fleet.
-    fn explain_lateness(&mut self, context: Context<'_>) {
+    /// Reviews the late producer that has waited longest for that, and in turn one other whose
+    /// unsent records have grown. Two per sample bound the cost in a fleet.
+    fn review_delays(&mut self, context: Context<'_>) {
         let simulation = context.simulation;
-        let due = simulation.exact_producers().filter_map(|producer| {
-            let age = context
-                .insight
-                .latency
-                .by_record
-                .producer(producer)?
-                .overdue?;
-            let known = self
-                .watches
-                .get(&producer)
-                .and_then(|it| it.lateness.as_ref());
-            known
-                .is_none_or(|it| it.age.times(2) < age)
-                .then(|| (!simulation.is_unpaced(producer), age, producer))
+        let unreviewed = Delays::default();
+        let delays = |it: &ProducerIndex| self.watches.get(it).map_or(&unreviewed, |it| &it.delays);
+        let is_due = |it: &ProducerIndex| delays(it).is_due(simulation.now());
+        let late = simulation
+            .exact_producers()
+            .filter(|it| context.overdue(*it).is_some() && is_due(it))
+            .min_by_key(|it| delays(it).reviewed);
+        let views = context.insight.producers();
+        let turn = views
+            .get(self.samples % views.len().max(TURN_SAMPLES))
+            .map(|it| it.index);
+        let behind = turn.filter(|it| {
+            Some(*it) != late
+                && simulation.focus().has_producer(*it)
+                && is_due(it)
+                && delays(it).unsent < simulation.records_unsent(*it).total()
         });
-        let Some((_, age, producer)) = due.max() else {
-            return;
-        };
-        let now = simulation.now();
-        let watch = self.watch(producer);
-        // A backlog outlasts its fault.
-        let fault = watch.evidence.longest_delay(now - age);
-        let cause =
-            fault.unwrap_or_else(|| context.follow(context.delay_cause(producer)).dated(now));
-        watch.lateness = Some(Lateness { age, cause });
+        self.samples += 1;
+        for producer in late.into_iter().chain(behind) {
+            let watch = self.watch(producer);
+            watch.delays.review(context, producer, &watch.evidence);
+        }
+    }
+
+    /// Explains one lagging group again, because its cause can change while the warning holds.
+    fn review_lag(&mut self, context: Context<'_>) {
+        let now = context.simulation.now();
+        let all = context.insight.warnings().all().iter().enumerate();
+        let lagging = all.filter(|(_, it)| {
+            matches!(it.subject, Subject::Group(_))
+                && it.last == now
+                && matches!(
+                    it.kind(),
+                    Some(WarningKind::LagGrows | WarningKind::ReadersWaitForTransaction)
+                )
+        });
+        if let Some((index, warning)) =
+            lagging.min_by_key(|(index, _)| self.lags.get(index).map(|it| it.reviewed))
+            && let Some(&effect) = context.of_warning(warning).first()
+        {
+            self.lags
+                .entry(index)
+                .or_default()
+                .note(context.follow(Cause::Effect(effect)), now);
+        }
     }
 
     fn explain_warnings(&mut self, context: Context<'_>) {
@@ -332,8 +348,16 @@ impl Diagnoses {
                 .found
                 .iter()
                 .find(|it| is_loss && it.harm == Harm::Lost);
-            self.warnings
-                .push(loss.map_or_else(|| context.follow(cause), |it| it.cause.clone()));
+            let cause = loss.map_or_else(|| context.follow(cause), |it| it.cause.clone());
+            // Without a fault, a producer that gets nowhere has the cause of its errors.
+            let error = match (warning.kind(), warning.subject) {
+                (
+                    Some(WarningKind::NoProgress | WarningKind::ExitedOnFailedSend),
+                    Subject::Producer(it),
+                ) if !cause.is_fault => self.evidence(it).and_then(|it| it.last_error.clone()),
+                _ => None,
+            };
+            self.warnings.push(error.unwrap_or(cause));
         }
     }
 
@@ -460,7 +484,7 @@ impl Ongoing {
             let b = &cause.chain;
             match (other.cause.is_fault, cause.is_fault) {
                 (true, true) => a.last() == b.last() && (is_service || a.first() == b.first()),
-                (false, false) => is_service,
+                (false, false) => is_service && other.cause.has_root_of(&cause),
                 _ => false,
             }
         };

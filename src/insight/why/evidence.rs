@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::actions::{attribute_to, joins};
 use super::history::Applied;
-use super::{Cause, Context, Effect, Explanation, Link};
+use super::{Cause, Context, Effect, Explanation};
 use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::obstacle::longest_wait;
@@ -45,6 +45,8 @@ pub(super) struct Evidence {
     interrupted: SortedMap<DuplicateCause, (Explanation, SimTime)>,
     /// The fault behind the latest failure that had one.
     pub(super) failed: Option<(Explanation, SimTime)>,
+    /// The cause of the latest failure or refusal.
+    pub(super) last_error: Option<Explanation>,
     delays: Vec<Delay>,
     /// When a delay was last explained, and since when the producer had been waiting then.
     delayed: Option<(SimTime, SimTime)>,
@@ -103,6 +105,21 @@ impl Evidence {
         self.origin
             .as_deref()
             .filter(|_| now.since(at) <= AFTERMATH)
+    }
+
+    /// The chain of [`Evidence::backlog_origin`], unless the load has changed since.
+    pub(super) fn draining(
+        &self,
+        context: Context<'_>,
+        producer: ProducerIndex,
+    ) -> Option<Explanation> {
+        let origin = self
+            .backlog_origin(context.simulation.now())
+            .filter(|it| context.has_same_load(producer, it.at))?;
+        let mut causes = self.delays.iter().map(|it| &it.cause);
+        causes
+            .find(|it| it.command() == Some((origin.at, &origin.step)))
+            .cloned()
     }
 
     pub(super) fn note(&mut self, interruption: Interruption) {
@@ -287,25 +304,5 @@ impl Explanation {
     pub(super) fn is_recent(&self, now: SimTime) -> bool {
         let at = self.chain.last().and_then(|root| root.at);
         at.is_some_and(|at| now.since(at) <= AFTERMATH)
-    }
-
-    /// Gives the first link the time `now` if it has none, so that the chain can be shown later.
-    pub(super) fn dated(self, now: SimTime) -> Self {
-        let mut chain = self.chain.to_vec();
-        if let Some(first) = chain.first_mut() {
-            first.at.get_or_insert(now);
-        }
-        Self {
-            chain: chain.into(),
-            ..self
-        }
-    }
-
-    /// Prepends a link.
-    pub(super) fn after(self, link: Link) -> Self {
-        Self {
-            chain: [&[link], &self.chain[..]].concat().into(),
-            ..self
-        }
     }
 }

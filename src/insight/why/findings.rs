@@ -56,6 +56,7 @@ impl<'a> Context<'a> {
             (WarningKind::HandlersSaturated, Subject::Broker(broker)) => self
                 .slow_requests_command(broker)
                 .or_else(|| attribute_to(self.disk_rate_change(broker))),
+            (WarningKind::BrokerBandwidthBound, _) => self.heaviest_load(),
             (WarningKind::SlowCallbacks, Subject::Producer(producer)) => {
                 self.deployed(producer, |it| Some(it.callback_time? > SimSpan::ZERO))
             }
@@ -135,7 +136,11 @@ impl<'a> Context<'a> {
                 SymptomKind::OutOfMemory => WarningKind::HeapPressure,
                 _ => return Cause::Unknown,
             };
-            Cause::Root(Link::now(finding.definition().cause.to_owned()))
+            let churn = match finding {
+                WarningKind::HeapPressure => self.churning_producer(),
+                _ => Cause::Unknown,
+            };
+            churn.or_else(|| Cause::Root(Link::now(finding.definition().cause.to_owned())))
         };
         let cause = crash.map_or_else(
             || attribute_to(change).or_else(setting),

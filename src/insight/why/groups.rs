@@ -8,15 +8,11 @@ use crate::insight::names;
 use crate::insight::warning::rebalances;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
+use crate::sim::config::ConsumerConfig;
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
-use crate::sim::time::SimSpan;
-use crate::sim::view::{GroupState, GroupView, MemberStage, ProcessState};
-use crate::text::number::plural;
-
-/// A member counts as failing for this many `max.poll.interval.ms` after it exceeded that.
-const POLL_INTERVALS: u64 = 2;
+use crate::sim::view::{GroupState, GroupView, ProcessState};
 
 impl Context<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
@@ -60,26 +56,35 @@ impl Context<'_> {
         })
     }
 
+    /// The command that paused a member of a group whose polls otherwise fit their interval.
+    pub(super) fn pause_of(self, group: GroupIndex) -> Cause {
+        let consumers = &self.config().consumers;
+        let is_slow = |it: &ConsumerConfig| {
+            it.micro_records_per_second.is_some_and(|rate| {
+                it.settings.max_poll_interval_ms as f64 * (rate as f64 / 1e9)
+                    < it.settings.max_poll_records.into()
+            })
+        };
+        if consumers.iter().any(|it| it.group == group && is_slow(it)) {
+            return Cause::Unknown;
+        }
+        self.caused_by(|command| match *command {
+            Command::Consumer(it, ConsumerFault::Pause) => consumers[it.index()].group == group,
+            Command::Group(it, ConsumerFault::Pause) => it == group,
+            _ => false,
+        })
+    }
+
     /// A running member that has recently left its group for exceeding `max.poll.interval.ms`.
     pub(super) fn poll_timeout(self, group: GroupIndex) -> Option<Link> {
-        let mut timeouts = self.insight.history.poll_timeouts.iter();
-        timeouts.find_map(|(&member, &(times, at))| {
-            let view = self.insight.consumers().get(member.index())?;
-            let limit_ms = self.config().consumers[member.index()]
-                .settings
-                .max_poll_interval_ms;
-            let is_recent = view.stage == MemberStage::Unjoined
-                || self.simulation.now().since(at)
-                    <= SimSpan::from_millis(limit_ms).times(POLL_INTERVALS);
-            (view.group == group && view.state == ProcessState::Running && is_recent).then(|| {
-                let name = names::consumer(self.config(), member);
-                let times = plural(times, "once", &count(times, "time")).to_owned();
-                let text = format!(
-                    "{name} has left the group {times} for exceeding max.poll.interval.ms \
-                     ({limit_ms} ms)"
-                );
-                Link::since(at, text)
-            })
+        let timeout = self
+            .insight
+            .evidence
+            .poll_timeouts
+            .recent(group, self.simulation)?;
+        Some(Link {
+            at: timeout.at,
+            text: timeout.text,
         })
     }
 

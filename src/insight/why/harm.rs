@@ -3,13 +3,15 @@
 
 use std::sync::Arc;
 
+use super::error_family::{Family, code_of};
 use super::evidence::{Evidence, Interruption};
-use super::{Cause, Context, Effect, Explanation, Link};
+use super::{Cause, Context, Effect, Explanation, Link, Mechanism};
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::measure::Measure;
 use crate::insight::names;
+use crate::insight::warning::WarningKind;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass as Java;
 use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
@@ -101,108 +103,6 @@ impl Incident {
     }
 }
 
-/// A class of errors whose causes are searched for in the same way.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Family {
-    /// A timeout, or a full buffer or queue.
-    Timeout,
-    /// A retry might have helped.
-    Retriable,
-    Denied,
-    TooLarge,
-    Fenced,
-    /// The offsets of a transaction belong to an old generation of their group.
-    Rebalanced,
-    /// The error follows from an earlier one.
-    Consequence,
-    /// The leader's validation rejected the batch.
-    Invalid,
-    /// The coordinator does not know the producer id.
-    UnknownId,
-    /// The error's message needs no further explanation.
-    Other,
-}
-
-impl Family {
-    pub(crate) fn of(class: ErrorClass) -> Self {
-        match class {
-            ErrorClass::Java(Java::Timeout | Java::BufferExhausted)
-            | ErrorClass::Rdkafka(
-                Rdkafka::MsgTimedOut
-                | Rdkafka::QueueFull
-                | Rdkafka::TimedOutQueue
-                | Rdkafka::TimedOut,
-            ) => Self::Timeout,
-            ErrorClass::Java(Java::RecordTooLarge | Java::RecordBatchTooLarge)
-            | ErrorClass::Rdkafka(Rdkafka::MsgSizeTooLarge | Rdkafka::RecordListTooLarge) => {
-                Self::TooLarge
-            }
-            ErrorClass::Java(
-                Java::ProducerFenced | Java::InvalidProducerEpoch | Java::InvalidTxnState,
-            )
-            | ErrorClass::Rdkafka(
-                Rdkafka::Fenced
-                | Rdkafka::ProducerFenced
-                | Rdkafka::InvalidProducerEpoch
-                | Rdkafka::InvalidTxnState,
-            ) => Self::Fenced,
-            ErrorClass::Java(Java::CommitFailed)
-            | ErrorClass::Rdkafka(Rdkafka::IllegalGeneration | Rdkafka::UnknownMemberId) => {
-                Self::Rebalanced
-            }
-            ErrorClass::Java(
-                Java::Kafka
-                | Java::IllegalState
-                | Java::TransactionAborted
-                | Java::TransactionAbortable
-                | Java::OutOfOrderSequence
-                | Java::UnknownProducerId,
-            )
-            | ErrorClass::Rdkafka(
-                Rdkafka::Fatal
-                | Rdkafka::State
-                | Rdkafka::PurgeQueue
-                | Rdkafka::PurgeInflight
-                | Rdkafka::GaplessGuarantee
-                | Rdkafka::Inconsistent
-                | Rdkafka::Destroy
-                | Rdkafka::OutOfOrderSequenceNumber
-                | Rdkafka::UnknownProducerId,
-            ) => Self::Consequence,
-            ErrorClass::Rdkafka(
-                Rdkafka::Authentication
-                | Rdkafka::Ssl
-                | Rdkafka::TopicAuthorizationFailed
-                | Rdkafka::ClusterAuthorizationFailed
-                | Rdkafka::TransactionalIdAuthorizationFailed,
-            ) => Self::Denied,
-            ErrorClass::Rdkafka(
-                Rdkafka::Transport | Rdkafka::UnknownPartition | Rdkafka::UnknownTopic,
-            ) => Self::Retriable,
-            _ if class.is_java(Java::Authentication) || class.is_java(Java::Authorization) => {
-                Self::Denied
-            }
-            _ => match code_of(class) {
-                Some(ErrorCode::InvalidRecord) => Self::Invalid,
-                Some(ErrorCode::InvalidProducerIdMapping) => Self::UnknownId,
-                Some(code) if code.is_retriable() => Self::Retriable,
-                _ => Self::Other,
-            },
-        }
-    }
-}
-
-/// The broker's error that a client reports as `class`.
-fn code_of(class: ErrorClass) -> Option<ErrorCode> {
-    match class {
-        ErrorClass::Java(class) => ErrorCode::ALL
-            .iter()
-            .copied()
-            .find(|it| it.exception() == class),
-        ErrorClass::Rdkafka(error) => ErrorCode::from_code(error.code()),
-    }
-}
-
 impl Context<'_> {
     /// Also notes a failure's fault in `evidence`, for the errors that follow from it.
     pub(super) fn cause_of(self, incident: &Incident, evidence: &mut Evidence) -> Explanation {
@@ -215,6 +115,9 @@ impl Context<'_> {
             Harm::Duplicated(cause) => self.duplicate(producer, cause, evidence),
             Harm::Reordered => self.reordering(producer, evidence),
         };
+        if incident.harm.error().is_some() {
+            evidence.last_error = Some(cause.clone());
+        }
         if incident.harm.error().is_some() && cause.is_fault {
             evidence.failed = Some((cause.clone(), incident.at));
         }
@@ -229,14 +132,15 @@ impl Context<'_> {
         let found = recent.or_else(|| match Family::of(class) {
             Family::Timeout => Some(self.timeout(incident, class, evidence)),
             Family::Retriable => Some(self.retriable(incident, code, evidence)),
-            Family::Denied => self.denial(producer).map(|it| self.follow(it)),
+            Family::Denied => self.denial(producer),
             Family::TooLarge => self.too_large(incident),
             Family::Fenced => self
                 .fencing(producer, evidence)
                 .or_else(|| self.earlier_fault(producer, evidence)),
             Family::Consequence => self
                 .earlier_fault(producer, evidence)
-                .or_else(|| self.fencing(producer, evidence)),
+                .or_else(|| self.fencing(producer, evidence))
+                .or_else(|| evidence.last_error.clone()),
             Family::Rebalanced => self.rebalance(producer, SimTime::ZERO),
             Family::Invalid => self.missing_key(incident),
             Family::UnknownId => self
@@ -278,14 +182,20 @@ impl Context<'_> {
                     .unwrap_or(delay)
             }
             None if present.is_fault => present,
-            None => interrupted.map_or(present, |it| it.0),
+            None => interrupted
+                .map(|it| it.0)
+                .or_else(|| Some(self.follow(self.application_limit(producer)?)))
+                .unwrap_or(present),
         };
         match self.expiry(producer) {
             Some(link)
                 if matches!(incident.harm, Harm::Failed(_))
                     && class != Rdkafka::TimedOut.into() =>
             {
-                cause.after(link)
+                cause.after(
+                    Mechanism::of_producer(WarningKind::BatchesExpiring, producer),
+                    link,
+                )
             }
             _ => cause,
         }
@@ -341,13 +251,13 @@ impl Context<'_> {
         };
         let cause = self.interruption(producer, Interruption::Error(partition, code), evidence);
         let cause = cause.unwrap_or_else(|| self.follow(self.undelivered(producer, partition)));
-        let retries = match self.simulation.client_settings(producer) {
-            ClientConfig::Java(it) => it.retries,
-            ClientConfig::Rdkafka(it) => it.retries,
-        };
+        let retries = self.simulation.client_settings(producer).retries();
         // The default is the largest value, which no batch uses up.
         if retries < i32::MAX.cast_unsigned() {
-            cause.after(Link::now(format!("the client gave up (retries={retries})")))
+            cause.after(
+                Mechanism::RetriesSpent,
+                Link::now(format!("the client gave up (retries={retries})")),
+            )
         } else {
             cause
         }
@@ -385,10 +295,29 @@ impl Context<'_> {
                 let name = names::topic(self.config(), topic);
                 let text = format!("topic {name} accepts batches of {}={limit}", keys[0]);
                 let cause = self.topic_change(topic, keys);
-                return Some(self.follow(cause).after(Link::now(text)));
+                let largest = self
+                    .insight
+                    .demand(self.simulation, incident.producer, Some(topic))
+                    .largest;
+                let batch_size = self
+                    .simulation
+                    .client_settings(incident.producer)
+                    .batch_size();
+                if (1..limit).contains(&largest) && limit < batch_size {
+                    let text =
+                        format!("{text}, which each record fits, but batch.size={batch_size}");
+                    return Some(
+                        self.follow(cause)
+                            .after(Mechanism::BatchTooLarge, Link::now(text)),
+                    );
+                }
+                return Some(
+                    self.follow(cause)
+                        .after(Mechanism::RecordTooLarge, Link::now(text)),
+                );
             }
         };
-        Some(self.follow(Cause::Root(Link::now(text))))
+        Some(self.follow(Cause::setting(Mechanism::RecordTooLarge, text)))
     }
 
     fn missing_key(self, incident: &Incident) -> Option<Explanation> {
@@ -402,7 +331,10 @@ impl Context<'_> {
             names::topic(self.config(), topic)
         );
         let cause = self.topic_change(topic, ["cleanup.policy", "log.cleanup.policy"]);
-        Some(self.follow(cause).after(Link::now(text)))
+        Some(
+            self.follow(cause)
+                .after(Mechanism::MissingKey, Link::now(text)),
+        )
     }
 
     /// The latest command that changed a setting of a topic, or the brokers' default for it.
@@ -431,7 +363,7 @@ impl Context<'_> {
         ];
         let latest = known.into_iter().flatten().max_by_key(|it| it.1);
         self.denial(producer)
-            .and_then(|it| self.fault(it))
+            .filter(|it| it.is_fault)
             .or(latest.map(|it| it.0))
             .or_else(|| evidence.longest_delay(SimTime::ZERO))
             .or_else(|| self.fault(self.any_injected(producer)))
@@ -454,33 +386,60 @@ impl Context<'_> {
             let text = "with acks=0, a record counts as delivered once it is written to the socket";
             let cause = self.earlier_fault(producer, evidence);
             let cause = cause.unwrap_or_else(|| self.current_delay_cause(producer));
-            return cause.after(Link::now(text.to_owned()));
+            return cause.after(Mechanism::WeakAcks, Link::now(text.to_owned()));
         };
         let view = self.simulation.partition_state(partition);
         let settings = self.simulation.topic_settings(view.topic);
-        let text = match acks {
-            _ if view.replicas.len() == 1 => "the partition has only one replica".to_owned(),
-            Some(Acks::None) => "with acks=0, the client waits for no replica".to_owned(),
-            Some(Acks::Leader) => {
-                "with acks=1, the leader acknowledges records that its followers lack".to_owned()
+        let cause = self.follow(Cause::Effect(Effect::Truncated(partition)));
+        let because = |mechanism, text: &str| cause.after(mechanism, Link::now(text.to_owned()));
+        match acks {
+            _ if view.replicas.len() == 1 => {
+                because(Mechanism::FewCopies, "the partition has only one replica")
             }
-            _ if settings.is_some_and(|it| it.unclean_leader_election) => {
-                "unclean.leader.election.enable=true lets an out-of-sync replica lead".to_owned()
-            }
-            _ => format!(
-                "acks=all waits only for the replicas that are in sync (min.insync.replicas={})",
-                view.min_isr
+            Some(Acks::None) => because(
+                Mechanism::WeakAcks,
+                "with acks=0, the client waits for no replica",
             ),
-        };
-        self.follow(Cause::Effect(Effect::Truncated(partition)))
-            .after(Link::now(text))
+            Some(Acks::Leader) => because(
+                Mechanism::WeakAcks,
+                "with acks=1, the leader acknowledges records that its followers lack",
+            ),
+            _ if settings.is_some_and(|it| it.unclean_leader_election) => because(
+                Mechanism::UncleanElection,
+                "unclean.leader.election.enable=true lets an out-of-sync replica lead",
+            ),
+            _ if self
+                .insight
+                .ledger()
+                .sites_of(partition)
+                .is_some_and(|it| it.unclean_epoch.is_some()) =>
+            {
+                because(
+                    Mechanism::UncleanElection,
+                    "an unclean election made an out-of-sync replica the leader",
+                )
+            }
+            _ => {
+                let text = format!(
+                    "acks=all waits only for the replicas that are in sync (min.insync.replicas={})",
+                    view.min_isr
+                );
+                because(Mechanism::FewCopies, &text)
+            }
+        }
     }
 
     fn abandonment(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
         let now = self.simulation.now();
         let ended = self.process_change(producer, now - self.config().sample);
         let is_fenced = || self.fencing(producer, evidence);
-        let failed = || evidence.failed.clone().map(|it| it.0);
+        let failed = || {
+            let fatal = evidence
+                .last_error
+                .clone()
+                .filter(|_| self.simulation.has_exited_on_failure(producer));
+            fatal.or_else(|| evidence.failed.clone().map(|it| it.0))
+        };
         let cause = self
             .fault(ended)
             .or_else(|| evidence.recent_delay(now))
@@ -489,7 +448,10 @@ impl Context<'_> {
         let text = "the process ended before an acknowledgement came";
         cause
             .unwrap_or_else(|| self.follow(self.exit_reason(producer)))
-            .after(Link::now(text.to_owned()))
+            .after(
+                Mechanism::of_producer(WarningKind::LostAtExit, producer),
+                Link::now(text.to_owned()),
+            )
     }
 
     /// Why an application has just exited by itself.
@@ -545,9 +507,14 @@ impl Context<'_> {
             .failed
             .clone()
             .filter(|_| how == DuplicateCause::Application);
+        let mechanism = match how {
+            DuplicateCause::StateExpired => Mechanism::ProducerIdExpired,
+            DuplicateCause::Application | DuplicateCause::EpochBump => Mechanism::Resend,
+            _ => Mechanism::NoIdempotence,
+        };
         failed
             .map_or_else(|| self.retry(producer, Some(how), evidence), |it| it.0)
-            .after(Link::now(text))
+            .after(mechanism, Link::now(text))
     }
 
     fn reordering(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
@@ -564,7 +531,13 @@ impl Context<'_> {
             }
             _ => "a batch that the client had given up on arrived after a later one".to_owned(),
         };
-        self.retry(producer, None, evidence).after(Link::now(text))
+        let mechanism = if client.is_idempotent() {
+            Mechanism::Resend
+        } else {
+            Mechanism::NoIdempotence
+        };
+        self.retry(producer, None, evidence)
+            .after(mechanism, Link::now(text))
     }
 
     /// Why the client last sent records again.

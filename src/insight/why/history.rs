@@ -11,8 +11,8 @@ use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::event_batch::Emitted;
-use crate::sim::fact::{BrokerState, Fact, MemberLoss, Stamped};
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex};
+use crate::sim::fact::{BrokerState, Fact, Stamped};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 use crate::text::strings::escaped;
@@ -31,8 +31,6 @@ pub(in crate::insight) struct History {
     pub(super) election: Option<(SimTime, BrokerIndex, Option<BrokerIndex>)>,
     /// By group: its completed rebalances after the first.
     pub(super) rebalances: SortedMap<GroupIndex, u64>,
-    /// By consumer: how often its process exceeded `max.poll.interval.ms`, and when it last did.
-    pub(super) poll_timeouts: SortedMap<ConsumerIndex, (u64, SimTime)>,
 }
 
 #[derive(Clone, Debug)]
@@ -115,20 +113,7 @@ impl History {
                 let count = self.rebalances.get(&group).map_or(0, |count| count + 1);
                 self.rebalances.insert(group, count);
             }
-            // A new process may have another limit.
-            Fact::ConsumerStarted { consumer } => {
-                self.poll_timeouts.remove(&consumer);
-            }
-            Fact::MemberLeft {
-                consumer,
-                why: MemberLoss::PollInterval,
-            } => {
-                let count = self
-                    .poll_timeouts
-                    .get(&consumer)
-                    .map_or(0, |&(count, _)| count);
-                self.poll_timeouts.insert(consumer, (count + 1, at));
-            }
+
             _ => {}
         }
     }

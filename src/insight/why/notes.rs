@@ -3,15 +3,14 @@
 
 use super::Context;
 use crate::insight::events::message::count;
-use crate::insight::warning::{Subject, WarningKind as Kind};
+use crate::insight::warning::{Subject, WarningKind as Kind, consumer};
 use crate::insight::{Insight, names};
-use crate::kafka::settings::OffsetReset;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
+use crate::sim::view::{GroupView, PartitionView};
 use crate::text::number::{moment, span};
 
 /// The maximum number of notes from each source.
@@ -124,7 +123,12 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
         let keys = count(reads.keys, "key");
         format!("{records} of {keys} read out of order")
     });
-    let texts = [timeout, absent, context.skipped(group), reordered];
+    let texts = [
+        timeout,
+        absent,
+        consumer::skipped_text(group, simulation),
+        reordered,
+    ];
     let texts = texts.into_iter().flatten();
     texts.map(Note::problem).collect()
 }
@@ -152,41 +156,6 @@ impl Context<'_> {
             Some(kind.observe(warning.subject, self.simulation)?.text)
         });
         notes.take(NOTES_MAX).map(Note::problem).collect()
-    }
-
-    /// The offsets that a group has passed over without reading them, and why.
-    fn skipped(self, group: &GroupView) -> Option<String> {
-        let config = self.config();
-        let simulation = self.simulation;
-        let mut offsets = 0;
-        let mut is_added = false;
-        let mut is_deleted = false;
-        for &GroupPartitionView { partition, .. } in &group.partitions {
-            let skipped = simulation.skipped(group.index, partition);
-            is_added |= skipped.at_start > 0;
-            offsets += skipped.total();
-            let log_start = || simulation.partition_state(partition).log_start_offset;
-            is_deleted = is_deleted
-                || skipped
-                    .gaps
-                    .last()
-                    .is_some_and(|gap| gap.start < log_start());
-        }
-        if offsets == 0 {
-            return None;
-        }
-        let member = config.consumers.iter().find(|it| it.group == group.index)?;
-        let reset = match member.settings.offset_reset {
-            OffsetReset::Earliest => " (auto.offset.reset=earliest)",
-            OffsetReset::Latest => " (auto.offset.reset=latest)",
-            OffsetReset::None => "",
-        };
-        let skipped = format!("{} skipped", count(offsets, "offset"));
-        Some(match (is_deleted, is_added) {
-            (true, _) => format!("{skipped} after unread records were deleted{reset}"),
-            (false, true) => format!("{skipped} in added partitions{reset}"),
-            (false, false) => skipped,
-        })
     }
 
     /// Racks of several brokers, none of which is available.

@@ -1,14 +1,14 @@
 //! Root-cause analysis of a firing alert (a page): the causal chain to the fault behind it.
 
 use super::history::Applied;
-use super::{Cause, Chain, Context, Effect, Explanation, Link};
+use super::{Cause, Chain, Context, Effect, Explanation, Link, Mechanism};
 use crate::compact::Sort;
+use crate::insight::Insight;
 use crate::insight::events::release;
 use crate::insight::metrics::reading::of_topic;
-use crate::insight::names::transactional_id;
+use crate::insight::names::{self, transactional_id};
 use crate::insight::transaction_history::Activity;
 use crate::insight::warning::Subject;
-use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
@@ -81,7 +81,7 @@ pub(crate) fn of_page(
         .command
         .as_ref()
         .and_then(|it| release::words(&it.step, config));
-    let mut chain = found.after(link).chain.to_vec();
+    let mut chain = found.after(Mechanism::Detail, link).chain.to_vec();
     let (root, links) = chain.split_last_mut()?;
     root.text = release.unwrap_or_else(|| root.text.clone());
     // The time of a repeated failure is that of its last occurrence, which may follow its effect.
@@ -123,9 +123,10 @@ impl Context<'_> {
             let diagnoses = self.insight.diagnoses();
             let mut ongoing = diagnoses.all();
             ongoing.retain(|it| since <= it.last && it.producers.contains(&producer));
-            let harm = ongoing.into_iter().map(|it| Explanation {
-                chain: it.chain(self.config()).into(),
-                ..it.cause.clone()
+            let harm = ongoing.into_iter().map(|it| {
+                it.cause
+                    .clone()
+                    .after(Mechanism::Detail, it.headline(self.config()))
             });
             let evidence = diagnoses.evidence(producer).into_iter();
             let evidence = evidence.flat_map(|it| [it.latest(), it.interrupted(None)]);
@@ -150,8 +151,7 @@ impl Context<'_> {
             );
             is_limit && it.at < begins
         };
-        let (Subject::Producer(producer), [effects @ .., limit]) = (subject, &found.chain[..])
-        else {
+        let (Subject::Producer(producer), [.., limit]) = (subject, &found.chain[..]) else {
             return found;
         };
         if !found.command.as_deref().is_some_and(is_old_limit) {
@@ -162,10 +162,9 @@ impl Context<'_> {
             "the traffic exceeds an older limit: {}",
             limit.text
         ));
-        Explanation {
-            chain: [effects, &[limit], &load.chain].concat().into(),
-            ..load
-        }
+        found
+            .generalized()
+            .followed_by(load.after(Mechanism::LinkSaturated, limit))
     }
 
     /// Another producer with the same transactional id, if one of the two has been fenced.

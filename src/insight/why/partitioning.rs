@@ -83,14 +83,26 @@ impl Context<'_> {
                         obstacle::first(&it, simulation).filter(|it| !it.brokers.is_empty())?,
                     ))
                 });
-                first.map_or(Cause::Unknown, |(producer, it)| {
-                    self.obstacle_cause(producer, &it)
-                })
+                let cause = first.map(|(producer, it)| self.obstacle_cause(producer, &it));
+                cause
+                    .filter(|it| {
+                        !matches!(
+                            it,
+                            Cause::Effect(Effect::Load(_) | Effect::FollowerBehind(_, None))
+                        )
+                    })
+                    .unwrap_or(Cause::Unknown)
             }
             skew::Cause::Hashing => self.mixed_hashing(topic),
             _ => self.rate_change(is_concentrated),
         };
-        (Link::now(reason.text), cause)
+        // The skew may be more recent than the counts of the keys.
+        let period = if matches!(reason.cause, skew::Cause::HotKey { .. }) {
+            " so far"
+        } else {
+            ""
+        };
+        (Link::now(reason.text + period), cause)
     }
 
     fn mixed_hashing(self, topic: TopicIndex) -> Cause {

@@ -1,16 +1,13 @@
 //! Root-cause analysis of a producer that is blocked, backed up, throttled, overloaded or stopped.
 
 use super::history::Applied;
-use super::{Cause, Context, Effect, Link};
+use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::{count, sentence};
-use crate::insight::metrics::metric::{Metric, OwnFigure};
-use crate::insight::metrics::series::Series;
 use crate::insight::names;
 use crate::insight::obstacle::{self, longest_wait};
 use crate::insight::pipeline::restart_text;
 use crate::insight::warning::Subject;
 use crate::sim::command::Command;
-use crate::sim::config::RATE_MAX;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -194,7 +191,11 @@ impl<'a> Context<'a> {
         let fault = self.backlog_origin(producer);
         fault.map_or(Cause::Unknown, |fault| {
             let text = "the client has not yet recovered from an earlier fault".to_owned();
-            Cause::Via(Link::now(text), Box::new(Cause::Command(fault.clone())))
+            Cause::Via(
+                Mechanism::Reason,
+                Link::now(text),
+                Box::new(Cause::Command(fault.clone())),
+            )
         })
     }
 
@@ -208,36 +209,24 @@ impl<'a> Context<'a> {
             matches!(command, Command::SetQuota { entity, .. }
                 if quota.is_some_and(|it| it.entity == *entity))
         });
-        let text = "brokers throttle the client: it exceeds its producer_byte_rate quota";
-        (Link::now(text.to_owned()), cause)
-    }
-
-    pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
-        let name = names::producer(self.config(), producer);
-        let change = self.load_command(producer);
-        if let Some(fault) = self.backlog_origin(producer)
-            && !matches!(&change, Cause::Command(change) if fault.at < change.at)
-        {
-            let text = format!("{name} is still draining the backlog from an earlier fault");
-            return (Link::now(text), Cause::Command(fault.clone()));
-        }
-        let latest = |metric| {
-            let series = self.insight.series(Metric::own(producer, metric));
-            series.and_then(Series::last)
+        let limit = quota.map_or_else(String::new, |it| {
+            format!(" of {}/s", bytes(it.producer_byte_rate))
+        });
+        let service = |it| names::service_of(self.simulation, it);
+        let other = obstacle::with_client_id_of(producer, self.simulation).find(|&it| {
+            service(it) != service(producer) && obstacle::quota(it, self.simulation) == quota
+        });
+        let limit = match other {
+            Some(it) => format!(
+                "{limit}, and {} has the same client.id as {}",
+                service(producer),
+                service(it)
+            ),
+            None => limit,
         };
-        let target_rate = self.simulation.producer(producer).rate_asked;
-        let target = if target_rate < RATE_MAX as f64 && target_rate > 0.0 {
-            format!("{name} has a target rate of {target_rate:.0} records/s")
-        } else {
-            format!("{name} has no rate limit")
-        };
-        let text = match latest(OwnFigure::AckRate) {
-            Some(acked) => {
-                format!("{target}; {acked:.0} records were acknowledged in the last second")
-            }
-            None => target,
-        };
-        (Link::now(text), change)
+        let text =
+            format!("brokers throttle the client: it exceeds its producer_byte_rate quota{limit}");
+        (Link::now(text), cause)
     }
 
     pub(super) fn process_stopped(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -272,7 +261,11 @@ impl<'a> Context<'a> {
         };
         (
             link,
-            command.or_else(|| finding().or_else(fenced).unwrap_or(Cause::Unknown)),
+            command.or_else(|| {
+                finding()
+                    .or_else(fenced)
+                    .unwrap_or_else(|| self.refused_timeout(producer))
+            }),
         )
     }
 }

@@ -2,9 +2,10 @@
 //! address: finds the command that caused it.
 
 use super::actions::{Change, attribute_to, ended, joins};
-use super::{Cause, Context, Link};
+use super::{Cause, Context, Explanation, Link, Mechanism};
 use crate::insight::finding::RECENT;
 use crate::insight::obstacle;
+use crate::insight::warning::WarningKind;
 use crate::kafka::acl::{AclOperation, Authorizer};
 use crate::sim::command::operation::{Credential, Step, Validity};
 use crate::sim::config::Peer;
@@ -34,7 +35,7 @@ impl<'a> Context<'a> {
     }
 
     /// Why brokers last rejected a producer's login or request.
-    pub(super) fn denial(self, producer: ProducerIndex) -> Option<Cause> {
+    pub(super) fn denial(self, producer: ProducerIndex) -> Option<Explanation> {
         let client = Some(ClientIndex::Producer(producer));
         let kinds = [
             SymptomKind::AuthenticationFailed,
@@ -45,8 +46,15 @@ impl<'a> Context<'a> {
             .flat_map(|it| self.simulation.symptoms(it, client));
         let seen = seen.filter(|it| !it.is_resolved).max_by_key(|it| it.last)?;
         // A fatal error outlasts its fault, so look for what was in force at the time.
-        let symptom = || Cause::Root(Link::since(seen.last, seen.symptom.text(self.config())));
-        Some(self.fault_before(seen).or_else(symptom))
+        let cause = self.follow(self.fault_before(seen));
+        let kind = match seen.symptom.kind {
+            SymptomKind::AuthenticationFailed => WarningKind::AuthenticationFailing,
+            _ => WarningKind::AuthorizationFailing,
+        };
+        Some(cause.after(
+            Mechanism::of_producer(kind, producer),
+            Link::now(seen.symptom.text(self.config())),
+        ))
     }
 
     /// The fault that was in force when a symptom was last seen.

@@ -56,6 +56,7 @@ impl<'a> Context<'a> {
                 hot.map(Effect::Skewed).collect()
             }
             (Subject::Group(it), Kind::RepeatedRebalances) => vec![Effect::Rebalances(it)],
+            (Subject::Group(it), Kind::PollIntervalExceeded) => vec![Effect::GroupBehind(it)],
             (Subject::Group(it), Kind::SourceDuplicates) => vec![Effect::SourceDuplicates(it)],
             (
                 Subject::Group(it),
@@ -117,9 +118,10 @@ impl<'a> Context<'a> {
                     .diagnoses()
                     .evidence(it)
                     .and_then(Evidence::latest);
-                fault
-                    .and_then(|(it, _)| it.command)
-                    .map_or(Cause::Unknown, |it| Cause::Command((*it).clone()))
+                fault.and_then(|(it, _)| it.command).map_or_else(
+                    || self.refused_timeout(it),
+                    |it| Cause::Command((*it).clone()),
+                )
             }
             _ => Cause::Unknown,
         };

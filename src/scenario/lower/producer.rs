@@ -223,6 +223,12 @@ fn client(
         );
     }
     rdkafka::no_delivery_report(world, fields);
+    if let Some((name, python)) = fields
+        .text("name")
+        .zip(imported.as_ref().and_then(|it| it.python))
+    {
+        world.python_clients.insert(name.to_owned(), python);
+    }
     let detected = imported.and_then(|it| {
         it.version
             .filter(|_| !fields.has("version") || it.takes_release(&selection))

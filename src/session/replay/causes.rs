@@ -12,9 +12,9 @@ use crate::insight::comparison::Measure;
 use crate::sim::time::SimTime;
 
 /// The most alternative seeds that are replayed.
-const SEEDS_MAX: u64 = 3;
+pub(super) const SEEDS_MAX: u64 = 3;
 /// Below this, the harmed records may be only a batch or two, so more seeds are tried.
-const RECORDS_FEW: u64 = 100;
+pub(super) const RECORDS_FEW: u64 = 100;
 /// The fewest faults outside any causal chain that are tested as a group.
 const GROUP_MIN: usize = 3;
 /// A change of less than 1/N is negligible.
@@ -91,7 +91,7 @@ impl Noise {
 }
 
 impl Variation {
-    fn without(fault: usize, seed: u64) -> Self {
+    pub(super) fn without(fault: usize, seed: u64) -> Self {
         Self {
             omitted: vec![fault],
             seed,
@@ -99,7 +99,7 @@ impl Variation {
         }
     }
 
-    fn seed(seed: u64) -> Self {
+    pub(super) fn seed(seed: u64) -> Self {
         Self {
             seed,
             ..Self::default()
@@ -121,11 +121,11 @@ impl Replayer<'_> {
         let mut others = Vec::new();
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);
-            // Another seed proves nothing alone, so the budget must also cover a second replay.
-            if !self.fits_budget(2) && self.known(&variation).is_none() {
+
+            if self.affordable() == 0 && self.known(&variation).is_none() {
                 break;
             }
-            let amount = self.amount(variation, symptom)?;
+            let amount = self.amount(&variation, symptom)?;
             others.push((self.seed(offset), amount));
             if !is_few && (offset == 2 || amount.abs_diff(total) <= total / PARTS) {
                 break;
@@ -143,7 +143,7 @@ impl Replayer<'_> {
     }
 
     /// The faults before the end of a symptom: those of its largest chains, then the latest.
-    pub(super) fn suspects(&self, claims: &[Claim]) -> Vec<usize> {
+    fn suspects(&self, claims: &[Claim]) -> Vec<usize> {
         let until = claims.iter().map(|claim| claim.until).max();
         let earlier = self.faults.partition_point(|fault| Some(fault.at) <= until);
         let mut suspects: Vec<usize> = (0..earlier).rev().collect();
@@ -165,14 +165,13 @@ impl Replayer<'_> {
         let mut causes = Causes::default();
         if suspects.is_empty() {
             causes.conclusion = Conclusion::NoFault;
-        }
-        let Some(noise) = suspects.first().and_then(|_| self.noise(symptom)) else {
             return (causes, claims.iter().map(unconfirmed).collect());
-        };
+        }
+
         let mut experiment = Experiment {
+            total: self.original().amount(symptom),
             replayer: self,
             symptom,
-            noise,
             causes,
             attributions: claims.iter().map(unconfirmed).collect(),
             claims,
@@ -198,7 +197,7 @@ fn claimed(claims: &[Claim], fault: usize) -> u64 {
 struct Experiment<'a, 'run> {
     replayer: &'a mut Replayer<'run>,
     symptom: Symptom,
-    noise: Noise,
+    total: u64,
     claims: &'a [Claim],
     causes: Causes,
     attributions: Vec<Attribution>,
@@ -207,9 +206,11 @@ struct Experiment<'a, 'run> {
 impl Experiment<'_, '_> {
     /// Replays without each suspect. Faults in no chain are first omitted together, to clear them.
     fn leave_out_each(&mut self, suspects: &[usize]) {
-        let total = self.noise.total;
+        let total = self.total;
         let is_major = |&fault: &usize| claimed(self.claims, fault) * PARTS >= total;
         let (major, minor) = suspects.split_at(suspects.partition_point(is_major));
+        self.replayer
+            .replay_all(major.iter().map(|&it| Variation::without(it, 0)).collect());
         for &fault in major {
             self.leave_out(fault, true);
         }
@@ -225,7 +226,12 @@ impl Experiment<'_, '_> {
             return;
         }
         // Testing only a few of many faults would waste the budget.
-        let fits_budget = minor.len() < GROUP_MIN || self.replayer.fits_budget(minor.len() as u64);
+        let fits_budget =
+            minor.len() < GROUP_MIN || minor.len() as u64 <= self.replayer.affordable();
+        if fits_budget {
+            self.replayer
+                .replay_all(minor.iter().map(|&it| Variation::without(it, 0)).collect());
+        }
         for &fault in minor {
             self.leave_out(fault, fits_budget);
         }
@@ -235,7 +241,7 @@ impl Experiment<'_, '_> {
         let variation = Variation::without(fault, 0);
         let is_known = may_replay || self.replayer.known(&variation).is_some();
         let amount = is_known
-            .then(|| self.replayer.amount(variation, self.symptom))
+            .then(|| self.replayer.amount(&variation, self.symptom))
             .flatten();
         match amount.and_then(|amount| Some((amount, self.is_effect(fault, amount)?))) {
             Some((amount, true)) => self.causes.effects.push((fault, amount)),
@@ -245,22 +251,47 @@ impl Experiment<'_, '_> {
     }
 
     fn is_effect(&mut self, fault: usize, amount: u64) -> Option<bool> {
-        let total = self.noise.total;
+        let total = self.total;
         let claimed = claimed(self.claims, fault);
         let saved = total.saturating_sub(amount);
         let is_large = saved * PARTS >= total || (claimed > 0 && 2 * saved >= claimed);
-        if !is_large || !self.noise.is_exceeded_by(amount) {
+        if !is_large || (claimed == 0 && self.keeps_measure(fault) == Some(true)) {
+            return Some(false);
+        }
+        // A chain and a replay that agree this well need no other seed.
+        if claimed > 0 && amount * PARTS <= total {
+            return Some(true);
+        }
+        let Some(noise) = self.replayer.noise(self.symptom) else {
+            return (claimed > 0).then_some(2 * saved >= claimed);
+        };
+        if !noise.is_exceeded_by(amount) {
             return Some(false);
         }
         if claimed > 0 || self.replayer.faults.len() == 1 {
             return Some(true);
         }
         // Any command shifts timing. With no chain, half the effect must recur on another seed.
-        let with = self.replayer.amount(Variation::seed(1), self.symptom)?;
+        let with = self.replayer.amount(&Variation::seed(1), self.symptom)?;
         let without = self
             .replayer
-            .amount(Variation::without(fault, 1), self.symptom)?;
+            .amount(&Variation::without(fault, 1), self.symptom)?;
         Some(2 * with.saturating_sub(without) >= saved)
+    }
+
+    /// Whether the measure behind a warning is as high without a fault. The fault then only changed
+    /// when the warning held.
+    fn keeps_measure(&self, fault: usize) -> Option<bool> {
+        let measure = self
+            .symptom
+            .measure()
+            .filter(|_| matches!(self.symptom, Symptom::Warning(_)))?;
+        let [with, without] = [
+            self.replayer.original(),
+            self.replayer.known(&Variation::without(fault, 0))?,
+        ]
+        .map(|it| it.amounts.summary.value(measure));
+        Some((with? - without?) * (PARTS as f64) < with?)
     }
 
     fn tested(&self) -> impl Iterator<Item = Tested> {
@@ -277,7 +308,7 @@ impl Experiment<'_, '_> {
 
     fn saved(&self, fault: usize) -> Option<u64> {
         let (_, amount) = self.tested().find(|&(other, _)| other == fault)?;
-        Some(self.noise.total.saturating_sub(amount))
+        Some(self.total.saturating_sub(amount))
     }
 
     /// The amount with no fault but these.
@@ -287,7 +318,7 @@ impl Experiment<'_, '_> {
             omitted: all.filter(|fault| !kept.contains(fault)).collect(),
             ..Variation::default()
         };
-        self.replayer.amount(variation, self.symptom)
+        self.replayer.amount(&variation, self.symptom)
     }
 
     /// The amount that a fault causes on its own.
@@ -346,7 +377,7 @@ impl Experiment<'_, '_> {
             let taken = taken.filter(|(_, to)| to.fault == Some(fault));
             let taken: u64 = taken.map(|(claim, _)| claim.amount).sum();
             if self.replayer.faults[fault].at <= claim.until {
-                candidates.push((fault, self.noise.total.saturating_sub(amount), taken));
+                candidates.push((fault, self.total.saturating_sub(amount), taken));
             }
         }
         let covers = |effect: u64, taken| 2 * effect.saturating_sub(taken) >= claim.amount;
@@ -367,7 +398,7 @@ impl Experiment<'_, '_> {
         if covers(self.only(&[])?, 0) {
             return Some(attribution(None, true));
         }
-        if best.is_some() {
+        if best.is_some() && !matches!(self.symptom, Symptom::Warning(_)) {
             return best;
         }
         let alone = |(fault, _, taken)| Some((self.alone(fault)?.saturating_sub(taken), fault));
@@ -377,7 +408,7 @@ impl Experiment<'_, '_> {
 
     /// `None` if the budget does not allow a conclusion.
     fn conclude(&mut self, suspects: &[usize]) -> Option<Conclusion> {
-        let total = self.noise.total;
+        let total = self.total;
         let needed = self
             .causes
             .effects
@@ -404,7 +435,7 @@ impl Experiment<'_, '_> {
             return Some(Conclusion::Combined(left));
         }
         if self.tested().any(|(_, amount)| 2 * amount <= total) {
-            return Some(Conclusion::Chance(self.noise));
+            return Some(Conclusion::Chance(self.replayer.noise(self.symptom)?));
         }
         let mut enough = Vec::new();
         for &fault in suspects {

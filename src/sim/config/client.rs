@@ -19,6 +19,29 @@ pub enum ClientConfig {
 }
 
 impl ClientConfig {
+    /// `batch.size`, in bytes.
+    pub(crate) fn batch_size(&self) -> u32 {
+        match self {
+            Self::Java(it) => it.batch_size,
+            Self::Rdkafka(it) => it.batch_size_bytes,
+        }
+    }
+
+    /// `None` without transactions.
+    pub(crate) fn transaction_timeout_ms(&self) -> Option<u64> {
+        self.transactional_id().map(|_| match self {
+            Self::Java(it) => it.transaction_timeout_ms,
+            Self::Rdkafka(it) => it.transaction_timeout_ms,
+        })
+    }
+
+    pub(crate) fn retries(&self) -> u32 {
+        match self {
+            Self::Java(it) => it.retries,
+            Self::Rdkafka(it) => it.retries,
+        }
+    }
+
     pub(crate) fn component(&self) -> Component {
         match self {
             Self::Java(_) => Component::Producer,

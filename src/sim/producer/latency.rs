@@ -58,10 +58,18 @@ impl Producer {
 
     /// Emits the age of the records that the application still holds when it exits.
     pub(super) fn time_unsent(&self, ctx: &mut Context<'_>) {
+        self.time_backlog(ctx);
         if let Some(application) = &self.application {
             let stopwatch =
                 Stopwatch::new(self.me, self.latency_limit(), RecordState::Failed, ctx.now);
             application.waiting_records(stopwatch, &mut |it| ctx.outbox.latency(it));
+        }
+    }
+
+    /// Emits the wait of an open load's backlog, which an exit or a new rate discards.
+    pub(super) fn time_backlog(&self, ctx: &mut Context<'_>) {
+        for waiting in self.backlog(ctx.now) {
+            ctx.outbox.latency(waiting);
         }
     }
 

@@ -401,6 +401,10 @@ impl Network {
         self.links[link.0 as usize].now.latency
     }
 
+    pub(crate) fn bandwidth(&self, link: LinkIndex) -> Option<u64> {
+        self.links[link.0 as usize].now.bandwidth
+    }
+
     /// The share of packets that a link loses, in parts per million.
     pub(crate) fn loss_ppm(&self, link: LinkIndex) -> u32 {
         self.links[link.0 as usize].now.loss_ppm

@@ -11,6 +11,7 @@ use crate::sim::log::compaction::Compaction;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 use crate::sim::tracking::records::NotedValue;
+use crate::sim::view::log::LogView;
 
 pub use crate::sim::log::batches::{Content, LogBatch};
 
@@ -39,6 +40,10 @@ pub struct StoredRecord<'a> {
 }
 
 impl Simulation {
+    pub(crate) fn log_view(&self, index: PartitionIndex) -> LogView<'_> {
+        LogView(self.cluster.partition(index))
+    }
+
     /// A partition's segment files on a broker, oldest first; empty if it has no replica there.
     pub fn segment_files(&self, index: PartitionIndex, broker: BrokerIndex) -> Vec<SegmentFile> {
         let partition = self.cluster.partition(index);

@@ -152,6 +152,11 @@ impl Simulation {
         Some((round_trip, self.network.loss_ppm(link)))
     }
 
+    /// The bytes per second that a link carries in each direction, if it has a limit.
+    pub(crate) fn link_bandwidth(&self, a: Peer, b: Peer) -> Option<u64> {
+        self.network.bandwidth(*self.network.between(a, b).first()?)
+    }
+
     /// The shortest idle timeout of a middlebox on a host's links.
     pub(crate) fn idle_timeout(&self, host: Peer) -> Option<SimSpan> {
         self.network.idle_timeout(host)

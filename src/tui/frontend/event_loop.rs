@@ -323,6 +323,7 @@ impl App<'_> {
                 let apply = || run.handle(input, self.launch.load);
                 let (effects, meanwhile) = busy::supervised(apply);
                 self.typed_ahead.extend(meanwhile.inputs);
+                run.look_ahead();
                 (self.launch.observer)(run);
                 if meanwhile.has_drawn {
                     // The run does not make up for the real time that the command took.

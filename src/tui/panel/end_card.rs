@@ -142,7 +142,7 @@ fn choices(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
     let column = text::widest(titles.iter().map(String::as_str)).min(width * 3 / 4);
     let line = |(choice, title): (&Choice, &String)| {
         let style = match choice.step {
-            Step::Try { .. } => theme.styles.text.accent,
+            Step::Try(_) => theme.styles.text.accent,
             Step::Open(_) | Step::Picker => theme.styles.text.dim,
         };
         let padding = " ".repeat(usize::from(column.saturating_sub(text::width(title))) + 3);
@@ -175,7 +175,7 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
     let step = model
         .end_card()
         .map(|card| &card.choices[card.selected].step);
-    let is_trial = matches!(step, Some(Step::Try { .. }));
+    let is_trial = matches!(step, Some(Step::Try(_)));
     let bound = |action: Action, label| (model.settings.keymap.label_of(action), label);
     let mut keys = vec![
         ("Enter".to_owned(), if is_trial { "try" } else { "open" }),

@@ -3,13 +3,12 @@
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::what_if::{self, Base};
-use super::{Run, seek_to};
-use crate::insight::fix;
-use crate::report::assessment::Assessment;
-use crate::scenario::lesson::Promise;
+use super::{Run, seek_to, what_if};
+use crate::report::assessment::{Assessment, Proposal};
+use crate::scenario::lesson::{Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
+use crate::session::fix::Fix;
 use crate::sim::time::SimTime;
 use crate::tui::panel::what_if::{command_caveat, differences, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
@@ -22,13 +21,26 @@ use crate::tui::state::view::Relation;
 use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
 
-/// The most tested fixes that a card offers.
+/// The most fixes that a card offers.
 const FIXES_MAX: usize = 3;
 
 impl Run {
     /// The library scenario to open in place of the picker, when the user leaves this run.
     pub(crate) fn next_scenario(&self) -> Option<&str> {
         self.model.view().next_scenario.as_deref()
+    }
+
+    /// Starts to test the card's fixes, or starts again if the run has changed. A lesson's card
+    /// offers its suggestions instead.
+    pub(crate) fn look_ahead(&self) {
+        let run = self.baseline();
+        if run.lesson().measures.is_empty()
+            && run.challenge().is_none()
+            && !run.is_on_call()
+            && self.model.what_if_obstacle(run).is_none()
+        {
+            run.look_ahead();
+        }
     }
 
     /// The run that the card describes: the one before the what-if, unless that was an edit.
@@ -85,20 +97,12 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>, session: &Ses
 
 fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
     let gauge = session.insight().gauges.first()?;
-    let closing = session
-        .captions()
-        .next_back()
-        .filter(|(at, _)| *at == session.end());
-    let closing = closing.map(|(_, caption)| caption.say.clone());
+    let closing = session.closing_caption().map(str::to_owned);
     let choices = session.untried_suggestions().map(|suggestion| Choice {
         title: suggestion.say.clone(),
         detail: suggestion.settings(),
         evidence: None,
-        step: Step::Try {
-            changes: suggestion.changes.clone(),
-            label: suggestion.settings(),
-            promise: Some(suggestion.promise),
-        },
+        step: Step::Try(Box::new(Fix::suggested(suggestion))),
     });
     Some(card(
         format!("{}: {}", gauge.label(), gauge.shown()),
@@ -114,15 +118,11 @@ fn of_diagnosis(session: &Session) -> EndCard {
     text.extend(assessment.fixes.is_empty().then_some(assessment.advice));
     text.retain(|paragraph| !paragraph.is_empty());
     let fixes = assessment.fixes.into_iter().take(FIXES_MAX);
-    let choices = fixes.map(|(fix, evidence)| Choice {
+    let choices = fixes.map(|Proposal { fix, evidence }| Choice {
         title: format!("Try {}", fix.label()),
         detail: String::new(),
-        evidence: Some(format!("Tested in a replay: {evidence}")),
-        step: Step::Try {
-            label: fix.settings(),
-            changes: fix.changes,
-            promise: None,
-        },
+        evidence: Some(evidence),
+        step: Step::Try(Box::new(fix)),
     });
     card("result".to_owned(), text, choices.collect(), session)
 }
@@ -156,13 +156,12 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
     let known = before.scenario().origin.overrides.set.len();
     let added = after.scenario().origin.overrides.set.get(known..);
     let tried = choices.iter().enumerate().find_map(|(index, choice)| {
-        let Step::Try {
-            changes, promise, ..
-        } = &choice.step
-        else {
+        let Step::Try(fix) = &choice.step else {
             return None;
         };
-        (fix::overrides(changes) == added?).then_some((index, *promise))
+        let is_tried =
+            overrides(&fix.changes) == added? && fix.omitted.iter().all(|it| after.omits(it));
+        is_tried.then_some((index, fix.suggestion.as_ref().map(|it| it.promise)))
     });
     let promise = tried.and_then(|(_, promise)| promise);
     Some(Comparison {
@@ -194,19 +193,30 @@ fn broken(promise: Promise, runs: [&Session; 2]) -> Option<String> {
 
 /// Replays the whole run with the selected suggestion, in place of any earlier what-if.
 pub(super) fn try_selected(run: &mut Run) -> Option<Msg> {
-    let card = run.model.end_card()?;
-    let Step::Try { changes, label, .. } = card.choices[card.selected].step.clone() else {
+    let card = run.model.end_card()?.clone();
+    let Step::Try(fix) = card.choices[card.selected].step.clone() else {
         return None;
     };
-    Some(
-        match what_if::begin_whole(run, &changes, label, Base::Previous) {
-            Ok(seek) => {
-                run.send(CardMsg::Trying);
-                seek
+    // A fix that added clients has become the run itself.
+    if card
+        .comparison
+        .as_ref()
+        .is_some_and(|it| it.choice.is_some())
+        && run.model.what_if_relation() == Some(Relation::Restructured)
+    {
+        what_if::undo(run);
+    }
+    Some(match what_if::try_whole(run, &fix) {
+        Ok(seek) => {
+            // Other clients get other panes, which closes the card.
+            if run.model.end_card().is_none() {
+                run.send(CardMsg::Show(Box::new(card)));
             }
-            Err(trouble) => Msg::Refused(trouble),
-        },
-    )
+            run.send(CardMsg::Trying);
+            seek
+        }
+        Err(trouble) => Msg::Refused(trouble),
+    })
 }
 
 /// Once a seek has ended, opens the card that waits for it, or reports the suggestion's effects

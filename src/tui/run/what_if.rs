@@ -9,6 +9,7 @@ use crate::scenario::Loaded;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
+use crate::session::fix::Fix;
 use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -58,7 +59,7 @@ pub(super) fn accept(run: &mut Run, index: usize) -> Msg {
             show(run, session, Base::Shown, None, present(run))
         }
         Offer::Try(fix) => {
-            begin(run, None, &fix.changes, fix.settings(), Base::Shown).unwrap_or_else(Msg::Refused)
+            try_fix(run, &fix, Base::Shown, present(run)).unwrap_or_else(Msg::Refused)
         }
     }
 }
@@ -71,42 +72,46 @@ pub(super) fn begin(
     label: String,
     base: Base,
 ) -> Result<Msg, Trouble> {
-    let session = changed(run, producer, changes, label, base)?;
+    let session = base_of(run, base)?
+        .what_if(producer, changes, label)
+        .map_err(Trouble::of)?;
     Ok(show(run, session, base, producer, present(run)))
 }
 
-/// [`begin`] with changes of scenario paths, and a replay to the end of the run.
-pub(super) fn begin_whole(
-    run: &mut Run,
-    changes: &[Change],
-    label: String,
-    base: Base,
-) -> Result<Msg, Trouble> {
-    let session = changed(run, None, changes, label, base)?;
-    let replay = Replay {
-        to: SimTime::NEVER,
-        resumes: false,
-    };
-    Ok(show(run, session, base, None, replay))
+/// Replays the whole run with a fix, in place of any earlier what-if.
+pub(super) fn try_whole(run: &mut Run, fix: &Fix) -> Result<Msg, Trouble> {
+    try_fix(
+        run,
+        fix,
+        Base::Previous,
+        Replay {
+            to: SimTime::NEVER,
+            resumes: false,
+        },
+    )
 }
 
-fn changed(
-    run: &Run,
-    producer: Option<ProducerIndex>,
-    changes: &[Change],
-    label: String,
-    base: Base,
-) -> Result<Session, Trouble> {
+fn try_fix(run: &mut Run, fix: &Fix, base: Base, replay: Replay) -> Result<Msg, Trouble> {
+    let before = base_of(run, base)?;
+    let session = before.what_if_fixed(fix).map_err(Trouble::of)?;
+    if session.is_aligned_with(before) {
+        return Ok(show(run, session, base, None, replay));
+    }
+    if !std::ptr::eq(before, &raw const run.session) {
+        undo(run);
+    }
+    Ok(show_edited(run, session, replay))
+}
+
+/// The run to change, if a what-if is possible.
+fn base_of(run: &Run, base: Base) -> Result<&Session, Trouble> {
     run.model
         .what_if_obstacle(&run.session)
         .map_or(Ok(()), Err)?;
-    let session = match base {
+    Ok(match base {
         Base::Previous => run.baseline(),
         Base::Shown => &run.session,
-    };
-    session
-        .what_if(producer, changes, label)
-        .map_err(Trouble::of)
+    })
 }
 
 /// A replay to the present, which is where an unfinished replay was going.
@@ -143,8 +148,10 @@ fn show(
 
 /// Shows the edited scenario at the present time, compared with the run that is shown.
 pub(super) fn reload(run: &mut Run, loaded: Loaded) -> Msg {
-    let mut replay = present(run);
-    let mut session = run.session.reloaded(loaded);
+    show_edited(run, run.session.reloaded(loaded), present(run))
+}
+
+fn show_edited(run: &mut Run, mut session: Session, mut replay: Replay) -> Msg {
     ask_for_series(&mut session);
     replay.to = replay.to.min(session.end());
     let relation = if session.is_aligned_with(&run.session) {

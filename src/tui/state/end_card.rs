@@ -1,8 +1,7 @@
 //! The state of the dashboard's end card, which says how a run ended and offers changes to try as
 //! what-ifs.
 
-use crate::command::prompt::table::Change;
-use crate::scenario::lesson::Promise;
+use crate::session::fix::Fix;
 use crate::sim::time::SimTime;
 
 /// Whether the card shows.
@@ -44,12 +43,7 @@ pub(crate) struct Choice {
 /// What Enter does on a choice.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Step {
-    Try {
-        changes: Vec<Change>,
-        /// The name of the what-if.
-        label: String,
-        promise: Option<Promise>,
-    },
+    Try(Box<Fix>),
     /// Open the library scenario of this name.
     Open(String),
     Picker,

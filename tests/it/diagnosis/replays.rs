@@ -49,7 +49,7 @@ fn largest(report: &Value) -> &Value {
 }
 
 /// The options that apply a fix.
-fn options(fix: &Value) -> String {
+pub(super) fn options(fix: &Value) -> String {
     let sets = fix["set"].as_array().expect("a list").iter();
     let words = sets.flat_map(|set| ["--set", set.as_str().expect("text")]);
     shell_words::join(words) + " --replay-budget 0"
@@ -81,7 +81,7 @@ fn replays_blame_the_real_cause_instead_of_a_later_fault_without_effect() {
 }
 
 #[test]
-fn a_loss_that_needs_two_faults_names_both_and_the_duplicates_that_its_fix_adds() {
+fn a_loss_that_needs_two_faults_names_both_and_its_fix_adds_no_duplicate() {
     let unreplayed = format!("{ACKS_1} --replay-budget 0");
     for alone in [CUT, KILL] {
         assert_eq!(total(&orders(&[alone], &unreplayed), "lost"), 0);
@@ -92,19 +92,15 @@ fn a_loss_that_needs_two_faults_names_both_and_the_duplicates_that_its_fix_adds(
     assert_eq!(lost["causes"].as_array().map(Vec::len), Some(2));
     let mut fixes = lost["fixes"].as_array().expect("a list").iter();
     let fix = fixes
-        .find(|fix| fix["settings"] == "acks=all")
+        .find(|fix| fix["remedies"][0] == "acks-all")
         .expect("proposed");
     let fixed = orders(&[CUT, KILL], &format!("{ACKS_1} {}", options(fix)));
-    let text = fix["text"].as_str().expect("text");
-    let duplicated = total(&fixed, "duplicated");
+
     assert_eq!(
         (&fix["verdict"], total(&fixed, "lost")),
         (&"helps".into(), 0)
     );
-    assert!(
-        text.contains(&format!("duplicated 0 → {duplicated}")),
-        "{text}"
-    );
+    assert_eq!(total(&fixed, "duplicated") + total(&fixed, "reordered"), 0);
 }
 
 #[test]
@@ -118,16 +114,13 @@ fn replays_report_that_either_of_two_faults_alone_causes_the_problem() {
 #[test]
 fn a_timeout_that_outlasts_the_run_is_no_fix() {
     let endless = orders(&[(40, "link cut app 1")], "");
-    let fix = &problem(&endless, "failed")["fixes"][0];
+    let fix = &problem(&endless, "failed")["fixes"][1];
     assert_eq!(
         (&fix["verdict"], &fix["amount"]),
         (&"postpones".into(), &0.into())
     );
     let answer = endless["answer"]["fix"].as_str().expect("text");
-    assert!(
-        answer.starts_with("No setting that was tried helps"),
-        "{answer}"
-    );
+    assert!(answer.starts_with("Repair the network."), "{answer}");
     let brief = orders(&[(5, "link cut app 1 --for 10s")], "");
     assert_eq!(problem(&brief, "failed")["fixes"][0]["verdict"], "helps");
 }
@@ -155,9 +148,13 @@ fn a_setting_that_a_deploy_overwrites_is_not_tried() {
     let deploy = (2, "deploy app delivery.timeout.ms=4000");
     let patient = "--set producer.app.config.delivery.timeout.ms=60000";
     let report = orders(&[deploy, (10, "link cut app 1 --for 10s")], patient);
-    assert_eq!(problem(&report, "failed")["fixes"], serde_json::json!([]));
+    assert!(
+        !problem(&report, "failed")["fixes"]
+            .to_string()
+            .contains("outlast-outage")
+    );
     let answer = report["answer"]["fix"].as_str().expect("text");
-    assert!(answer.starts_with("Leave out `deploy app"), "{answer}");
+    assert!(answer.contains("Without `deploy app"), "{answer}");
 }
 
 #[test]
@@ -168,7 +165,7 @@ fn fixes_are_tried_for_a_scenario_on_standard_input() {
         .replace("partitions = 3", "config.cleanup.policy = 'compact'");
     sandbox
         .pipe(text, "run - --headless", 0)
-        .has("`key={uniform=1000}`: failed");
+        .has("`key={uniform=100000}`: failed");
 }
 
 #[test]
@@ -193,7 +190,7 @@ fn a_cause_in_the_settings_is_named_with_its_fix() {
         |sets: &[&str]| sandbox.run(&format!("run base.toml --set {}", sets.join(" --set ")), 0);
     run(&["topic.t.config.cleanup.policy=compact"])
         .has("is compacted (cleanup.policy), so it rejects a batch in which a record has no key")
-        .has("`key={uniform=1000}`: failed");
+        .has("`key={uniform=100000}`: failed");
     run(&[
         "producer.p.load.partition=3",
         "producer.p.config.max.block.ms=500",
@@ -235,7 +232,7 @@ fn a_fix_for_skew_follows_its_cause() {
         sandbox.run(&format!("{base} --set {}", sets.join(" --set ")), 0)
     };
     let one_key = r#"'producer.p.load.key=["a"]'"#;
-    run(&[one_key]).has("salt={hottest=1,over=8}}`: skewed-partitions 6.0x");
+    run(&[one_key]).has("salt={hottest=1,over=12}}`: skewed-partitions 6.0x");
     run(&[r#"'producer.p.load.key=[""]'"#]).has("`key=none`: skewed-partitions 6.0x → none");
     run(&[
         "producer.p.client=librdkafka",
@@ -272,7 +269,7 @@ fn the_scenario_that_explain_suggests_shows_its_cause() {
     for (error, words) in [
         (
             "InvalidPidMappingException",
-            "Fix `transactional.id.expiration.ms=604800000`: failed 1 → 0",
+            "`transactional.id.expiration.ms=604800000`: failed 1 → 0",
         ),
         (
             "LEADER_NOT_AVAILABLE",
@@ -314,13 +311,8 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
     assert_eq!(run("unlimited"), all);
     for report in [&none, &some] {
         assert_eq!(report["expectations"], all["expectations"]);
-        assert!(
-            report["answer"]["fix"]
-                .as_str()
-                .expect("text")
-                .contains("is untested")
-        );
     }
+    assert!(none["answer"]["fix"].to_string().contains("is untested"));
     sandbox
         .run("acks-1-loss --replay-budget lots", 2)
         .has("such as 50M");
@@ -350,7 +342,9 @@ fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
     );
     let report = Sandbox::of("replays").run(&line, 1).json();
     assert_eq!(total(&report, "lost"), 0);
-    let fixed = explained().shows("b try `acks=all`").type_in("b");
+    let fixed = explained()
+        .shows("b try `acks=all enable.idempotence=true`")
+        .type_in("b");
     fixed.shows("what if acks=all").shows("lost 144 → 0");
 }
 
@@ -364,10 +358,9 @@ fn check_library_report(sandbox: &Sandbox, name: &str) {
         |options: &str| serde_json::from_str::<Value>(&run(&format!("--format json {options}")));
     let text = run("--headless");
     let answer: Vec<_> = text.lines().take_while(|line| !line.is_empty()).collect();
-    // The sentence on late records is never cut: up to three clauses of 90 characters, 69 to a
-    // line.
-    let late_lines = if text.contains(" Late: ") { 4 } else { 0 };
-    assert!((3..=12 + late_lines).contains(&answer.len()), "{text}");
+    // Two lines of title, 26 of problems, and two that name further ones.
+    assert!((3..=30).contains(&answer.len()), "{text}");
+    assert!(!answer.concat().contains(['…', '←']), "{text}");
     assert!(
         answer.iter().all(|line| line.chars().count() <= 80),
         "{text}"
@@ -436,6 +429,9 @@ fn names_a_real_cause(sandbox: &Sandbox, seed: u64) -> Option<bool> {
         2 * total(&report, kind).saturating_sub(left) >= records
             || 2 * total(&unreplayed(&|other| other == fault), kind) >= records
     });
+    if !is_real {
+        println!("seed {seed}: {found}\n{}", report["replays"]["problems"]);
+    }
     Some(is_real)
 }
 

@@ -241,7 +241,7 @@ fn references_and_patterns_are_valid() {
     let causes = causes.as_object().expect("a table");
     assert_eq!(used, causes.keys().map(String::as_str).collect());
     for (id, cause) in causes {
-        assert!(!text(&cause["fix"]).is_empty(), "{id}");
+        assert!(cause.get("fix").or(cause.get("remedies")).is_some(), "{id}");
         cause["cue"].get("pattern").map(compile);
         let fixes = cause["fixes"].as_object().into_iter().flatten();
         fixes.for_each(|it| assert_platform(it.0));

@@ -8,6 +8,7 @@ use crate::explain;
 use crate::insight::outcome::RecordOutcome::{
     self, Aborted, AcknowledgedLoss, Duplicate, OpenTransaction, Reorder, Repeat, Unwritten,
 };
+use crate::remedy::Remedy;
 use crate::text::number::{count, plural};
 use crate::text::strings::listed;
 use crate::wire::traffic::{Guarantee, TopicTraffic};
@@ -76,8 +77,9 @@ pub(super) struct Finding {
 struct Advice {
     hint: &'static str,
     explanation: &'static str,
+    /// Follows the advice of `remedies`.
     fix: &'static str,
-    set: &'static [&'static str],
+    remedies: &'static [Remedy],
 }
 
 impl Finding {
@@ -121,8 +123,19 @@ impl Finding {
             .map(|writer| writer.client_id.as_str())
             .into_iter()
             .chain(software);
-        let settings =
-            explain::spell_for_client(&clients.collect::<Vec<_>>().join("\n"), advice.set);
+        let set: Vec<_> = advice
+            .remedies
+            .iter()
+            .flat_map(|it| it.settings())
+            .collect();
+        let settings = explain::spell_for_client(&clients.collect::<Vec<_>>().join("\n"), &set);
+        let mut fix: Vec<_> = advice
+            .remedies
+            .iter()
+            .map(|it| it.plain_advice())
+            .chain([advice.fix.to_owned(), settings])
+            .collect();
+        fix.retain(|it| !it.is_empty());
         Self {
             kind,
             records,
@@ -131,7 +144,7 @@ impl Finding {
             cause,
             hint,
             explanation,
-            fix: format!("{} {settings}", advice.fix).trim().to_owned(),
+            fix: fix.join(" "),
         }
     }
 
@@ -203,38 +216,37 @@ pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause
 
 #[expect(clippy::too_many_lines, reason = "a table of texts")]
 const fn advice(cause: Cause) -> Advice {
-    let (hint, explanation, fix, set): (_, _, _, &[_]) = match cause {
+    let (hint, explanation, fix, remedies): (_, _, _, &[_]) = match cause {
         Cause::Acks0 => (
             "acks=0: use acks=all",
             "The producer uses acks=0, so it never learns whether a record was stored.",
-            "Wait for all in-sync replicas, and check the result of every send.",
-            &["acks=all"],
+            "Check the result of every send.",
+            &[Remedy::AcksAll],
         ),
         Cause::Acks1 => (
             "acks=1: use acks=all",
             "The producer uses acks=1, so the leader acknowledged records that no follower had.",
-            "Wait for all in-sync replicas.",
-            &["acks=all", "enable.idempotence=true"],
+            "",
+            &[Remedy::AcksAll],
         ),
         Cause::TooFewReplicas => (
             "min.insync.replicas is 1",
             "The topic accepts acks=all writes that only its leader has.",
-            "Give the topic 3 replicas and min.insync.replicas=2.",
-            &[],
+            "",
+            &[Remedy::TwoInSync],
         ),
         Cause::NoIdempotence => (
             "idempotence is off",
             "The producer is not idempotent, so the leader appends a retry as if it were new.",
-            "Enable idempotence, which needs acks=all and retries above 0, and leave retries to \
-             the client. Or use --allow if your consumers tolerate this.",
-            &["enable.idempotence=true"],
+            "Leave retries to the client. Or use --allow if your consumers tolerate this.",
+            &[Remedy::Idempotence],
         ),
         Cause::ProducerReset => (
             "retried under a new epoch",
             "The idempotent producer retried under a new epoch or producer id, which the leader \
              cannot match with the first attempt. Clients do so after a record has failed.",
-            "Let records wait out a fault instead of timing out, or use transactions.",
-            &["delivery.timeout.ms=120000"],
+            "Or use transactions.",
+            &[Remedy::OutlastOutage],
         ),
         Cause::ApplicationResend => (
             "the application sent them again",
@@ -247,8 +259,8 @@ const fn advice(cause: Cause) -> Advice {
             "input was processed again",
             "Records with the same key and value arrived as new ones. Probably the consumer read \
              its input again from the last committed offset; or the application sent them again.",
-            "Commit the offsets in the output's transaction, or use --allow duplicates.",
-            &[],
+            "Or use --allow duplicates.",
+            &[Remedy::ExactlyOnce],
         ),
         Cause::Restarted => (
             "sent again after the restart",
@@ -267,8 +279,8 @@ const fn advice(cause: Cause) -> Advice {
         Cause::GaveUp => (
             "gave up without a report",
             "The client stopped retrying, or the application stopped waiting for it.",
-            "Retry for longer than a fault lasts, wait for every result, and fail on an error.",
-            &[],
+            "Wait for every result, and fail on an error.",
+            &[Remedy::Retry],
         ),
         Cause::NeverSent => (
             "they never reached a broker",
@@ -293,8 +305,8 @@ const fn advice(cause: Cause) -> Advice {
         Cause::Fenced => (
             "fencing was ignored",
             "A broker told the producer that it is fenced, and the application went on.",
-            "Treat fencing as fatal: close the producer, and fail or redo the work with a new one.",
-            &[],
+            "If none has, redo the work with a new producer.",
+            &[Remedy::ExitWhenFenced],
         ),
         Cause::Hang => (
             "it hangs",
@@ -309,6 +321,6 @@ const fn advice(cause: Cause) -> Advice {
         hint,
         explanation,
         fix,
-        set,
+        remedies,
     }
 }

@@ -5,8 +5,7 @@ mod text;
 use std::collections::BinaryHeap;
 
 use super::track::{Ordered, Track};
-use super::wording::{self, time};
-use super::{Decision, Outcome};
+use super::{Decision, Outcome, wording};
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
 use crate::insight::expect::spec::{Across, Spec};
 use crate::insight::metrics::sampler::Sampler;

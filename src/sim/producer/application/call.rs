@@ -278,7 +278,7 @@ impl Application {
                 self.call_returned(ctx, place, None);
             }
             // `Block` never occurs with the Java client.
-            OnRefused::Retry | OnRefused::Block => self.pace_on(ctx, place),
+            OnRefused::Retry | OnRefused::Block => self.pace_retry(ctx, place),
             OnRefused::Pause(span) => {
                 thread.waiting = Waiting::Pausing;
                 thread.next_at = ctx.now + span;
@@ -367,6 +367,21 @@ impl Application {
         if thread.next_at == SimTime::NEVER {
             thread.waiting = Waiting::Done;
         }
+    }
+
+    /// Schedules the next attempt of a refused record, at the load's rate. In an open load, that
+    /// attempt takes no later record's place.
+    fn pace_retry(&mut self, ctx: &Context<'_>, place: usize) {
+        let thread = &mut self.threads[place];
+        let load = thread.load.map(|at| &self.loads[at]);
+        let Some(load) =
+            load.filter(|it| it.config.pacing == Pacing::Open && it.config.replay.is_none())
+        else {
+            return self.pace_on(ctx, place);
+        };
+        let interval =
+            SimSpan::from_nanos((load.pace.step(thread.arrives_at).interval >> 32) as u64);
+        thread.next_at = ctx.now + interval.min(SimSpan::from_seconds(1));
     }
 
     /// A load's thread goes on to its next record, by its pacing.

@@ -57,10 +57,12 @@ impl Application {
             .min(calls_in(end.since(thread.next_at)))
             .min(if drops { load.left() } else { u64::MAX });
         let skipped = SimSpan::from_nanos(((u128::from(calls) * step.interval) >> 32) as u64);
-        thread.arrives_at += skipped;
+        if drops || load.config.pacing == Pacing::Closed {
+            thread.arrives_at += skipped;
+        }
         thread.next_at = match load.config.pacing {
-            Pacing::Closed => thread.next_at + skipped,
-            Pacing::Open => thread.next_at.max(thread.arrives_at),
+            Pacing::Open if drops => thread.next_at.max(thread.arrives_at),
+            _ => thread.next_at + skipped,
         };
         self.counts.refused += calls;
         client.count_refusals(ctx.now, exception, calls);

@@ -9,6 +9,7 @@ use super::log::{Log, SHORT_LOG, length};
 use crate::insight::ledger::sites::SiteKind;
 use crate::insight::names;
 use crate::sim::log::transactions::lane::RunKind;
+use crate::sim::view::log::ReplicaView;
 use crate::text::number;
 use crate::tui::state::view::LogMove;
 use crate::tui::style::text;
@@ -60,12 +61,8 @@ impl Focus {
     /// Where the log's harm is, or else its end.
     pub(super) fn automatic(log: &Log<'_>) -> Self {
         let view = &log.view;
-        let kept = log.partition.log.oldest_remembered();
-        let tails = log
-            .partition
-            .replicas
-            .iter()
-            .map(|replica| log.tail(replica));
+        let kept = log.partition.oldest_remembered();
+        let tails = log.partition.replicas().map(ReplicaView::tail);
         let cuts = log.cuts.iter().map(|cut| cut.offsets.clone());
         let cut = hull(cuts.chain(tails));
         let is_short = view.log_end_offset - view.log_start_offset <= SHORT_LOG;
@@ -85,7 +82,7 @@ impl Focus {
             (_, Some(harm)) => Self::around(&harm),
             _ if log.readers.iter().any(|reader| !reader.skipped.is_empty()) => Self::WHOLE,
             _ if log.cleaned_end() > view.log_start_offset => Self::entries(Grain::Run, 0),
-            _ if log.partition.transactions().is_some() => Self::entries(
+            _ if log.partition.has_transactions() => Self::entries(
                 grain,
                 log.last_abort.filter(|_| !is_short).unwrap_or(u64::MAX),
             ),
@@ -98,7 +95,7 @@ impl Focus {
     pub(super) fn moved(log: &Log<'_>, width: u16, moves: &[LogMove]) -> Self {
         let mut focus = Self::automatic(log);
         let bounds = log.bounds();
-        let has_runs = log.partition.transactions.is_some() || log.partition.compaction.is_some();
+        let has_runs = log.partition.has_transactions() || log.partition.is_compacted();
         for step in moves {
             let shown = || Axis::new(log, focus, width).offsets;
             match (step, focus.zoom) {

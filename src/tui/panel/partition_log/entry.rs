@@ -110,10 +110,10 @@ impl Entry {
     fn read_batch(&mut self, log: &Log<'_>, offset: u64) {
         self.content = Content::Records(None);
         self.offsets.start = self.offsets.start.max(log.cleaned_end());
-        let batch = log.partition.log.batches_from(offset).next();
+        let batch = log.partition.batches_from(offset).next();
         let Some(batch) = batch.filter(|batch| batch.base_offset <= offset) else {
             if self.grain != Grain::Run {
-                self.offsets.end = self.offsets.end.min(log.partition.log.oldest_remembered());
+                self.offsets.end = self.offsets.end.min(log.partition.oldest_remembered());
             }
             return;
         };
@@ -160,14 +160,14 @@ impl Entry {
             ) => {
                 let key = text::visible_bytes(key);
                 let key = text::fit(&key, KEY_CELLS_MAX, theme.glyphs.ellipsis);
-                let is_tombstone = value_bytes.is_none() && log.partition.compaction.is_some();
+                let is_tombstone = value_bytes.is_none() && log.partition.is_compacted();
                 format!("{key}{}", if is_tombstone { "=null" } else { "" })
             }
             (_, Some((_, first))) if self.is_numbered(log) && count == 1 => format!("#{first}"),
             (_, Some((_, first))) if self.is_numbered(log) => {
                 format!("#{first}-{}", first + count - 1)
             }
-            _ if log.partition.compaction.is_some() => {
+            _ if log.partition.is_compacted() => {
                 format!("{} uncompacted", number::count(count))
             }
             _ => message::count(count, "record"),

@@ -9,9 +9,9 @@ use crate::insight::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
 use crate::insight::ledger::{Ledger, Tally};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
-use crate::sim::log::partition::{Partition, Replica};
 use crate::sim::simulation::blocker::Blocker;
 use crate::sim::time::SimTime;
+use crate::sim::view::log::{LogView, ReplicaView};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 use crate::tui::render::scene::Scene;
 
@@ -169,7 +169,7 @@ pub(super) struct Reader {
 pub(super) struct Log<'a> {
     pub(super) cluster: &'a Cluster<'a>,
     pub(super) scene: &'a Scene<'a>,
-    pub(super) partition: &'a Partition,
+    pub(super) partition: LogView<'a>,
     pub(super) view: PartitionView,
     pub(super) tally: Tally,
     /// The irregular offsets that retention has not deleted, oldest first within each kind.
@@ -187,10 +187,10 @@ impl<'a> Log<'a> {
         let scene = cluster.scene;
         let simulation = scene.session.simulation();
         let ledger = scene.session.insight().ledger();
-        let partition = simulation.partition_log(index);
+        let partition = simulation.log_view(index);
         let view = simulation.partition_state(index);
         let known = ledger.sites_of(index);
-        let created = created(simulation, partition);
+        let created = created(simulation, index);
         let is_current = |offsets: &Range<u64>, at: SimTime| {
             created <= at && view.log_start_offset < offsets.end
         };
@@ -233,15 +233,10 @@ impl<'a> Log<'a> {
         let start = skipped.fold(self.view.log_start_offset, |start, gap| {
             start.min(gap.start)
         });
-        let replicas = self.partition.replicas.iter();
+        let replicas = self.partition.replicas();
         let ends = replicas.map(|replica| replica.end_offset);
         let ends = ends.chain(self.cuts.iter().map(|cut| cut.offsets.end));
         start..ends.fold(self.view.log_end_offset, u64::max)
-    }
-
-    /// The offsets at which a replica has other records than the log.
-    pub(super) fn tail(&self, replica: &Replica) -> Range<u64> {
-        self.partition.shared_end(replica)..replica.end_offset
     }
 
     /// Whether a replica has, or may have had, records that the log lacks.
@@ -252,22 +247,17 @@ impl<'a> Log<'a> {
             .insight()
             .ledger()
             .sites_of(self.view.index);
-        let mut replicas = self.partition.replicas.iter();
+        let mut replicas = self.partition.replicas();
         sites.is_some_and(|known| !known.cuts.is_empty())
-            || replicas.any(|replica| !self.tail(replica).is_empty())
+            || replicas.any(|replica| !replica.tail().is_empty())
             || self.simulation().deletions_of(self.view.topic) > 0
     }
 
     /// The leader's replica, or without one the replica that has most of the log.
-    pub(super) fn fullest(&self) -> Option<&'a Replica> {
+    pub(super) fn fullest(&self) -> Option<ReplicaView> {
         let partition = self.partition;
-        let replicas = partition.replicas.iter().rev();
-        replicas.max_by_key(|replica| {
-            (
-                partition.is_led_by(replica.broker),
-                partition.shared_end(replica),
-            )
-        })
+        let replicas = partition.replicas().rev();
+        replicas.max_by_key(|replica| (replica.is_leader, replica.shared_end))
     }
 
     /// The acknowledged records that were lost with these truncated offsets, if that is known.
@@ -280,20 +270,23 @@ impl<'a> Log<'a> {
 
     /// The end of the offsets that the log cleaner has compacted.
     pub(super) fn cleaned_end(&self) -> u64 {
-        match self.partition.compaction {
-            Some(_) => self.partition.log.oldest_remembered(),
-            None => self.view.log_start_offset,
+        if self.partition.is_compacted() {
+            self.partition.oldest_remembered()
+        } else {
+            self.view.log_start_offset
         }
     }
 }
 
 /// A time that separates the events of a partition from those of a deleted one of its name.
-fn created(simulation: &Simulation, partition: &Partition) -> SimTime {
-    if simulation.deletions_of(partition.topic) == 0 {
+fn created(simulation: &Simulation, index: PartitionIndex) -> SimTime {
+    if simulation.deletions_of(index.name().topic) == 0 {
         return SimTime::ZERO;
     }
-    let first = partition.segments.list().iter().next();
-    first.map_or(simulation.now(), |segment| segment.first_at)
+    simulation
+        .log_view(index)
+        .first_append()
+        .unwrap_or(simulation.now())
 }
 
 fn reader(
@@ -327,13 +320,10 @@ fn reader(
 }
 
 /// The last kept batches whose producer has no successful delivery result for them.
-fn unacknowledged(ledger: &Ledger, index: PartitionIndex, partition: &Partition) -> Vec<Site> {
-    let from = partition
-        .log
-        .end_offset()
-        .saturating_sub(FAILED_OFFSETS_MAX);
+fn unacknowledged(ledger: &Ledger, index: PartitionIndex, partition: LogView<'_>) -> Vec<Site> {
+    let from = partition.end_offset().saturating_sub(FAILED_OFFSETS_MAX);
     let mut sites: Vec<Site> = Vec::new();
-    for batch in partition.log.batches_from(from) {
+    for batch in partition.batches_from(from) {
         let ordinals = batch.first_ordinal..batch.first_ordinal + u64::from(batch.records);
         if !ledger.is_unacknowledged((batch.producer, index), &ordinals) {
             continue;

@@ -18,8 +18,8 @@ use crate::insight::events::message;
 use crate::insight::ledger::sites::SiteKind;
 use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
-use crate::sim::log::partition::Replica;
 use crate::sim::log::transactions::producer_states::Fate;
+use crate::sim::view::log::ReplicaView;
 use crate::text::number::{self, count};
 use crate::tui::state::view::LogMove;
 use crate::tui::style::text;
@@ -280,7 +280,7 @@ impl<'a> Picture<'a> {
     fn draw(&mut self, ruler: &str) {
         let log = self.log;
         let fullest = log.fullest().map(|replica| replica.broker);
-        let replicas = log.partition.replicas.iter();
+        let replicas = log.partition.replicas();
         let (upper, lower): (Vec<_>, Vec<_>) =
             replicas.partition(|replica| !self.is_close_up() || Some(replica.broker) == fullest);
         self.sent();
@@ -384,12 +384,12 @@ impl<'a> Picture<'a> {
     }
 
     /// The part of the partition's log that a replica has, as a bar or `with_entries`.
-    fn log_of(&self, replica: &Replica, with_entries: bool, style: Style) -> Strip {
+    fn log_of(&self, replica: ReplicaView, with_entries: bool, style: Style) -> Strip {
         let log = self.log;
         let axis = &self.axis;
         let glyphs = self.theme.glyphs;
         let start = log.view.log_start_offset;
-        let end = log.partition.shared_end(replica);
+        let end = replica.shared_end;
         if with_entries && self.is_close_up() {
             return self.words(|entry| {
                 (entry.offsets.start < end).then(|| (entry.text.clone(), entry.style))
@@ -434,7 +434,7 @@ impl<'a> Picture<'a> {
         strip
     }
 
-    fn replica(&mut self, replica: &Replica, is_fullest: bool) {
+    fn replica(&mut self, replica: ReplicaView, is_fullest: bool) {
         let log = self.log;
         let Theme { styles, glyphs, .. } = self.theme;
         let (role, role_style) = verdict::role(log, replica);
@@ -447,7 +447,7 @@ impl<'a> Picture<'a> {
             styles.text.dim
         };
         let mut strip = self.log_of(replica, is_fullest, bar);
-        let tail = log.tail(replica);
+        let tail = replica.tail();
         let end = self.axis.x(replica.end_offset);
         let behind = log.view.log_end_offset.saturating_sub(replica.end_offset);
         let is_visibly_behind = end + 1 < self.axis.x(log.view.log_end_offset);
@@ -487,8 +487,7 @@ impl<'a> Picture<'a> {
             Need::Evidence
         } else if log
             .partition
-            .replicas
-            .iter()
+            .replicas()
             .all(|other| log.view.isr.contains(&other.broker))
         {
             Need::Detail
@@ -509,11 +508,7 @@ impl<'a> Picture<'a> {
     fn truncations(&mut self) {
         let log = self.log;
         for cut in &log.cuts {
-            let mut tails = log
-                .partition
-                .replicas
-                .iter()
-                .map(|replica| log.tail(replica));
+            let mut tails = log.partition.replicas().map(ReplicaView::tail);
             let is_held =
                 tails.any(|tail| tail.start == cut.offsets.start && cut.offsets.end <= tail.end);
             if is_held || !overlap(&cut.offsets, &self.axis.offsets) {
@@ -539,7 +534,7 @@ impl<'a> Picture<'a> {
     fn note(&mut self) {
         let log = self.log;
         let theme = self.theme;
-        let kept = log.partition.log.oldest_remembered();
+        let kept = log.partition.oldest_remembered();
         let cleaned = log.view.log_start_offset..log.cleaned_end();
         let mut positions = log.readers.iter().filter_map(|it| it.progress.position);
         let reads_cleaned = positions.any(|position| cleaned.contains(&position));
@@ -549,7 +544,7 @@ impl<'a> Picture<'a> {
             let keys =
                 [Fate::Committed, Fate::Aborted, Fate::Open].map(|fate| outcome(theme, fate));
             let keys = keys.map(|(word, glyph)| format!("{glyph} {word}"));
-            log.partition.transactions().map(|_| keys.join("  "))
+            log.partition.has_transactions().then(|| keys.join("  "))
         } else if log.cleaned_end().max(self.axis.offsets.start) < kept {
             Some(format!(
                 "batches before offset {} are kept only as totals",
@@ -557,7 +552,7 @@ impl<'a> Picture<'a> {
             ))
         } else if self.entries().any(|entry| entry.is_numbered(log)) {
             // Real clients share one numbering, by arrival.
-            let whose = if log.partition.log.has_real_records() {
+            let whose = if log.partition.has_real_records() {
                 "a producer's, or the real clients',"
             } else {
                 "a producer's"

@@ -14,12 +14,12 @@ use crate::insight::events::message;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::ledger::sites::{Site, SiteKind};
 use crate::insight::names;
+use crate::insight::repeats::{self, Repeat};
+use crate::insight::triage::partition::PartitionFinding;
 use crate::kafka::settings::Acks;
 use crate::sim::fact::BrokerState;
-use crate::sim::log::partition::Replica;
-use crate::sim::log::transactions::lane::RunKind;
-use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::simulation::blocker::Blocker;
+use crate::sim::view::log::ReplicaView;
 use crate::text::number::{self, count};
 use crate::tui::style::text;
 
@@ -31,31 +31,22 @@ const SITE_LABELS_MAX: usize = 4;
 /// What is wrong with a partition, the worst first. A sound one names the harm that only others
 /// have had.
 pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
-    let tally = &log.tally;
     let view = &log.view;
     let styles = log.scene.theme().styles;
     let bad = styles.tone.bad;
-    let warn = styles.tone.warn;
     let config = log.scene.config();
     let mut all = Vec::new();
     if log.blocker.is_some_and(|open| open.is_hanging) {
         all.push(Span::styled("hanging transaction", bad));
     }
+    let found = PartitionFinding::of(view, log.simulation(), log.scene.session.insight().ledger());
+    all.extend(found.into_iter().map(|it| heading(log, it, is_brief)));
     let mut add = |records: u64, what: &str, style: Style| {
         if records > 0 {
             all.push(Span::styled(format!("{} {what}", count(records)), style));
         }
     };
-    let lost = match (is_brief, log.has_diverged()) {
-        (true, _) => "lost",
-        (false, true) => "acknowledged but lost",
-        (false, false) => "acknowledged but lost, never written",
-    };
-    add(tally.acknowledged_lost, lost, bad);
-    add(tally.duplicated, "duplicated", bad);
-    add(tally.reordered, "reordered", bad);
-    add(tally.failed_present, "failed but written", warn);
-    add(tally.abandoned_present, "abandoned but written", warn);
+
     let reprocessed = log.cluster.reprocessed.get(&view.index).copied();
     let twice = if is_brief {
         "duplicates in topic"
@@ -71,31 +62,33 @@ pub(super) fn findings(log: &Log<'_>, is_brief: bool) -> Vec<Span<'static>> {
             bad,
         );
     }
-    if view.leader.is_none() {
-        all.push(Span::styled("no leader", bad));
-    } else if view.isr.len() < view.min_isr {
-        let text = if is_brief {
-            "below min ISR"
-        } else {
-            "below min.insync.replicas: acks=all is rejected"
-        };
-        all.push(Span::styled(text, bad));
-    }
     all.extend(stale_values(log));
-    if all.is_empty() && tally.acknowledged_present > 0 {
-        let total = log.scene.session.insight().ledger().total();
-        if total.acknowledged_lost > 0 && tally.unconfirmed == 0 {
-            all.push(Span::styled("none lost", styles.tone.good));
-        }
-        // Brokers cannot know the order in which real clients sent their records.
-        if total.reordered > 0 && !log.partition.log.has_real_records() {
-            all.push(Span::styled("in order", styles.tone.good));
-        }
-    }
     let settings = producer_settings(log).into_iter().flatten();
     all.extend(settings.map(|text| log.scene.theme().plain(text)));
     all.extend(is_brief.then(|| largest_lag(log)).flatten());
     all
+}
+
+fn heading(log: &Log<'_>, finding: PartitionFinding, is_brief: bool) -> Span<'static> {
+    use PartitionFinding as Finding;
+    let tone = log.scene.theme().styles.tone;
+    let counted = |records, what, style| Span::styled(format!("{} {what}", count(records)), style);
+    match finding {
+        Finding::Lost(it) if is_brief => counted(it, "lost", tone.bad),
+        Finding::Lost(it) if log.has_diverged() => counted(it, "acknowledged but lost", tone.bad),
+        Finding::Lost(it) => counted(it, "acknowledged but lost, never written", tone.bad),
+        Finding::Duplicated(it) => counted(it, "duplicated", tone.bad),
+        Finding::Reordered(it) => counted(it, "reordered", tone.bad),
+        Finding::FailedButWritten(it) => counted(it, "failed but written", tone.warn),
+        Finding::AbandonedButWritten(it) => counted(it, "abandoned but written", tone.warn),
+        Finding::Offline => Span::styled("no leader", tone.bad),
+        Finding::UnderMinIsr if is_brief => Span::styled("below min ISR", tone.bad),
+        Finding::UnderMinIsr => {
+            Span::styled("below min.insync.replicas: acks=all is rejected", tone.bad)
+        }
+        Finding::NoneLost => Span::styled("none lost", tone.good),
+        Finding::InOrder => Span::styled("in order", tone.good),
+    }
 }
 
 /// The stale values of tracked keys that are still in this partition.
@@ -127,7 +120,7 @@ fn largest_lag(log: &Log<'_>) -> Option<Span<'static>> {
 }
 
 /// A replica's role. A rehearsal that hides its cause shows only what the controller knows.
-pub(super) fn role(log: &Log<'_>, replica: &Replica) -> (&'static str, Style) {
+pub(super) fn role(log: &Log<'_>, replica: ReplicaView) -> (&'static str, Style) {
     let view = &log.view;
     let broker = replica.broker;
     let styles = log.scene.theme().styles;
@@ -143,7 +136,7 @@ pub(super) fn role(log: &Log<'_>, replica: &Replica) -> (&'static str, Style) {
         ("paused", styles.tone.warn)
     } else if view.leader == Some(broker) {
         ("leader", styles.text.accent)
-    } else if is_known && log.partition.leads(broker) {
+    } else if is_known && replica.claims_leadership {
         ("stale leader", styles.tone.bad)
     } else if is_in_isr {
         ("in sync", styles.text.plain)
@@ -230,13 +223,24 @@ pub(super) fn record_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             style: site_style(theme, site.kind),
         }));
     }
+    let repeats = if axis.entries.is_empty() {
+        Vec::new()
+    } else {
+        repeats::find(
+            log.simulation(),
+            log.view.index,
+            axis.offsets.start..axis.offsets.end.min(log.view.log_end_offset),
+        )
+    };
     for (index, (entry, cells)) in axis.entries.iter().enumerate() {
         let earlier = axis.entries[..index].iter().map(|(earlier, _)| earlier);
-        labels.extend(remark(log, entry, earlier).map(|(texts, style)| Label {
-            target: Target::Cell(cells.start),
-            texts,
-            style,
-        }));
+        labels.extend(
+            remark(log, entry, earlier, &repeats).map(|(texts, style)| Label {
+                target: Target::Cell(cells.start),
+                texts,
+                style,
+            }),
+        );
     }
     labels
 }
@@ -299,7 +303,8 @@ fn counted(log: &Log<'_>, kind: SiteKind, (records, places): (u64, usize)) -> Ve
 fn remark<'a>(
     log: &Log<'_>,
     entry: &Entry,
-    mut earlier: impl Iterator<Item = &'a Entry> + Clone,
+    mut earlier: impl Iterator<Item = &'a Entry>,
+    repeats: &[Repeat<'_>],
 ) -> Option<(Vec<String>, Style)> {
     let styles = log.scene.theme().styles;
     let view = &log.view;
@@ -317,46 +322,20 @@ fn remark<'a>(
         ];
         return Some((texts, styles.text.dim));
     }
-    if repeats_key_after_restart(log, entry, earlier.clone()) == Some(true) {
+    let repeat = repeats
+        .iter()
+        .find(|it| entry.offsets == (it.offset..it.offset + 1))?;
+    if !repeat.has_value {
         let long = "the application sent this key again, with a new producer id";
         let texts = [long, "sent again, new producer id"].map(str::to_owned);
         return Some((texts.into(), styles.tone.warn));
     }
-    let content = |entry: &Entry| {
-        let record = entry.record(log)?;
-        let is_aborted = matches!(entry.run, RunKind::Records(_, Fate::Aborted));
-        Some((record.key?, record.value?)).filter(|_| !is_aborted)
-    };
-    let own = content(entry)?;
-    let first = earlier
-        .find(|other| other.identity() != entry.identity() && content(other) == Some(own))?;
-    let offset = count(first.offsets.start);
+    let offset = count(repeat.original);
     let texts = vec![
         format!("same key and value as offset {offset}"),
         format!("same as {offset}"),
     ];
     Some((texts, styles.tone.warn))
-}
-
-/// Whether a producer's first record under a new producer id has the key of an earlier one.
-fn repeats_key_after_restart<'a>(
-    log: &Log<'_>,
-    entry: &Entry,
-    earlier: impl Iterator<Item = &'a Entry>,
-) -> Option<bool> {
-    // A scripted record has a value, which allows the stronger remark.
-    let record = entry.record(log).filter(|record| record.value.is_none())?;
-    let key = record.key?;
-    let (producer, _) = entry.identity()?;
-    let (id, _) = entry.stamp?;
-    let mut is_repeated = false;
-    for other in earlier.filter(|other| other.identity().is_some_and(|it| it.0 == producer)) {
-        if other.stamp?.0 == id {
-            return None;
-        }
-        is_repeated |= other.record(log).is_some_and(|it| it.key == Some(key));
-    }
-    Some(is_repeated)
 }
 
 /// The label of a last stable offset that a transaction holds back, from longest to shortest.
@@ -398,7 +377,11 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         format!("high watermark {watermark}"),
         format!("HW {watermark}"),
     ];
-    let leader = view.leader.and_then(|it| log.partition.replica(it));
+    let leader = view.leader.and_then(|it| {
+        log.partition
+            .replicas()
+            .find(|replica| replica.broker == it)
+    });
     if leader.is_some_and(|leader| leader.end_offset < view.high_watermark) {
         let texts = texts.iter().map(|text| format!("former {text}"));
         add(view.high_watermark, texts.collect(), styles.text.plain);
@@ -406,7 +389,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
         add(view.high_watermark, texts, styles.text.plain);
         let texts = blocked_texts(&open, &stable);
         add(view.last_stable_offset, texts, styles.tone.warn);
-    } else if log.partition.transactions().is_some() {
+    } else if log.partition.has_transactions() {
         // One label, so that the rows stay in place while transactions come and go.
         let texts = vec![
             format!("last stable offset {stable}, high watermark {watermark}"),
@@ -428,7 +411,7 @@ pub(super) fn offset_labels(log: &Log<'_>, axis: &Axis) -> Vec<Label> {
             styles.text.dim,
         );
     }
-    for epoch in log.partition.epochs.before(u64::MAX).rev().take(2) {
+    for epoch in log.partition.epochs().rev().take(2) {
         if epoch.epoch > 0 && axis.offsets.contains(&epoch.start_offset) {
             let short = format!("epoch {}", epoch.epoch);
             let long = format!("leader {short} from {}", count(epoch.start_offset));

@@ -1,7 +1,6 @@
 //! The key map of the load pane: the partitions that each key is written to and by whom, which
 //! keys are split, and why. In a tall pane, the bars follow it.
 
-mod placement;
 mod wording;
 
 use ratatui::buffer::Buffer;
@@ -14,6 +13,7 @@ use super::read::Role;
 use super::segments::key_text;
 use crate::compact::Sort;
 use crate::insight::placing::family::{Form, deserialized, families};
+use crate::insight::placing::key_map::{self, Cell, KeyScope, Placements, Row, keyed_loads};
 use crate::insight::placing::{Placer, Placing};
 use crate::sim::ids::TopicIndex;
 use crate::tui::keys::line_edit::LineEdit;
@@ -24,7 +24,6 @@ use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 use crate::tui::style::text;
-use placement::{Cell, Placements, Row, keyed_loads};
 
 /// The lines of the summary, the heading, and the gap beside the bars.
 const MARGIN_LINES: usize = 3;
@@ -127,7 +126,15 @@ impl Panel for KeysPane<'_> {
 
 impl<'a> KeyMap<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, filter: Option<&LineEdit>) -> Self {
-        let placements = Placements::read(scene, filter);
+        let scope = KeyScope {
+            simulation: scene.session.simulation(),
+            original: &scene.session.scenario().config,
+            topic: scene.topic(),
+            is_secret: scene.is_secret(),
+            is_fleet: scene.is_fleet(),
+        };
+        let placements =
+            Placements::read(scope, &|key| filter.is_none_or(|it| it.is_found_in(key)));
         Self { scene, placements }
     }
 
@@ -279,7 +286,7 @@ pub(super) fn may_split(scene: &Scene<'_>) -> bool {
         || config
             .topic_indices()
             .any(|it| differ(&[it]) || keyed_loads(config, it).any(scatters))
-        || placement::join(config).is_some_and(|(_, pair)| differ(&pair))
+        || key_map::join(config).is_some_and(|(_, pair)| differ(&pair))
 }
 
 /// The lines of a key map with at most [`SHORT_ROWS`] keys, and of the gap beside it.

@@ -74,11 +74,7 @@ fn open_row(model: &mut Model, session: &Session) -> Option<Task> {
         Some(key @ RowKey::Event(..)) => return Some(Task::OpenEvent(key)),
         Some(RowKey::Warning(index)) => {
             let warning = session.insight().warnings().all().get(index)?;
-            let text = format!(
-                "{}. Fix: {}",
-                warning.text,
-                warning.fix(session.simulation())
-            );
+            let text = format!("{}. Fix: {}", warning.text, session.advice_for(warning)?);
             model.open_titled("Warning".to_owned(), Sheet::Hint(text));
         }
         Some(_) => return forward(model, Msg::AskWhy),

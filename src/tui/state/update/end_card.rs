@@ -97,7 +97,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
         CardMsg::Choose => {
             let card = model.end_card()?;
             return match card.choices[card.selected].step.clone() {
-                Step::Try { .. } => Some(Task::TrySuggestion),
+                Step::Try(_) => Some(Task::TrySuggestion),
                 Step::Open(name) => {
                     model.view_mut().next_scenario = Some(name);
                     Some(Task::Effect(Effect::ToPicker))

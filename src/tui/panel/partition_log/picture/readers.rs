@@ -16,7 +16,7 @@ impl Picture<'_> {
     pub(super) fn visibility(&mut self, isolation: IsolationLevel) {
         let view = &self.log.view;
         let styles = self.theme.styles;
-        if self.log.partition.transactions().is_none() || !self.is_close_up() {
+        if !self.log.partition.has_transactions() || !self.is_close_up() {
             return;
         }
         let is_strict = isolation == IsolationLevel::ReadCommitted;
@@ -88,7 +88,7 @@ impl Picture<'_> {
         let member = progress
             .owner
             .and_then(|owner| config.consumers.get(owner.index()));
-        if let Some(member) = member.filter(|_| log.partition.transactions().is_some()) {
+        if let Some(member) = member.filter(|_| log.partition.has_transactions()) {
             let level = isolation_name(member.settings.fetch.isolation);
             texts = [&texts[0], &texts[1]]
                 .map(|text| format!("{level}, {text}"))

@@ -64,7 +64,7 @@ impl Picture<'_> {
     pub(super) fn outcomes(&mut self) {
         let theme = self.theme;
         let log = self.log;
-        if log.partition.transactions().is_none() {
+        if !log.partition.has_transactions() {
             return;
         }
         let mut strip = self.words(|entry| {

@@ -2,9 +2,9 @@
 
 use super::super::notes::{Note, Tone};
 use super::super::segments::key_text;
-use super::placement::{Cell, Era, Finding, Placements, Route, Row, Rule};
 use crate::insight::events::message::count;
 use crate::insight::names;
+use crate::insight::placing::key_map::{Cell, Era, Finding, Placements, Route, Row, Rule};
 use crate::kafka::serializer::KeySerializer;
 use crate::sim::ids::TopicIndex;
 use crate::text::number::{self, plural};

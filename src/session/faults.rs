@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::compact::Sort;
+use crate::insight::triage::{Finding, Part, Symptom};
 use crate::rehearsal::log::Scheduled;
+use crate::remedy::Remedy;
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::sim::command::operation::meaning::Meaning;
@@ -18,13 +20,18 @@ pub(crate) struct Fault {
     pub(crate) at: SimTime,
     /// The command line, without secrets.
     pub(crate) line: String,
-    /// The harmful command, followed by those that undo it.
+    /// The harmful command, followed by those that undo or repeat it.
     pub(crate) commands: Vec<Scheduled>,
 }
 
 impl Fault {
-    fn steps(&self) -> &[Step] {
+    pub(super) fn steps(&self) -> &[Step] {
         &self.commands[0].operation.steps
+    }
+
+    /// The remedy that a replay without it tests.
+    pub(crate) fn repair(&self) -> Remedy {
+        self.steps().first().map_or(Remedy::AvoidCommand, repair_of)
     }
 
     /// Whether it changes a setting of a client, topic or broker, or a quota.
@@ -41,6 +48,26 @@ impl Fault {
         })
     }
 
+    /// How often its command is given.
+    pub(crate) fn times(&self) -> usize {
+        self.commands
+            .iter()
+            .filter(|it| it.operation.steps == self.steps())
+            .count()
+    }
+
+    /// How long it lasts, if `--for` or a later command ends it.
+    pub(super) fn duration(&self) -> Option<SimSpan> {
+        let undo = self
+            .commands
+            .iter()
+            .find(|it| it.operation.steps != self.steps());
+        self.commands[0]
+            .operation
+            .duration
+            .or(undo.map(|it| it.at.since(self.at)))
+    }
+
     /// Whether one of its commands, or the end of its `--for`, takes effect at this time.
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
         let end = self.commands[0]
@@ -54,7 +81,7 @@ impl Fault {
 /// The index of the fault that applied this step.
 pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Step)) -> Option<usize> {
     // The engine reports some steps in another form, such as a restart as a stop.
-    let is_exact = |fault: &Fault| fault.at == at && fault.steps().contains(step);
+    let is_exact = |fault: &Fault| fault.acts_at(at) && fault.steps().contains(step);
     let is_rewritten = |fault: &Fault| {
         let is_indirect = |step: &Step| {
             matches!(
@@ -96,6 +123,28 @@ impl Session {
     /// The faults of the timeline and the prompt so far, in time order.
     pub(crate) fn applied_faults(&self) -> Vec<Fault> {
         self.faults_until(self.now())
+    }
+
+    /// [`Session::applied_faults`], in which a command that is given three times or more is one
+    /// fault. Leaving out a single repetition would show little.
+    pub(super) fn suspect_faults(&self) -> Vec<Fault> {
+        let all = self.applied_faults();
+        let mut faults: Vec<Fault> = Vec::new();
+        for fault in &all {
+            let is_series = all
+                .iter()
+                .filter(|it| it.line == fault.line)
+                .nth(2)
+                .is_some();
+            match faults
+                .iter_mut()
+                .find(|it| is_series && it.line == fault.line)
+            {
+                Some(first) => first.commands.extend_from_slice(&fault.commands),
+                None => faults.push(fault.clone()),
+            }
+        }
+        faults
     }
 
     /// The faults that are scheduled up to and including `end`, in time order.
@@ -142,6 +191,10 @@ impl Session {
         faults
     }
 
+    pub(crate) fn omits(&self, fault: &Fault) -> bool {
+        self.spec.omitted.contains(&fault.commands[0])
+    }
+
     /// Leaves out commands that are still to come.
     pub(super) fn omit(&mut self, commands: &[Scheduled]) {
         for command in commands {
@@ -149,4 +202,76 @@ impl Session {
             self.spec.omitted.push(command.clone());
         }
     }
+}
+
+/// The remedy that a replay without this step tests.
+pub(super) fn repair_of(step: &Step) -> Remedy {
+    match step {
+        Step::Command(command) => match command {
+            Command::SetClient { .. }
+            | Command::SetTopic { .. }
+            | Command::SetBroker { .. }
+            | Command::SetQuota { .. } => Remedy::RollBack,
+            Command::Broker(_, BrokerFault::DiskRate(_)) => Remedy::RepairDisk,
+            Command::Broker(_, BrokerFault::DiskFull) => Remedy::LargerDisk,
+            Command::Broker(_, BrokerFault::Slow(_) | BrokerFault::Pause) => Remedy::RepairBroker,
+            Command::Broker(..) | Command::KillCoordinator(_) => Remedy::RestoreBroker,
+            Command::Link(..) | Command::SwallowResponses { .. } => Remedy::RepairNetwork,
+            Command::Producer(..) | Command::Consumer(..) | Command::Group(..) => {
+                Remedy::RestoreProcess
+            }
+            Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
+                Remedy::RewindOffsets
+            }
+            Command::Inject { .. } => Remedy::RemoveError,
+            Command::SetRate { .. } => Remedy::LowerRate,
+            Command::SetConsumerRate { .. } => Remedy::FasterConsumers,
+            _ if command.growth().is_some() => Remedy::KeepPartitions,
+            _ => Remedy::AvoidCommand,
+        },
+        Step::Deploy(it) if it.application.rate.is_some() && it.settings.is_empty() => {
+            Remedy::LowerRate
+        }
+        Step::Deploy(_) | Step::ResizeHeap(..) => Remedy::RollBack,
+        Step::ResizeDisk(..) => Remedy::LargerDisk,
+        Step::AddAcls(_) => Remedy::RemoveDenial,
+        Step::ResetGroups(_) => Remedy::RewindOffsets,
+        Step::RemoveAcls(_) => Remedy::GrantAccess,
+        Step::Credential(..) => Remedy::RenewCredentials,
+        Step::Address(..) => Remedy::CorrectAddress,
+        Step::Restart(_) => Remedy::RestoreBroker,
+        Step::DelayRequest(_) | Step::IdleTimeout(..) => Remedy::RepairNetwork,
+        _ => Remedy::AvoidCommand,
+    }
+}
+
+/// The parts of a finding that one fix can address: those with the main part's mechanism.
+pub(super) fn addressed(finding: &Finding) -> impl Iterator<Item = &Part> {
+    let main = finding.main();
+    let is_direct = finding.symptom.is_left_to_chance();
+    let repair = |it: &Part| it.cause.command().map(|(_, step)| repair_of(step));
+    finding.parts.iter().filter(move |it| {
+        let is_like = if is_direct {
+            it.cause.mechanisms().next() == main.cause.mechanisms().next()
+        } else {
+            it.cause.has_root_of(&main.cause)
+                || (repair(it) == repair(main)
+                    && (repair(it).is_some() || matches!(finding.symptom, Symptom::Warning(_))))
+        };
+        is_like && it.is_intended == main.is_intended
+    })
+}
+
+/// The faults at which the [`addressed`] chains end, that of the main part first.
+pub(super) fn behind<'a>(faults: &'a [Fault], finding: &Finding) -> Vec<&'a Fault> {
+    let mut found = Vec::new();
+    for part in [finding.main()].into_iter().chain(addressed(finding)) {
+        let fault = part
+            .cause
+            .command()
+            .and_then(|it| find(faults, it))
+            .map(|it| &faults[it]);
+        found.extend(fault.filter(|it| !found.contains(it)));
+    }
+    found
 }

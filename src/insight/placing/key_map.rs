@@ -1,4 +1,4 @@
-//! The data of the key map: for a sample of keys, the partitions that each producer sends them to,
+//! For the key map and the warnings about keys: where each producer sends a sample of keys,
 //! now and before the topic or the partitioner changed.
 //!
 //! A cell is computed from the producer's partitioner and metadata. In a topic with record history
@@ -7,17 +7,16 @@
 
 use std::borrow::Cow;
 
-use super::super::segments::service;
 use crate::compact::Sort;
+use crate::insight::names;
 use crate::insight::placing::family::{Family, Form, deserialized, families};
 use crate::insight::placing::{Placer, Placing, placers};
 use crate::kafka::serializer::KeySerializer;
+use crate::sim::Simulation;
 use crate::sim::config::{Config, KeyChoice, KeyConfig};
 use crate::sim::ids::{GroupIndex, TopicIndex};
-use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::render::scene::Scene;
 
-pub(super) const ROWS_MAX: usize = 24;
+pub(crate) const ROWS_MAX: usize = 24;
 const TOPICS_MAX: usize = 4;
 /// Beyond this many routes, services that place keys alike share one.
 const ROUTES_MAX: usize = 4;
@@ -25,43 +24,56 @@ const ROUTES_MAX: usize = 4;
 const SEARCHED_MAX: usize = 65_536;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Era {
+pub(crate) enum Era {
     /// As the scenario began.
     Before,
     Now,
 }
 
+/// The run and the topics to examine.
+#[derive(Clone, Copy)]
+pub(crate) struct KeyScope<'a> {
+    pub(crate) simulation: &'a Simulation,
+    /// The configuration at the start of the run.
+    pub(crate) original: &'a Config,
+    /// `None` selects the topics of a join, or else the first ones with keys.
+    pub(crate) topic: Option<TopicIndex>,
+    /// Whether a rehearsal hides the producers' settings.
+    pub(crate) is_secret: bool,
+    pub(crate) is_fleet: bool,
+}
+
 /// One way in which keys reach the partitions of a topic.
 #[derive(Debug)]
-pub(super) struct Route<'a> {
-    pub(super) topic: TopicIndex,
-    pub(super) era: Era,
-    pub(super) service: &'a str,
-    pub(super) library: &'static str,
-    pub(super) rule: Rule,
+pub(crate) struct Route<'a> {
+    pub(crate) topic: TopicIndex,
+    pub(crate) era: Era,
+    pub(crate) service: &'a str,
+    pub(crate) library: &'static str,
+    pub(crate) rule: Rule,
     placing: Placing<'a>,
     keys: Vec<&'a KeyConfig>,
 }
 
 /// What decides the partition of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Rule {
-    pub(super) method: &'static str,
-    pub(super) partitions: u32,
-    pub(super) serializer: KeySerializer,
+pub(crate) struct Rule {
+    pub(crate) method: &'static str,
+    pub(crate) partitions: u32,
+    pub(crate) serializer: KeySerializer,
 }
 
 /// The partitions of one key on one route, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Cell {
-    pub(super) partitions: Vec<u32>,
+pub(crate) struct Cell {
+    pub(crate) partitions: Vec<u32>,
     /// Whether the partitioner ignores the key.
-    pub(super) is_any: bool,
+    pub(crate) is_any: bool,
 }
 
 /// What a key's placement means, in rising importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Finding {
+pub(crate) enum Finding {
     Whole,
     /// It is divided into this many sub-keys, each on one partition.
     SubKeys(usize),
@@ -77,39 +89,39 @@ pub(super) enum Finding {
 }
 
 #[derive(Debug)]
-pub(super) struct Row<'a> {
+pub(crate) struct Row<'a> {
     /// The key before serialization and salting.
-    pub(super) name: Cow<'a, [u8]>,
+    pub(crate) name: Cow<'a, [u8]>,
     /// One for each route.
-    pub(super) cells: Vec<Cell>,
+    pub(crate) cells: Vec<Cell>,
     /// The observed partitions that no cell has.
-    pub(super) others: Vec<u32>,
-    pub(super) finding: Finding,
+    pub(crate) others: Vec<u32>,
+    pub(crate) finding: Finding,
     /// The topic of the finding.
-    pub(super) topic: Option<TopicIndex>,
+    pub(crate) topic: Option<TopicIndex>,
     /// The serialized keys on each route, and without one for a key that only the logs know.
     keys: Vec<(Option<usize>, &'a [u8])>,
     form: Form,
 }
 
 #[derive(Debug)]
-pub(super) struct Placements<'a> {
-    pub(super) topics: Vec<TopicIndex>,
+pub(crate) struct Placements<'a> {
+    pub(crate) topics: Vec<TopicIndex>,
     /// The group that reads both topics, if there are two and each has a route.
-    pub(super) join: Option<GroupIndex>,
-    pub(super) routes: Vec<Route<'a>>,
-    pub(super) rows: Vec<Row<'a>>,
+    pub(crate) join: Option<GroupIndex>,
+    pub(crate) routes: Vec<Route<'a>>,
+    pub(crate) rows: Vec<Row<'a>>,
     /// Whether there are more keys than rows.
-    pub(super) is_sample: bool,
+    pub(crate) is_sample: bool,
 }
 
 /// The loads of a topic that have keys.
-pub(super) fn keyed_loads(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Placer<'_>> {
+pub(crate) fn keyed_loads(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Placer<'_>> {
     placers(config, topic).filter(|load| load.first_key().is_some())
 }
 
 /// Two topics that one group reads, and that have the same partition count and first key.
-pub(super) fn join(config: &Config) -> Option<(GroupIndex, [TopicIndex; 2])> {
+pub(crate) fn join(config: &Config) -> Option<(GroupIndex, [TopicIndex; 2])> {
     let first_key = |topic| Some(deserialized(keyed_loads(config, topic).next()?.first_key()?).1);
     config.consumers.iter().find_map(|consumer| {
         let mut pairs = consumer.topics.windows(2).map(|pair| [pair[0], pair[1]]);
@@ -123,28 +135,28 @@ pub(super) fn join(config: &Config) -> Option<(GroupIndex, [TopicIndex; 2])> {
 
 impl<'a> Placements<'a> {
     /// Reads the keys that pass `filter`.
-    pub(super) fn read(scene: &'a Scene<'a>, filter: Option<&LineEdit>) -> Self {
-        let config = scene.config();
-        let simulation = scene.session.simulation();
-        let join = join(config).filter(|_| scene.topic().is_none());
+    pub(crate) fn read(scope: KeyScope<'a>, filter: &dyn Fn(&str) -> bool) -> Self {
+        let config = scope.simulation.config();
+        let simulation = scope.simulation;
+        let join = join(config).filter(|_| scope.topic.is_none());
         let has_keys = |&topic: &TopicIndex| {
             simulation.focus().has_topic(topic)
                 && (simulation.tracked_key_count(topic) > 0
                     || keyed_loads(config, topic).next().is_some())
         };
-        let topics = match (scene.topic(), join) {
+        let topics = match (scope.topic, join) {
             (Some(topic), _) => Vec::from_iter(Some(topic).filter(has_keys)),
             (None, Some((_, pair))) => pair.to_vec(),
             (None, None) => {
                 let mut all: Vec<_> = config.topic_indices().collect();
                 all.stable_sort_by_key(|&it| simulation.split_keys(it).unwrap_or(0) == 0);
-                let most = if scene.is_fleet() { 1 } else { TOPICS_MAX };
+                let most = if scope.is_fleet { 1 } else { TOPICS_MAX };
                 all.into_iter().filter(has_keys).take(most).collect()
             }
         };
         // Partitioners and serializers could be the cause that a rehearsal hides.
-        let routed = topics.iter().filter(|_| !scene.is_secret());
-        let routes: Vec<_> = routed.flat_map(|&topic| routes(scene, topic)).collect();
+        let routed = topics.iter().filter(|_| !scope.is_secret);
+        let routes: Vec<_> = routed.flat_map(|&topic| routes(scope, topic)).collect();
         let is_routed = |topic: &TopicIndex| routes.iter().any(|route| route.topic == *topic);
         let join = join.filter(|(_, pair)| pair.iter().all(is_routed));
         let mut all = Self {
@@ -154,12 +166,12 @@ impl<'a> Placements<'a> {
             rows: Vec::new(),
             is_sample: false,
         };
-        all.sample(scene, filter);
+        all.sample(scope, filter);
         let mut rows = std::mem::take(&mut all.rows);
         for row in &mut rows {
             row.cells = vec![Cell::default(); all.routes.len()];
             for &topic in &all.topics {
-                all.place(scene, row, topic);
+                all.place(scope, row, topic);
             }
             all.compare_topics(row);
         }
@@ -170,10 +182,8 @@ impl<'a> Placements<'a> {
     }
 
     /// Makes rows for the heaviest and the first keys of each load, or else of the logs.
-    fn sample(&mut self, scene: &'a Scene<'a>, filter: Option<&LineEdit>) {
-        let passes = |key: &[u8]| {
-            filter.is_none_or(|it| it.is_found_in(&String::from_utf8_lossy(&deserialized(key).1)))
-        };
+    fn sample(&mut self, scope: KeyScope<'a>, filter: &dyn Fn(&str) -> bool) {
+        let passes = |key: &[u8]| filter(&String::from_utf8_lossy(&deserialized(key).1));
         for index in 0..self.routes.len() {
             for keys in self.routes[index].keys.clone() {
                 let first = families(&keys.keys).take(SEARCHED_MAX);
@@ -187,12 +197,12 @@ impl<'a> Placements<'a> {
                 }
             }
         }
-        let simulation = scene.session.simulation();
+        let simulation = scope.simulation;
         for topic in self.topics.clone() {
             if self.routes.iter().all(|route| route.topic != topic) {
                 let keys = simulation.tracked_keys(topic).take(SEARCHED_MAX);
                 for key in keys.filter(|key| passes(key)).take(ROWS_MAX + 1) {
-                    let name = if scene.is_secret() {
+                    let name = if scope.is_secret {
                         key.into()
                     } else {
                         deserialized(key).1
@@ -232,8 +242,8 @@ impl<'a> Placements<'a> {
     }
 
     /// Fills a row's cells of one topic, and judges them.
-    fn place(&self, scene: &Scene<'_>, row: &mut Row<'a>, topic: TopicIndex) {
-        let simulation = scene.session.simulation();
+    fn place(&self, scope: KeyScope<'_>, row: &mut Row<'a>, topic: TopicIndex) {
+        let simulation = scope.simulation;
         let is_tracked = simulation.remembers_records(topic);
         // Each serialized key with each of its partitions.
         let mut found: Vec<(&[u8], u32)> = Vec::new();
@@ -283,7 +293,7 @@ impl<'a> Placements<'a> {
         let finding = if is_any {
             Finding::Split
         } else {
-            judge(scene, topic, row.form, &found)
+            judge(scope, topic, row.form, &found)
         };
         if row.finding < finding {
             row.finding = finding;
@@ -315,10 +325,10 @@ impl<'a> Placements<'a> {
 }
 
 /// `found` has each serialized key of a row with each of its partitions, sorted.
-fn judge(scene: &Scene<'_>, topic: TopicIndex, form: Form, found: &[(&[u8], u32)]) -> Finding {
+fn judge(scope: KeyScope<'_>, topic: TopicIndex, form: Form, found: &[(&[u8], u32)]) -> Finding {
     let of_keys = || found.chunk_by(|one, next| one.0 == next.0);
     if let Some(split) = of_keys().find(|partitions| partitions.len() > 1) {
-        let mut stale = scene.session.simulation().stale_values(topic, split[0].0);
+        let mut stale = scope.simulation.stale_values(topic, split[0].0);
         return stale.next().map_or(Finding::Split, |(span, _)| {
             Finding::Stale(span.partition.name().number)
         });
@@ -346,11 +356,11 @@ fn heaviest(keys: &KeyConfig) -> Option<Family<'_>> {
 }
 
 /// The routes of the producers that have a topic's metadata, those of the past first.
-fn routes<'a>(scene: &'a Scene<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
-    let simulation = scene.session.simulation();
-    let original = &scene.session.scenario().config;
+fn routes<'a>(scope: KeyScope<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
+    let simulation = scope.simulation;
+    let original = scope.original;
     let mut all: Vec<Route<'a>> = Vec::new();
-    for load in keyed_loads(scene.config(), topic) {
+    for load in keyed_loads(scope.simulation.config(), topic) {
         let Some(partitions) = simulation.known_partitions(load.producer, topic) else {
             continue;
         };
@@ -359,7 +369,7 @@ fn routes<'a>(scene: &'a Scene<'a>, topic: TopicIndex) -> Vec<Route<'a>> {
         let route = |era, placing: Placing<'a>, partitions| Route {
             topic,
             era,
-            service: service(scene, load.producer),
+            service: names::service_of(simulation, load.producer),
             library: client.java().map_or("librdkafka", |_| "Java"),
             rule: Rule {
                 method: placing.method(key),

@@ -1,0 +1,52 @@
+//! The findings about one partition, as the log pane heads it.
+
+use crate::insight::ledger::Ledger;
+use crate::sim::Simulation;
+use crate::sim::view::PartitionView;
+
+/// A number is one of records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PartitionFinding {
+    Lost(u64),
+    Duplicated(u64),
+    Reordered(u64),
+    FailedButWritten(u64),
+    AbandonedButWritten(u64),
+    Offline,
+    UnderMinIsr,
+    /// Other partitions have lost records, but this one has not.
+    NoneLost,
+    /// Likewise for reordered records.
+    InOrder,
+}
+
+impl PartitionFinding {
+    /// The worst first.
+    pub(crate) fn of(view: &PartitionView, simulation: &Simulation, ledger: &Ledger) -> Vec<Self> {
+        let tally = ledger.of_partition(view.index);
+        let mut all = Vec::new();
+        let mut add =
+            |kind: fn(u64) -> Self, records| all.extend((records > 0).then(|| kind(records)));
+        add(Self::Lost, tally.acknowledged_lost);
+        add(Self::Duplicated, tally.duplicated);
+        add(Self::Reordered, tally.reordered);
+        add(Self::FailedButWritten, tally.failed_present);
+        add(Self::AbandonedButWritten, tally.abandoned_present);
+        if view.leader.is_none() {
+            all.push(Self::Offline);
+        } else if view.isr.len() < view.min_isr {
+            all.push(Self::UnderMinIsr);
+        }
+        if all.is_empty() && tally.acknowledged_present > 0 {
+            let total = ledger.total();
+            if total.acknowledged_lost > 0 && tally.unconfirmed == 0 {
+                all.push(Self::NoneLost);
+            }
+            // Brokers cannot know the order in which real clients sent their records.
+            if total.reordered > 0 && !simulation.log_view(view.index).has_real_records() {
+                all.push(Self::InOrder);
+            }
+        }
+        all
+    }
+}

@@ -1,0 +1,221 @@
+//! Divides a symptom among its causes, from what was observed while it occurred.
+
+use std::cmp::Reverse;
+
+use super::{Amounts, Class, Symptom};
+use crate::compact::Sort;
+use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::why::{self, Explanation, Link, Mechanism};
+use crate::insight::{Insight, names};
+use crate::sim::Simulation;
+use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
+use crate::sim::view::ProcessState;
+
+/// A share of a symptom, with its victims, mechanism and root.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Part {
+    /// For a stall, an estimate from the time or growth that each cause had.
+    pub(crate) amount: u64,
+    pub(crate) victims: Vec<Subject>,
+    pub(crate) cause: Explanation,
+    pub(crate) first: SimTime,
+    pub(crate) last: SimTime,
+    /// Whether this is Kafka working as designed.
+    pub(crate) is_intended: bool,
+}
+
+impl Part {
+    pub(crate) fn producers(&self) -> impl Iterator<Item = ProducerIndex> {
+        self.victims.iter().filter_map(|it| match *it {
+            Subject::Producer(producer) => Some(producer),
+            _ => None,
+        })
+    }
+
+    /// Adds another part, and keeps this one's cause.
+    pub(crate) fn absorb(&mut self, other: &Self) {
+        self.amount += other.amount;
+        self.first = self.first.min(other.first);
+        self.last = self.last.max(other.last);
+        for victim in &other.victims {
+            if !self.victims.contains(victim) {
+                self.victims.push(*victim);
+            }
+        }
+    }
+}
+
+/// One part for each diagnosis or warning of a symptom, in their order, or for each root of a
+/// stall.
+pub(super) fn of(
+    symptom: Symptom,
+    amounts: &Amounts,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Vec<Part> {
+    let mut parts = match symptom {
+        Symptom::Records(measure) => {
+            let diagnoses = insight
+                .diagnoses()
+                .all()
+                .into_iter()
+                .filter(|it| it.harm.measure() == measure);
+            diagnoses
+                .map(|it| Part {
+                    amount: it.records,
+                    victims: it
+                        .producers
+                        .iter()
+                        .copied()
+                        .map(Subject::Producer)
+                        .collect(),
+                    cause: it.cause.clone(),
+                    first: it.first,
+                    last: it.last,
+                    is_intended: false,
+                })
+                .collect()
+        }
+        Symptom::Warning(kind) => of_warnings(kind, amounts, insight),
+        Symptom::Expectations => vec![Part {
+            amount: amounts.of(symptom),
+            last: simulation.now(),
+            ..Part::default()
+        }],
+        Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
+            of_stall(symptom, amounts, simulation, insight)
+        }
+    };
+    for part in &mut parts {
+        let has_stopped = matches!(
+            part.cause.command(),
+            Some((_, Step::Command(Command::Producer(..))))
+        );
+        let is_replaced = has_stopped
+            && symptom.class() > Class::Integrity
+            && part.producers().any(|it| has_successor(it, simulation));
+        let is_cleanup = matches!(
+            part.cause.command(),
+            Some((_, Step::Command(Command::AbortTransaction(_))))
+        );
+        part.is_intended = is_cleanup
+            || part.cause.has(Mechanism::Intended)
+            || (is_replaced && !part.cause.has(Mechanism::Refencing));
+    }
+    parts
+}
+
+/// Whether a producer that started later has taken over this one's transactional id.
+fn has_successor(producer: ProducerIndex, simulation: &Simulation) -> bool {
+    let config = simulation.config();
+    let id = names::transactional_id(config, producer);
+    let order = |it: ProducerIndex| (config.producers[it.index()].start, it);
+    id.is_some()
+        && config.producer_indices().any(|it| {
+            names::transactional_id(config, it) == id
+                && order(producer) < order(it)
+                && simulation.producer(it).state != ProcessState::NotStarted
+        })
+}
+
+fn of_warnings(kind: WarningKind, amounts: &Amounts, insight: &Insight) -> Vec<Part> {
+    let all = insight.warnings().with_history().enumerate();
+    let parts = all
+        .filter(|(index, _)| amounts.warnings[*index].0 == Some(kind))
+        .map(|(index, (warning, history))| {
+            let mut cause = insight
+                .diagnoses()
+                .of_warning(index)
+                .cloned()
+                .unwrap_or_default();
+            if !cause.has_condition(kind) {
+                // The last text of a period describes its end, not the problem.
+                let longest = history
+                    .periods
+                    .iter()
+                    .max_by_key(|it| it.last.since(it.first))
+                    .unwrap_or_else(|| history.latest());
+                let link = Link {
+                    at: Some(longest.first),
+                    text: longest.text.to_string(),
+                };
+                cause = cause.after(Mechanism::Condition(kind, warning.subject), link);
+            }
+            if Symptom::Warning(kind).class() <= Class::Keys {
+                // Its counts have grown since it was explained.
+                cause.restate(&warning.text);
+            }
+            Part {
+                amount: amounts.warnings[index].1,
+                victims: vec![warning.subject],
+                cause,
+                first: warning.first,
+                last: warning.last,
+                is_intended: false,
+            }
+        });
+    parts.collect()
+}
+
+fn of_stall(
+    symptom: Symptom,
+    amounts: &Amounts,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Vec<Part> {
+    let now = simulation.now();
+    let mut all = Vec::new();
+    for stalls in amounts.stalls.iter().filter(|it| it.of(symptom) > 0) {
+        let producer = stalls.producer;
+        let whole = Part {
+            amount: stalls.of(symptom),
+            victims: vec![Subject::Producer(producer)],
+            first: now,
+            last: now,
+            ..Part::default()
+        };
+        let delays = insight.diagnoses().delays(producer);
+        let weights = delays.iter().map(|it| match symptom {
+            Symptom::Late => it.late.as_seconds(),
+            Symptom::Stuck => 0.0,
+            _ => it.unsent as f64,
+        });
+        let total: f64 = weights.clone().sum();
+        for (delay, weight) in delays
+            .iter()
+            .zip(weights)
+            .filter(|(_, weight)| *weight > 0.0)
+        {
+            all.push(Part {
+                amount: (whole.amount as f64 * weight / total).round() as u64,
+                cause: delay.cause.clone(),
+                first: delay.first,
+                last: delay.last,
+                ..whole.clone()
+            });
+        }
+        if total == 0.0 {
+            let cause = match symptom {
+                Symptom::Stuck | Symptom::Unsent => why::delay_cause(producer, simulation, insight),
+                _ => insight.diagnoses().last_fault(producer).unwrap_or_default(),
+            };
+            all.push(Part { cause, ..whole });
+        }
+    }
+    // The chain that held longest stands for its root.
+    all.stable_sort_by_key(|it| Reverse(it.amount));
+    let mut by_root: Vec<Part> = Vec::new();
+    for part in all {
+        match by_root
+            .iter_mut()
+            .find(|it| it.cause.has_root_of(&part.cause))
+        {
+            Some(known) => known.absorb(&part),
+            None => by_root.push(part),
+        }
+    }
+    by_root
+}

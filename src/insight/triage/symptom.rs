@@ -1,0 +1,233 @@
+//! The measurable problems of a run, their amounts, and how serious each kind is.
+
+use crate::insight::comparison::{Measure, Summary};
+use crate::insight::judge::STUCK;
+use crate::insight::metrics::reading::{Spread, of_topic};
+use crate::insight::warning::{History, Subject, Warning, WarningKind};
+use crate::insight::{Insight, Outcome};
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
+
+/// A measurable problem in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Symptom {
+    /// The number of records with one kind of harm.
+    Records(Measure),
+    /// The number of records that were due, but that `send()` never accepted.
+    Unsent,
+    /// The number of records that have been pending for [`STUCK`] at the end.
+    Stuck,
+    /// The number of late records, except those of a service that causes the delay of others.
+    Late,
+    /// The number of records that were late before `send()`.
+    Backlogged,
+    /// The number of failed expectations.
+    Expectations,
+    /// The seconds for which warnings of one kind held, at least one for each. For skewed
+    /// partitions, the percentage by which the fullest exceeds the mean; for skipped offsets, their
+    /// number.
+    Warning(WarningKind),
+}
+
+/// Symptoms of one class and root are one problem. Earlier classes describe it better.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Class {
+    /// Acknowledged records are gone, or will never be read.
+    Loss,
+    /// Records are stored twice or out of order.
+    Integrity,
+    /// Records did not reach the log.
+    Delivery,
+    /// The records of a key are not where their readers expect them.
+    Keys,
+    /// Consumers cannot read.
+    Blocked,
+    /// Records arrive or are read late.
+    Delay,
+    /// A hazard or bottleneck that may not have harmed a record yet.
+    Risk,
+    Expectation,
+    /// It only accompanies another problem, or wastes resources.
+    Sign,
+}
+
+impl Symptom {
+    /// The symptoms that are counted for each producer, in the order in which they describe a
+    /// stall.
+    pub(super) const STALLS: [Self; 4] = [Self::Unsent, Self::Stuck, Self::Late, Self::Backlogged];
+
+    pub(crate) fn class(self) -> Class {
+        use WarningKind as Kind;
+        match self {
+            Self::Records(Measure::Lost) => Class::Loss,
+            Self::Records(Measure::Duplicated | Measure::Reordered) => Class::Integrity,
+            Self::Records(_) | Self::Unsent | Self::Stuck => Class::Delivery,
+            Self::Late | Self::Backlogged => Class::Delay,
+            Self::Expectations => Class::Expectation,
+            Self::Warning(kind) => match kind {
+                Kind::OffsetsSkipped | Kind::MarkerSkipped => Class::Loss,
+                Kind::SourceDuplicates | Kind::RepeatedRecords => Class::Integrity,
+                Kind::SplitKeys
+                | Kind::OutOfOrderReads
+                | Kind::MixedHashing
+                | Kind::MixedSerializers
+                | Kind::NotCoPartitioned
+                | Kind::SaltedCompacted => Class::Keys,
+                Kind::ReadersWaitForTransaction
+                | Kind::ConsumersLockedOut
+                | Kind::PollIntervalExceeded
+                | Kind::RebalanceStalls
+                | Kind::RepeatedRebalances => Class::Blocked,
+                Kind::LagGrows => Class::Delay,
+                Kind::PartitionsOffline
+                | Kind::UnderMinIsr
+                | Kind::SkewedPartitions
+                | Kind::StickySkew
+                | Kind::Throttled
+                | Kind::ReassignmentStalled
+                | Kind::HandoverLossRisk => Class::Risk,
+                // These conditions of hosts, sockets and logins have causes of their own.
+                _ if !kind.definition().cause.is_empty() => Class::Risk,
+                _ => Class::Sign,
+            },
+        }
+    }
+
+    /// Whether it hits the records that happen to be in flight. Any fault can trigger that, so only
+    /// the setting that allows it matters.
+    pub(crate) const fn is_left_to_chance(self) -> bool {
+        matches!(
+            self,
+            Self::Records(Measure::Lost | Measure::Duplicated | Measure::Reordered)
+        )
+    }
+
+    /// The measure of a comparison that shows it.
+    pub(crate) const fn measure(self) -> Option<Measure> {
+        use WarningKind as Kind;
+        Some(match self {
+            Self::Records(measure) => measure,
+            Self::Unsent => Measure::Unsent,
+            Self::Late => Measure::Late,
+            Self::Backlogged => Measure::Backlogged,
+            Self::Warning(Kind::SkewedPartitions | Kind::StickySkew) => Measure::Skew,
+            Self::Warning(Kind::SourceDuplicates) => Measure::Repeated,
+            Self::Warning(Kind::SplitKeys | Kind::MixedHashing) => Measure::SplitKeys,
+            Self::Warning(Kind::OutOfOrderReads) => Measure::OutOfOrder,
+            Self::Warning(Kind::TinyBatches) => Measure::Requests,
+            Self::Warning(
+                Kind::LagGrows
+                | Kind::ReadersWaitForTransaction
+                | Kind::ConsumersLockedOut
+                | Kind::PollIntervalExceeded
+                | Kind::RebalanceStalls
+                | Kind::RepeatedRebalances,
+            ) => Measure::PeakLag,
+            Self::Stuck | Self::Expectations | Self::Warning(_) => return None,
+        })
+    }
+}
+
+/// The amounts of [`Symptom::STALLS`] of one producer.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stalls {
+    pub(super) producer: ProducerIndex,
+    unsent: u64,
+    stuck: u64,
+    pub(super) late: u64,
+    backlogged: u64,
+}
+
+impl Stalls {
+    pub(super) const fn of(&self, symptom: Symptom) -> u64 {
+        match symptom {
+            Symptom::Unsent => self.unsent,
+            Symptom::Stuck => self.stuck,
+            Symptom::Late => self.late,
+            Symptom::Backlogged => self.backlogged,
+            _ => 0,
+        }
+    }
+}
+
+/// The amount of every symptom in a run so far.
+#[derive(Clone, Debug)]
+pub(crate) struct Amounts {
+    pub(crate) summary: Summary,
+    pub(super) stalls: Vec<Stalls>,
+    /// The kind and amount of each warning.
+    pub(super) warnings: Vec<(Option<WarningKind>, u64)>,
+    failed_expectations: u64,
+}
+
+impl Amounts {
+    pub(super) fn new(simulation: &Simulation, insight: &Insight) -> Self {
+        let amount = |warning: &Warning, history: &History| match (warning.kind(), warning.subject)
+        {
+            (Some(WarningKind::SkewedPartitions), Subject::Topic(topic)) => {
+                let spread = Spread::of(of_topic(insight.partitions(), topic));
+                spread.map_or(0, |it| (100.0 * (it.max_over_mean - 1.0)).round() as u64)
+            }
+            (Some(WarningKind::OffsetsSkipped), Subject::Group(group)) => {
+                let partitions = simulation.group(group).partitions.into_iter();
+                partitions
+                    .map(|it| simulation.skipped(group, it.partition).total())
+                    .sum()
+            }
+            _ => history.held.as_seconds() as u64,
+        };
+        let stalls = simulation.exact_producers().map(|producer| {
+            let latency = insight.record_latency(simulation, [producer]);
+            let limit = simulation.client_settings(producer).linger() + STUCK;
+            Stalls {
+                producer,
+                unsent: simulation.records_unsent(producer).total(),
+                stuck: if latency.late.pending > 0 {
+                    simulation.records_waiting(producer, limit)
+                } else {
+                    0
+                },
+                late: latency.late.records,
+                backlogged: latency.backlog.records,
+            }
+        });
+        Self {
+            summary: Summary::of(simulation, insight),
+            stalls: stalls.collect(),
+            warnings: insight
+                .warnings()
+                .with_history()
+                .map(|(it, history)| (it.kind(), amount(it, history).max(1)))
+                .collect(),
+            failed_expectations: insight
+                .judgements()
+                .iter()
+                .filter(|it| it.outcome == Outcome::Failed)
+                .count() as u64,
+        }
+    }
+
+    pub(crate) fn total(&self, measure: Measure) -> u64 {
+        self.summary.value(measure).unwrap_or(0.0) as u64
+    }
+
+    pub(crate) fn of(&self, symptom: Symptom) -> u64 {
+        match symptom {
+            Symptom::Records(measure) => self.total(measure),
+            Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
+                self.stalls.iter().map(|it| it.of(symptom)).sum()
+            }
+            Symptom::Expectations => self.failed_expectations,
+            Symptom::Warning(kind) => {
+                let amounts = self
+                    .warnings
+                    .iter()
+                    .filter_map(|&(other, amount)| (other == Some(kind)).then_some(amount));
+                match kind {
+                    WarningKind::SkewedPartitions => amounts.max().unwrap_or(0),
+                    _ => amounts.sum(),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,158 @@
+//! Attributes a producer's delays and unsent records to their causes while they occur.
+
+use super::evidence::Evidence;
+use super::{Cause, Context, Effect, Explanation, Mechanism};
+use crate::compact::Sort;
+use crate::insight::obstacle::longest_wait;
+use crate::sim::fact::BlockedOn;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// The time between two reviews of a producer that stays behind.
+const REVIEW: SimSpan = SimSpan::from_seconds(1);
+/// The most causes that are kept for one producer.
+const DELAYS_MAX: usize = 16;
+
+/// The times at which one causal chain held a producer up.
+#[derive(Clone, Debug)]
+pub(crate) struct Delay {
+    pub(crate) cause: Explanation,
+    pub(crate) first: SimTime,
+    pub(crate) last: SimTime,
+    /// For how long its records were late.
+    pub(crate) late: SimSpan,
+    /// The growth of its unsent records.
+    pub(crate) unsent: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Delays {
+    pub(super) all: Vec<Delay>,
+    /// The last review that found the producer behind.
+    pub(super) reviewed: SimTime,
+    /// Its unsent records at that time.
+    pub(super) unsent: u64,
+}
+
+impl Delays {
+    pub(super) fn is_due(&self, now: SimTime) -> bool {
+        REVIEW <= now.since(self.reviewed)
+    }
+
+    /// Attributes what has happened since the last review to the present cause.
+    pub(super) fn review(
+        &mut self,
+        context: Context<'_>,
+        producer: ProducerIndex,
+        evidence: &Evidence,
+    ) {
+        let now = context.simulation.now();
+        let unsent = context.simulation.records_unsent(producer).total();
+        let delay = Delay {
+            cause: context.holdup(producer, Some(evidence)).dated(now),
+            first: now,
+            last: now,
+            late: context
+                .overdue(producer)
+                .unwrap_or_default()
+                .min(now.since(self.reviewed)),
+            unsent: unsent.saturating_sub(self.unsent),
+        };
+        self.unsent = unsent;
+        self.add(delay);
+    }
+
+    /// Counts the time since the last review for a cause.
+    pub(super) fn note(&mut self, cause: Explanation, now: SimTime) {
+        self.add(Delay {
+            cause,
+            first: now,
+            last: now,
+            late: REVIEW,
+            unsent: 0,
+        });
+    }
+
+    pub(super) fn longest(&self) -> Option<&Explanation> {
+        self.all
+            .iter()
+            .rev()
+            .max_by_key(|it| it.late)
+            .map(|it| &it.cause)
+    }
+
+    fn add(&mut self, mut delay: Delay) {
+        let now = delay.last;
+        self.reviewed = now;
+        let is_same = |it: &&mut Delay| {
+            it.cause.has_root_of(&delay.cause)
+                && delay.cause.mechanisms().all(|own| it.cause.has(own))
+                && it.cause.mechanisms().all(|other| delay.cause.has(other))
+        };
+        if let Some(known) = self.all.iter_mut().find(is_same) {
+            known.last = now;
+            known.late += delay.late;
+            known.unsent += delay.unsent;
+            return;
+        }
+        if self.all.len() == DELAYS_MAX {
+            self.all.stable_sort_by_key(|it| (it.unsent, it.late));
+            self.all.remove(0);
+        }
+        delay.first = now - delay.late;
+        self.all.push(delay);
+    }
+}
+
+impl Context<'_> {
+    /// The age of a producer's oldest record, if that is late.
+    pub(super) fn overdue(self, producer: ProducerIndex) -> Option<SimSpan> {
+        self.insight.latency.by_record.producer(producer)?.overdue
+    }
+
+    /// Why a producer is behind now.
+    pub(super) fn holdup(
+        self,
+        producer: ProducerIndex,
+        evidence: Option<&Evidence>,
+    ) -> Explanation {
+        let now = self.simulation.now();
+        let present = self.follow(self.delay_cause(producer));
+        let mut cause = present.clone();
+        if present.has(Mechanism::Stopped) {
+            // An application that exits at an error has the cause of that error.
+            let error = evidence
+                .and_then(|it| it.last_error.clone())
+                .filter(|_| !present.is_fault);
+            return error.map_or(cause, |it| {
+                it.after(Mechanism::Stopped, present.chain[0].clone())
+            });
+        }
+        // A backlog outlasts its fault.
+        let earlier = self
+            .overdue(producer)
+            .and_then(|age| evidence?.longest_delay(now - age));
+        let earlier = earlier
+            .or_else(|| evidence?.draining(self, producer))
+            .filter(|it| {
+                !present.is_fault
+                    || present.command().map(|(at, _)| at) < it.command().map(|(at, _)| at)
+            });
+        if let Some(fault) = earlier {
+            cause = fault;
+        } else if !present.is_fault
+            && let Some(limit) = self.application_limit(producer)
+        {
+            cause = self.follow(limit);
+        } else if !present.is_fault && self.id_shared_with(producer).is_some() {
+            cause = self.follow(Cause::Effect(Effect::SharedId(producer)));
+        }
+        match longest_wait(&self.simulation.producer(producer)) {
+            Some((BlockedOn::Memory { .. } | BlockedOn::Room, _)) => {
+                let (link, _) = self.full(producer);
+                cause.after(self.mechanism(Effect::Full(producer)), link)
+            }
+            _ => cause,
+        }
+    }
+}

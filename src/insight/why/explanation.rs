@@ -1,0 +1,114 @@
+//! A causal chain together with the typed mechanism of each link, and the command at its root.
+
+use std::sync::Arc;
+
+use super::history::Applied;
+use super::{Link, Mechanism};
+use crate::insight::warning::{Subject, WarningKind};
+use crate::sim::command::operation::Step;
+use crate::sim::time::SimTime;
+
+/// A chain that may be empty, and where it ends.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Explanation {
+    pub(super) chain: Arc<[Link]>,
+    /// One for each link.
+    pub(super) mechanisms: Arc<[Mechanism]>,
+    /// Whether it ends at a command that injected a fault, not at the load, a setting or nothing.
+    pub(super) is_fault: bool,
+    /// The command that the last link describes, if it is one.
+    pub(super) command: Option<Arc<Applied>>,
+}
+
+impl Explanation {
+    pub(crate) fn links(&self) -> &[Link] {
+        &self.chain
+    }
+
+    /// The links that a summary keeps.
+    pub(crate) fn summary(&self) -> impl Iterator<Item = &Link> {
+        let all = self.chain.iter().zip(self.mechanisms.iter());
+        all.filter_map(|(link, &it)| (it != Mechanism::Detail).then_some(link))
+    }
+
+    /// The mechanisms that characterize the chain, from the direct cause to the root.
+    pub(crate) fn mechanisms(&self) -> impl DoubleEndedIterator<Item = Mechanism> {
+        self.mechanisms
+            .iter()
+            .copied()
+            .filter(|it| !matches!(it, Mechanism::Detail | Mechanism::Reason))
+    }
+
+    pub(crate) fn has(&self, mechanism: Mechanism) -> bool {
+        self.mechanisms().any(|it| it.is_like(mechanism))
+    }
+
+    pub(crate) fn has_condition(&self, kind: WarningKind) -> bool {
+        self.has(Mechanism::Condition(kind, Subject::Run))
+    }
+
+    /// The step at which the chain ends and its time, unless it ends at a setting.
+    pub(crate) fn command(&self) -> Option<(SimTime, &Step)> {
+        self.command.as_ref().map(|it| (it.at, &it.step))
+    }
+
+    /// Whether both end at the same command, or else at the same kind of mechanism.
+    pub(crate) fn has_root_of(&self, other: &Self) -> bool {
+        match (self.command(), other.command()) {
+            (Some((at, step)), Some((other_at, other_step))) => {
+                at == other_at || step == other_step
+            }
+            (None, None) => match [self, other].map(|it| it.mechanisms().next_back()) {
+                [Some(one), Some(two)] => one.is_like(two),
+                [one, two] => one == two,
+            },
+            _ => false,
+        }
+    }
+
+    /// Gives the first link the time `now` if it has none, so that the chain can be shown later.
+    pub(super) fn dated(mut self, now: SimTime) -> Self {
+        if let Some(first) = Arc::make_mut(&mut self.chain).first_mut() {
+            first.at.get_or_insert(now);
+        }
+        self
+    }
+
+    /// The chain without its command and its times.
+    pub(crate) fn generalized(&self) -> Self {
+        let length = self.chain.len() - usize::from(self.command.is_some());
+        Self {
+            chain: self.chain[..length]
+                .iter()
+                .map(|it| Link::now(it.text.clone()))
+                .collect(),
+            mechanisms: self.mechanisms[..length].into(),
+            ..Self::default()
+        }
+    }
+
+    /// Replaces the text of the first link.
+    pub(crate) fn restate(&mut self, text: &str) {
+        if let Some(first) = Arc::make_mut(&mut self.chain).first_mut() {
+            text.clone_into(&mut first.text);
+        }
+    }
+
+    /// Prepends a link.
+    pub(crate) fn after(self, mechanism: Mechanism, link: Link) -> Self {
+        Self {
+            chain: [&[link], &self.chain[..]].concat().into(),
+            mechanisms: [&[mechanism], &self.mechanisms[..]].concat().into(),
+            ..self
+        }
+    }
+
+    /// Continues the chain with another, whose root it then has.
+    pub(crate) fn followed_by(&self, rest: Self) -> Self {
+        Self {
+            chain: [&self.chain[..], &rest.chain].concat().into(),
+            mechanisms: [&self.mechanisms[..], &rest.mechanisms].concat().into(),
+            ..rest
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Root-cause analysis of a producer that falls behind without a fault: its load, its connections,
+//! and the way in which the application uses the client.
+
+use super::history::Applied;
+use super::{Cause, Context, Effect, Link, Mechanism};
+use crate::insight::events::message::count;
+use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::insight::metrics::series::Series;
+use crate::insight::names;
+use crate::insight::obstacle::{Obstacle, connection, longest_wait};
+use crate::insight::warning::{Subject, WarningKind};
+use crate::kafka::metric_name::ProducerMetric;
+use crate::sim::config::{Peer, RATE_MAX};
+use crate::sim::fact::BlockedOn;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{ProducerView, ThreadState};
+use crate::text::number;
+
+/// The share of a link's bandwidth from which the link is the bottleneck.
+const SATURATED: f64 = 0.85;
+/// The buffer fill from which open batches are worth a mention.
+const CROWDED: f64 = 0.5;
+
+impl<'a> Context<'a> {
+    /// The fault that left a producer's backlog, unless its load has changed since.
+    pub(super) fn draining(self, producer: ProducerIndex) -> Option<&'a Applied> {
+        self.backlog_origin(producer)
+            .filter(|it| self.has_same_load(producer, it.at))
+    }
+
+    pub(super) fn has_same_load(self, producer: ProducerIndex, since: SimTime) -> bool {
+        !matches!(self.load_command(producer), Cause::Command(change) if since < change.at)
+    }
+
+    pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
+        let name = names::producer(self.config(), producer);
+        if let Some(fault) = self.draining(producer) {
+            let text = format!("{name} is still draining the backlog from an earlier fault");
+            return (Link::now(text), Cause::Command(fault.clone()));
+        }
+        let name = match self.instances(producer) {
+            1 => name.to_owned(),
+            count => format!("{name}, one of {count} instances,"),
+        };
+        let target = match self.simulation.producer(producer).rate_asked {
+            rate if RATE_MAX as f64 <= rate => format!("{name} has no rate limit"),
+            ..=0.0 => format!("{name} has a backlog from its earlier load"),
+            rate => format!("{name} has a target rate of {rate:.0} records/s"),
+        };
+        let series = self
+            .insight
+            .series(Metric::own(producer, OwnFigure::AckRate));
+        let text = match series.and_then(Series::last) {
+            Some(acked) => {
+                format!("{target}; {acked:.0} records were acknowledged in the last second")
+            }
+            None => target,
+        };
+        (Link::now(text), self.load_command(producer))
+    }
+
+    fn instances(self, producer: ProducerIndex) -> usize {
+        self.simulation
+            .focus()
+            .service_of(producer)
+            .map_or(1, |it| it.producers.len())
+    }
+
+    /// The bytes per second that a producer's loads call for now, before compression.
+    fn offered_bytes(self, view: &ProducerView) -> f64 {
+        let is_done = view.threads.iter().all(|it| it.state == ThreadState::Done);
+        if is_done && view.oldest_age().is_none() {
+            return 0.0;
+        }
+        view.rate_asked
+            * self
+                .insight
+                .demand(self.simulation, view.index, None)
+                .mean_bytes()
+    }
+
+    /// The same for all instances of its service, with a backlog that drains in a second.
+    pub(super) fn service_bytes(self, view: &ProducerView) -> f64 {
+        (self.offered_bytes(view) + view.buffer.ready_bytes as f64)
+            * self.instances(view.index) as f64
+    }
+
+    /// What limits the connection to a healthy leader.
+    pub(super) fn connection_limit(
+        self,
+        producer: ProducerIndex,
+        broker: BrokerIndex,
+        obstacle: Obstacle,
+    ) -> Effect {
+        let view = self.simulation.producer(producer);
+        if obstacle != Obstacle::InFlightLimit || self.draining(producer).is_some() {
+            return Effect::Load(producer);
+        }
+        let client = self.simulation.client_settings(producer);
+        let in_flight = connection(&view, broker).map_or(0, |it| it.in_flight);
+        let busy = view
+            .connections
+            .iter()
+            .filter(|it| it.in_flight > 0)
+            .count();
+        let acked = self
+            .insight
+            .series(Metric::own(producer, OwnFigure::AckRate))
+            .and_then(Series::last);
+        let carried = acked.unwrap_or(0.0)
+            * self
+                .insight
+                .demand(self.simulation, producer, None)
+                .mean_bytes();
+        let bandwidth = self
+            .simulation
+            .link_bandwidth(Peer::Producer(producer), Peer::Broker(broker));
+        if bandwidth.is_some_and(|it| SATURATED * it as f64 <= carried / busy.max(1) as f64) {
+            Effect::LinkSaturated(producer, broker)
+        } else if client.max_in_flight() <= in_flight {
+            Effect::RoundTrips(producer, broker)
+        } else {
+            Effect::Load(producer)
+        }
+    }
+
+    pub(super) fn link_saturated(
+        self,
+        producer: ProducerIndex,
+        broker: BrokerIndex,
+    ) -> (Link, Cause) {
+        let bandwidth = self
+            .simulation
+            .link_bandwidth(Peer::Producer(producer), Peer::Broker(broker));
+        let text = format!(
+            "the link to broker {} is saturated at {}/s",
+            names::broker(self.config(), broker),
+            number::bytes(bandwidth.unwrap_or(0))
+        );
+        (Link::now(text), Cause::Effect(Effect::Load(producer)))
+    }
+
+    pub(super) fn round_trips(self, producer: ProducerIndex, broker: BrokerIndex) -> (Link, Cause) {
+        let client = self.simulation.client_settings(producer);
+        let quality = self
+            .simulation
+            .link_quality(Peer::Producer(producer), Peer::Broker(broker));
+        let text = format!(
+            "a connection carries only {} with batch.size={} in each round trip of {} or more",
+            count(client.max_in_flight().into(), "request"),
+            client.batch_size(),
+            number::span(quality.map_or(SimSpan::ZERO, |(round_trip, _)| round_trip))
+        );
+        (Link::now(text), Cause::Effect(Effect::Load(producer)))
+    }
+
+    /// A clause on the memory that lingering batches reserve; empty if that is little.
+    pub(super) fn open_batches(self, producer: ProducerIndex) -> String {
+        match self.simulation.client_settings(producer).java() {
+            Some(java) if CROWDED <= self.simulation.producer(producer).fill().0 => format!(
+                ", and each reserves batch.size={} however empty it is",
+                java.batch_size
+            ),
+            _ => String::new(),
+        }
+    }
+
+    /// The setting for which the coordinator refuses to initialize a producer's transactions.
+    pub(super) fn refused_timeout(self, producer: ProducerIndex) -> Cause {
+        let cap = self.config().brokers[0]
+            .settings
+            .transactions
+            .max_timeout_ms;
+        let timeout = self
+            .simulation
+            .client_settings(producer)
+            .transaction_timeout_ms()
+            .filter(|&it| cap < it);
+        timeout.map_or(Cause::Unknown, |it| {
+            let text = format!(
+                "transaction.timeout.ms={it} exceeds the brokers' transaction.max.timeout.ms={cap}"
+            );
+            Cause::setting(Mechanism::TimeoutAboveCap, text)
+        })
+    }
+
+    /// A way of using the client that limits a producer on a healthy cluster.
+    pub(super) fn application_limit(self, producer: ProducerIndex) -> Option<Cause> {
+        let view = self.simulation.producer(producer);
+        let name = names::producer(self.config(), producer);
+        let client = self.simulation.client_settings(producer);
+        let splits = self
+            .simulation
+            .producer_metric(producer, ProducerMetric::BatchSplitRate);
+        if splits.is_some_and(|it| it > 0.0) {
+            let text = format!(
+                "{name} splits and resends batches that exceed the topic's max.message.bytes \
+                 (batch.size={})",
+                client.batch_size()
+            );
+            return Some(Cause::setting(Mechanism::BatchTooLarge, text));
+        }
+        if self.delay(&view).is_some() {
+            return None;
+        }
+        let churn = Effect::Finding(WarningKind::ClientChurn, Subject::Producer(producer));
+        if self.findings(Subject::Producer(producer)).contains(&churn) {
+            return Some(Cause::Effect(churn));
+        }
+        let is_transactional = client.transactional_id().is_some();
+        let awaited = match longest_wait(&view)? {
+            (BlockedOn::Acks | BlockedOn::Reports, _) => "acknowledgements",
+            (BlockedOn::Transaction(_) | BlockedOn::Flush, _) if is_transactional => "each commit",
+            _ => return None,
+        };
+        let text = format!(
+            "{name} waits for {awaited} before it sends more, so round trips and {} limit its rate",
+            names::linger_setting(client)
+        );
+        Some(Cause::setting(Mechanism::Synchronous, text))
+    }
+}

@@ -1,0 +1,500 @@
+//! The table of remedies. Reports, warnings, `explain`, `lint` and the fault suite take their
+//! advice from it, and `session::fix` fits a remedy to a scenario so that it can be replayed.
+
+/// The advice where Kafka works as designed.
+pub(crate) const NONE_NEEDED: &str = "Nothing needs fixing: transactions are meant to fence a \
+    replaced producer and to abort unfinished work.";
+
+/// What a remedy does about a problem. Remedies are tried in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Approach {
+    /// It removes the cause, or makes it harmless.
+    Prevent,
+    /// It limits the harm of a cause that ends.
+    Absorb,
+    /// It ends this occurrence, and does nothing about the next one.
+    Repair,
+    /// It gives up durability.
+    Weaken,
+}
+
+pub(crate) struct Definition {
+    pub(crate) approach: Approach,
+    /// Whole sentences that hold for every client.
+    pub(crate) advice: &'static str,
+    /// A cost that no measure of a run shows; may be empty.
+    pub(crate) price: &'static str,
+    /// Typical client settings under the Java client's names, for advice without a scenario.
+    set: &'static [&'static str],
+    /// The remedies that are applied with this one.
+    pub(crate) needs: &'static [Remedy],
+}
+
+impl Remedy {
+    pub(crate) fn definition(self) -> &'static Definition {
+        &DEFINITIONS[self as usize]
+    }
+
+    pub(crate) fn advice(self) -> &'static str {
+        self.definition().advice
+    }
+
+    /// The advice for output that does not mark settings as code.
+    pub(crate) fn plain_advice(self) -> String {
+        self.advice().replace('`', "")
+    }
+
+    /// Its typical `name=value` settings, followed by those of its prerequisites.
+    pub(crate) fn settings(self) -> Vec<&'static str> {
+        let Definition { set, needs, .. } = self.definition();
+        let needed = needs.iter().flat_map(|it| it.settings());
+        set.iter().copied().chain(needed).collect()
+    }
+}
+
+/// The advice of alternative remedies as one paragraph.
+pub(crate) fn alternatives(remedies: &[Remedy]) -> String {
+    let mut text = String::new();
+    for remedy in remedies {
+        let (initial, rest) = remedy.advice().split_at(1);
+        text = match text.as_str() {
+            "" => remedy.advice().to_owned(),
+            _ => format!("{text} Or {}{rest}", initial.to_lowercase()),
+        };
+    }
+    text
+}
+
+/// Declares [`Remedy`] and the [`Definition`] of each variant.
+macro_rules! remedies {
+    ($($name:ident: $approach:ident {
+        advice: $advice:literal,
+        $(price: $price:literal,)?
+        $(set: [$($set:literal),*],)?
+        $(needs: [$($needs:ident),*],)?
+    })*) => {
+        /// A setting, a change to the application or an operator's action.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub(crate) enum Remedy {
+            $($name,)*
+        }
+
+        static DEFINITIONS: &[Definition] = &[$(Definition {
+            approach: Approach::$approach,
+            advice: $advice,
+            price: concat!($($price)?),
+            set: &[$($($set),*)?],
+            needs: &[$($(Remedy::$needs),*)?],
+        },)*];
+    };
+}
+
+remedies! {
+    // === Durability and order ===
+    AcksAll: Prevent {
+        advice: "Wait for all in-sync replicas with `acks=all`, and enable idempotence.",
+        set: ["acks=all", "enable.idempotence=true"],
+    }
+    TwoInSync: Prevent {
+        advice: "Keep three replicas with `min.insync.replicas=2`.",
+        price: "Writes are rejected while fewer replicas are in sync.",
+        needs: [AcksAll, Replicate],
+    }
+    CleanElections: Prevent {
+        advice: "Disable `unclean.leader.election.enable`.",
+        price: "A partition stays offline until an in-sync replica returns.",
+        needs: [TwoInSync],
+    }
+    Replicate: Prevent {
+        advice: "Raise the replication factor above `min.insync.replicas`, to three or more.",
+    }
+    SpreadRacks: Prevent {
+        advice: "Reassign each partition's replicas to different racks.",
+    }
+    TolerateOneFailure: Prevent {
+        advice: "Keep `min.insync.replicas` one below the replication factor.",
+        price: "One replica fewer is then sure to hold an acknowledged record.",
+    }
+    OneInSync: Weaken {
+        advice: "As a last resort, lower `min.insync.replicas` to 1.",
+        price: "One more failure can then lose acknowledged records.",
+    }
+    Idempotence: Prevent {
+        advice: "Enable idempotence, so that retries neither duplicate nor reorder records.",
+        set: ["enable.idempotence=true", "acks=all"],
+    }
+    KeepProducerIds: Prevent {
+        advice: "Keep the brokers' `producer.id.expiration.ms` above the delivery timeout.",
+    }
+    Flush: Prevent {
+        advice: "Call `flush()` or `close()` before exiting.",
+    }
+    DurableSource: Prevent {
+        advice: "After a crash, send the unacknowledged records again from a durable source.",
+    }
+
+    // === Outages ===
+    Retry: Prevent {
+        advice: "Let the client retry until its delivery timeout, with idempotence.",
+        set: ["retries=2147483647"],
+        needs: [Idempotence],
+    }
+    OutlastOutage: Absorb {
+        advice: "Give records enough time and buffer space to outlast the fault.",
+        set: ["delivery.timeout.ms=600000"],
+    }
+    LargerBuffer: Absorb {
+        advice: "Enlarge the client's buffer to hold the backlog.",
+        price: "This absorbs a burst or an outage, but not a lasting overload.",
+        set: ["buffer.memory=BYTES"],
+    }
+    LongerBlock: Absorb {
+        advice: "Let `send()` wait longer with `max.block.ms`.",
+        price: "The calling thread is blocked meanwhile.",
+        set: ["max.block.ms=10000"],
+    }
+    LongerRequests: Absorb {
+        advice: "Let requests wait longer for their response.",
+        set: ["request.timeout.ms=90000"],
+    }
+    ShorterRequests: Absorb {
+        advice: "Time out an unanswered request sooner, so that it is retried on a new \
+            connection.",
+        price: "A broker that is only slow then gets more retries.",
+        needs: [Idempotence],
+    }
+    FasterFailover: Absorb {
+        advice: "Fence a dead broker sooner with `broker.session.timeout.ms`.",
+        price: "A pause of that length then fences a healthy broker too.",
+    }
+    FasterIsrShrink: Absorb {
+        advice: "Remove a lagging follower from the ISR sooner with `replica.lag.time.max.ms`.",
+        price: "A shorter lag then shrinks the ISR too.",
+    }
+    ControlledShutdown: Prevent {
+        advice: "Stop brokers with a controlled shutdown, which moves their leaders first.",
+    }
+    StaggerRestarts: Prevent {
+        advice: "Stop the next broker only after the last one has rejoined every ISR.",
+    }
+    SeparateProducers: Prevent {
+        advice: "Use a separate producer for each topic, so that the others keep their buffer \
+            space.",
+    }
+    CloseIdle: Prevent {
+        advice: "Close idle connections before the network drops them, with \
+            `connections.max.idle.ms`.",
+        set: ["connections.max.idle.ms=180000", "metadata.max.age.ms=180000"],
+    }
+
+    // === An operator's actions ===
+    RollBack: Prevent {
+        advice: "Roll back the configuration change.",
+    }
+    GrantAccess: Prevent {
+        advice: "Grant the missing ACL with `kafka-acls.sh --add`, and restart a client that has \
+            had a fatal error.",
+    }
+    RemoveDenial: Prevent {
+        advice: "Remove the ACL that denies the request, because no grant overrides it.",
+    }
+    RewindOffsets: Prevent {
+        advice: "Reset the group's offsets to where they were, while the records are retained.",
+    }
+    DedicatedControllers: Prevent {
+        advice: "Restore a majority of the controllers, and run them apart from the brokers.",
+    }
+    RenewCredentials: Prevent {
+        advice: "Renew the credentials or certificate, and restart a client that started without \
+            valid ones.",
+    }
+    CorrectAddress: Prevent {
+        advice: "Correct the address in `bootstrap.servers`, `advertised.listeners` or DNS.",
+    }
+    MatchProtocol: Prevent {
+        advice: "Set `security.protocol` to the listener's, or use the port of another listener.",
+    }
+    CreateTopic: Prevent {
+        advice: "Create the topic, or correct its name.",
+    }
+    RepairDisk: Prevent {
+        advice: "Repair or replace the slow disk, or move its partitions to other brokers.",
+    }
+    RepairBroker: Prevent {
+        advice: "Remove what pauses or slows the broker, or move its partitions to other \
+            brokers.",
+    }
+    ThrottleReassignment: Prevent {
+        advice: "Throttle the reassignment a little above its partitions' replication traffic.",
+        price: "The move is slow, and stalls if the load rises to the throttle.",
+    }
+    RestoreBroker: Repair {
+        advice: "Bring the broker back, or prevent its outage.",
+    }
+    RepairNetwork: Repair {
+        advice: "Repair the network.",
+    }
+    RestoreProcess: Repair {
+        advice: "Restart or resume the process, and remove what stopped it.",
+    }
+    RemoveError: Repair {
+        advice: "Remove the cause of the broker's error, and restart a producer that it has ended.",
+    }
+    AvoidCommand: Repair {
+        advice: "Avoid that operation.",
+    }
+    WatchBlockedThreads: Repair {
+        advice: "To notice a blocked thread, also alert on `waiting-threads` and \
+            `buffer-available-bytes`.",
+    }
+
+    // === Throughput and capacity ===
+    RaiseQuota: Prevent {
+        advice: "Raise the client's `producer_byte_rate` quota above its load.",
+        price: "The brokers must have that capacity to spare.",
+    }
+    SeparateQuota: Prevent {
+        advice: "Give the heavy client a `client.id` and a quota of its own.",
+        price: "The brokers must have that capacity to spare.",
+    }
+    AddQuota: Prevent {
+        advice: "Limit the heavy client with a `producer_byte_rate` quota.",
+        price: "That client takes longer.",
+    }
+    LowerRate: Repair {
+        advice: "Lower the send rate, or spread the peak over more time.",
+        price: "Fewer records are sent in that time.",
+    }
+    Compress: Prevent {
+        advice: "Compress the records with a fast codec.",
+        set: ["compression.type=lz4"],
+    }
+    NoCompression: Prevent {
+        advice: "Turn compression off for values that do not compress.",
+        set: ["compression.type=none"],
+    }
+    KeepCodec: Prevent {
+        advice: "Set `compression.type=producer` on the topic, so that brokers store batches as \
+            they are.",
+    }
+    LargerBatches: Prevent {
+        advice: "Send fewer, larger batches with `linger.ms` and `batch.size`.",
+        set: ["linger.ms=20", "batch.size=131072"],
+    }
+    SmallerBatches: Prevent {
+        advice: "Keep `batch.size` times the number of partitions well below `buffer.memory`.",
+        set: ["batch.size=16384"],
+    }
+    NoLinger: Prevent {
+        advice: "Lower `linger.ms`.",
+        set: ["linger.ms=0"],
+    }
+    MoreInFlight: Prevent {
+        advice: "Allow five requests in flight, with idempotence to keep the order.",
+        needs: [Idempotence],
+    }
+    Asynchronous: Prevent {
+        advice: "Send asynchronously instead of waiting for each acknowledgement.",
+        price: "Errors then arrive in callbacks.",
+    }
+    Poll: Prevent {
+        advice: "Call `rd_kafka_poll()` regularly.",
+    }
+    FastCallbacks: Prevent {
+        advice: "Move slow work from the delivery callback to another thread.",
+    }
+    ShareProducer: Prevent {
+        advice: "Reuse one long-lived producer.",
+    }
+    SocketBuffers: Prevent {
+        advice: "Let the operating system size the socket buffers of the client and the brokers.",
+        set: ["send.buffer.bytes=-1"],
+    }
+    FetchBuffers: Prevent {
+        advice: "Set the consumer's `receive.buffer.bytes` and the brokers' \
+            `socket.send.buffer.bytes` to -1.",
+    }
+    ReplicaBuffers: Prevent {
+        advice: "Set the brokers' `replica.socket.receive.buffer.bytes` and \
+            `socket.send.buffer.bytes` to -1.",
+    }
+    MoreHandlers: Prevent {
+        advice: "Raise the brokers' `num.io.threads`.",
+        price: "The brokers need the CPU for them.",
+    }
+    SpreadLeaders: Prevent {
+        advice: "Spread the partition leaders evenly over the brokers.",
+    }
+    FasterDisks: Prevent {
+        advice: "Add disk throughput, with faster disks or more brokers.",
+    }
+    MoreBandwidth: Prevent {
+        advice: "Add network bandwidth, or spread the load over more hosts.",
+    }
+    LimitRetention: Prevent {
+        advice: "Limit each partition's size with `retention.bytes`.",
+        price: "Older records are deleted sooner, whether or not they were read.",
+    }
+    LargerDisk: Prevent {
+        advice: "Free or add disk space, and start a broker that has halted.",
+        price: "The disk fills again unless retention keeps up.",
+    }
+    LargerHeap: Absorb {
+        advice: "Raise the brokers' heap, or lower `producer.id.expiration.ms`.",
+    }
+
+    // === Records and keys ===
+    LargerRecords: Prevent {
+        advice: "Raise the size limits of both the producer and the topic, or store the payload \
+            elsewhere.",
+        set: ["max.request.size=BYTES"],
+    }
+    FitBatches: Prevent {
+        advice: "Keep `batch.size` below the topic's `max.message.bytes`.",
+        set: ["batch.size=16384"],
+    }
+    EntityKeys: Prevent {
+        advice: "Give each record the key of its entity, or stop compacting the topic.",
+        price: "Compaction keeps only the last record of each key, so use real keys.",
+    }
+    NoCompaction: Prevent {
+        advice: "Stop compacting a topic whose records have no key.",
+        price: "The topic then deletes records by age, not by key.",
+    }
+    SpreadKeyless: Prevent {
+        advice: "Let the partitioner spread records that need no key: send a null key, not an \
+            empty one.",
+    }
+    AdaptivePartitioner: Prevent {
+        advice: "Use the default partitioner of Java client 3.3 or later, which sends fewer \
+            keyless records to a slow broker.",
+    }
+    AnyRack: Prevent {
+        advice: "Run producers in every rack, or turn `partitioner.rack.aware` off.",
+        price: "Traffic between racks may cost more.",
+    }
+    RefreshMetadata: Prevent {
+        advice: "Refresh the metadata more often, so that new partitions are found sooner.",
+        set: ["metadata.max.age.ms=60000"],
+    }
+    DistinctKeys: Prevent {
+        advice: "Use many distinct keys, and leave the partition to the partitioner.",
+        price: "Only records with the same key keep their order.",
+    }
+    Salt: Prevent {
+        advice: "Salt the hot key, unless the topic is compacted.",
+        price: "The records of a salted key lose their order.",
+    }
+    NoSalt: Prevent {
+        advice: "Do not salt the keys of a compacted topic.",
+        price: "The hot key then loads one partition.",
+    }
+    SameHash: Prevent {
+        advice: "Use one hash everywhere: librdkafka's `partitioner=murmur2_random` matches \
+            Java.",
+        price: "On an existing topic this moves keys, so let consumers catch up first.",
+    }
+    SameSerializer: Prevent {
+        advice: "Serialize the key in the same way in every service.",
+        price: "On an existing topic this moves keys, so let consumers catch up first.",
+    }
+    KeepPartitions: Prevent {
+        advice: "Keep the partition count of a keyed topic. To grow, copy it to a larger topic, or \
+            pause the producers until consumers have caught up.",
+    }
+
+    // === Transactions ===
+    ExactlyOnce: Prevent {
+        advice: "Write the output and its offsets in one transaction, and read it with \
+            `read_committed`.",
+        needs: [Idempotence],
+    }
+    FenceInstances: Prevent {
+        advice: "Give the instances that do the same work one `transactional.id`, or deduplicate \
+            downstream.",
+    }
+    UniqueTransactionalId: Prevent {
+        advice: "Give each instance its own `transactional.id`, which stays the same across its \
+            restarts.",
+        price: "The instances must then work on different input.",
+        set: ["transactional.id=NAME-INSTANCE"],
+    }
+    ExitWhenFenced: Prevent {
+        advice: "Treat fencing as fatal: close the producer and exit, because another instance has \
+            taken over.",
+    }
+    CommitSooner: Prevent {
+        advice: "End each transaction sooner.",
+    }
+    LargerTransactions: Prevent {
+        advice: "Put more records into each transaction.",
+    }
+    LongerTransactions: Absorb {
+        advice: "Raise `transaction.timeout.ms`, at most to the brokers' \
+            `transaction.max.timeout.ms`.",
+        price: "A dead producer then blocks `read_committed` consumers for longer.",
+        set: ["transaction.timeout.ms=900000"],
+    }
+    AllowTransactionTimeout: Prevent {
+        advice: "Raise the brokers' `transaction.max.timeout.ms`, or lower the client's timeout.",
+        price: "A dead producer then blocks `read_committed` consumers for longer.",
+    }
+    ShorterTransactions: Prevent {
+        advice: "Lower `transaction.timeout.ms`, and restart a dead producer with the same \
+            `transactional.id`.",
+        price: "Every transaction must then end within that time.",
+        set: ["transaction.timeout.ms=10000"],
+    }
+    KeepTransactionalIds: Prevent {
+        advice: "Raise the brokers' `transactional.id.expiration.ms` above the longest idle time, \
+            and create a new producer.",
+    }
+    VerifyTransactions: Prevent {
+        advice: "Let brokers verify transactional writes, which needs Kafka 3.6.",
+        price: "A transaction that already hangs still needs `kafka-transactions.sh abort`.",
+    }
+    AbortHanging: Prevent {
+        advice: "Run `kafka-transactions.sh find-hanging` and `abort`, and then send any committed \
+            records of it again.",
+    }
+
+    // === Consumers ===
+    MoreConsumers: Prevent {
+        advice: "Add consumers, up to one for each partition.",
+    }
+    MorePartitions: Prevent {
+        advice: "Add partitions, and a consumer for each.",
+        price: "On an existing topic this moves keys, so let consumers catch up first.",
+    }
+    FasterConsumers: Prevent {
+        advice: "Speed up the consumers' processing.",
+    }
+    FewerConsumers: Prevent {
+        advice: "Remove consumers or add partitions, unless the idle members are standbys.",
+    }
+    SmallerPolls: Prevent {
+        advice: "Lower `max.poll.records`, so that one poll is processed within \
+            `max.poll.interval.ms`.",
+        set: ["max.poll.records=100", "max.poll.interval.ms=600000"],
+    }
+    StaticMembership: Prevent {
+        advice: "Give each consumer a stable `group.instance.id`, so that a restart within \
+            `session.timeout.ms` causes no rebalance.",
+        price: "A member's partitions are not read while it restarts.",
+        set: ["group.instance.id=INSTANCE"],
+    }
+    ShorterSession: Prevent {
+        advice: "Notice a dead consumer sooner with `session.timeout.ms`.",
+        price: "A pause of that length then causes a rebalance too.",
+    }
+    ResetEarliest: Prevent {
+        advice: "Start a partition without a valid offset at its earliest record.",
+        set: ["auto.offset.reset=earliest"],
+    }
+    LongerRetention: Prevent {
+        advice: "Keep records for longer than consumers can lag, with `retention.ms` and \
+            `retention.bytes`.",
+        price: "The brokers need the disk space.",
+    }
+}

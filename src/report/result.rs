@@ -1,0 +1,180 @@
+//! The `Result` of a report's opening: what happened to the records, and to the expectations.
+
+use super::details::Details;
+use super::{Report, latency};
+use crate::insight::caveat::CaveatKind;
+use crate::insight::comparison::Measure;
+use crate::insight::events::message::count;
+use crate::insight::monitor::and_more;
+use crate::insight::triage::{Class, Symptom};
+use crate::text::number;
+use crate::text::strings::{escaped, listed};
+
+/// The most warnings that are named.
+const WARNINGS_MAX: usize = 3;
+
+pub(super) fn text(report: &Report, details: &Details) -> String {
+    let harms = harms(details);
+    let warned = details
+        .findings
+        .problems
+        .iter()
+        .filter_map(|it| match it.finding.symptom {
+            Symptom::Warning(kind) => Some(kind.name()),
+            _ => None,
+        });
+    let mut warnings: Vec<_> = warned.collect();
+    let is_troubled = !details.findings.problems.is_empty();
+    let mut records = vec![format!(
+        "{} acknowledged",
+        count(report.totals.records_acked, "record")
+    )];
+    // Brokers cannot see the records that a real client drops.
+    if harms.is_empty() && details.real_clients.is_none() {
+        let is_delayed = details
+            .services
+            .iter()
+            .any(|it| it.late.records + it.backlog.records > 0);
+        let clause = if is_delayed
+            || details
+                .findings
+                .leading()
+                .any(|it| it.finding.symptom.class() < Class::Risk)
+        {
+            "none failed or lost"
+        } else {
+            "none harmed"
+        };
+        records.push(clause.to_owned());
+    }
+    records.extend(harms.iter().cloned());
+    let waiting = [
+        (details.unsent().total(), "never sent"),
+        (report.totals.records_under_way, "pending"),
+    ];
+    for (amount, what) in waiting
+        .into_iter()
+        .filter(|&(amount, _)| is_troubled && amount > 0)
+    {
+        records.push(format!("{} {what}", number::count(amount)));
+    }
+    let mut sentences = vec![records.join(", ")];
+    if harms.is_empty() && !warnings.is_empty() {
+        let more = format!("{} more", warnings.len().saturating_sub(WARNINGS_MAX));
+        if warnings.len() > WARNINGS_MAX {
+            warnings.splice(WARNINGS_MAX.., [more.as_str()]);
+        }
+        sentences.push(format!("Warned of {}", listed(&warnings, "and")));
+    }
+    let total = report.expectations.len() as u64;
+    match unmet(report) {
+        Some(unmet) => sentences.insert(0, unmet),
+        None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
+        None => {}
+    }
+
+    sentences.extend(circumstances(details));
+    sentences.extend(latency::sentences(&details.services));
+    sentences.extend(untested(details));
+    sentences.join(". ") + "."
+}
+
+/// The sentence on failed expectations, or else on inconclusive ones.
+fn unmet(report: &Report) -> Option<String> {
+    let total = report.expectations.len() as u64;
+    [(Some(false), "failed"), (None, "inconclusive")]
+        .into_iter()
+        .find_map(|(held, word)| {
+            let mut unmet = report.expectations.iter().filter(|it| it.held == held);
+            let name = escaped(&unmet.next()?.name);
+            let number = unmet.count() + 1;
+            let all = count(total, "expectation");
+            Some(format!(
+                "{number} of {all} {word}: \"{name}\"{}",
+                if number > 1 { " and more" } else { "" }
+            ))
+        })
+}
+
+/// Sentences on the commands and expectations that the run did not test.
+fn untested(details: &Details) -> impl Iterator<Item = String> {
+    let caveats = || details.caveats.iter();
+    let commands: Vec<_> = caveats().filter(|it| it.is_about_command()).collect();
+    let commands = commands
+        .first()
+        .map(|first| and_more(&first.summary, commands.len()));
+    let left_out = caveats()
+        .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
+        .count() as u64;
+    let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
+    let on_latency: Vec<_> = caveats().filter(|it| it.is_about_latency()).collect();
+    let on_latency = on_latency
+        .first()
+        .map(|first| and_more(&first.summary, on_latency.len()));
+    on_latency.into_iter().chain(left_out).chain(commands)
+}
+
+/// When a buffer filled, the error that most records got, and how far consumers fell behind.
+fn circumstances(details: &Details) -> impl Iterator<Item = String> {
+    let findings = &details.findings;
+    let full = findings
+        .buffer_full
+        .filter(|_| findings.leading().next().is_some())
+        .map(|it| format!("A producer's buffer was first full at {it:.1} s"));
+    let errors = findings
+        .diagnoses
+        .iter()
+        .filter(|it| it.harm.harm.error().is_some());
+    let error = errors
+        .rev()
+        .max_by_key(|it| it.harm.records)
+        .and_then(|it| {
+            Some(format!(
+                "The main error was {}, from {:.1} s",
+                it.harm.harm.error()?.name(),
+                it.harm.first.as_seconds()
+            ))
+        });
+    let is_lagging = findings.peak_lag > 0
+        && findings
+            .problems
+            .iter()
+            .any(|it| it.finding.symptom.measure() == Some(Measure::PeakLag));
+    let lag = is_lagging.then(|| {
+        format!(
+            "Consumer lag peaked at {}",
+            count(findings.peak_lag, "record")
+        )
+    });
+    full.into_iter().chain(error).chain(lag)
+}
+
+fn harms(details: &Details) -> Vec<String> {
+    let mut harms = Vec::new();
+
+    for problem in &details.findings.problems {
+        match problem.finding.symptom {
+            Symptom::Records(Measure::Refused) => {
+                harms.push(format!(
+                    "{} refused",
+                    count(problem.finding.amount, "send() call")
+                ));
+            }
+            Symptom::Records(measure) => {
+                harms.push(format!(
+                    "{} {}",
+                    number::count(problem.finding.amount),
+                    measure.label()
+                ));
+            }
+            _ => {}
+        }
+    }
+    if details.offsets_skipped > 0 {
+        harms.push(format!(
+            "{} skipped by consumers",
+            count(details.offsets_skipped, "offset")
+        ));
+    }
+    harms
+}

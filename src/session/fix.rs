@@ -1,0 +1,396 @@
+//! Chooses the remedies for a finding by its cause, and fits each to the scenario as a [`Fix`].
+//!
+//! A fix is a guess until a replay has tested it.
+
+mod capacity;
+mod consumers;
+mod draft;
+mod durability;
+mod operations;
+mod records;
+mod throughput;
+mod timeouts;
+mod transactions;
+
+use super::Session;
+use super::faults::{Fault, addressed};
+use crate::compact::Sort;
+use crate::insight::triage::{Class, Finding, Symptom, Triage};
+use crate::insight::warning::{Warning, WarningKind};
+use crate::insight::why::Mechanism;
+use crate::remedy::{Approach, Remedy};
+use crate::scenario::lesson::{self, Suggestion};
+use crate::scenario::secrets::redact_override;
+use crate::sim::fact::symptom::SymptomKind;
+use crate::text::strings::listed;
+use draft::Draft;
+
+/// Changes to a run that are tried together. Without any, it is only advice.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Fix {
+    /// Without their prerequisites. Empty for a lesson's suggestion.
+    pub(crate) remedies: Vec<Remedy>,
+    pub(crate) suggestion: Option<Suggestion>,
+    /// Paths of `--set` and their values.
+    pub(crate) changes: Vec<(String, String)>,
+    /// The faults that it leaves out.
+    pub(crate) omitted: Vec<Fault>,
+    /// The `--set` argument that leaves them out, with secrets masked.
+    omission: Option<String>,
+    /// The changes as the user would make them.
+    shown: Vec<Shown>,
+    /// The services, groups and topics that change, if the scenario has others of their kind.
+    subjects: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Shown {
+    key: String,
+    text: String,
+}
+
+impl Fix {
+    pub(crate) fn suggested(suggestion: &Suggestion) -> Self {
+        Self {
+            changes: suggestion.changes.clone(),
+            shown: vec![Shown {
+                key: String::new(),
+                text: suggestion.settings(),
+            }],
+            suggestion: Some(suggestion.clone()),
+            ..Self::default()
+        }
+    }
+
+    pub(crate) const fn can_be_replayed(&self) -> bool {
+        !self.changes.is_empty() || !self.omitted.is_empty()
+    }
+
+    pub(crate) fn approach(&self) -> Approach {
+        // Short pauses and stalls cannot all be prevented, so clients should survive them.
+        let is_hiccup = |it: &Fault| {
+            it.duration().is_some()
+                && matches!(it.repair(), Remedy::RepairBroker | Remedy::RepairDisk)
+        };
+        if self.omitted.iter().any(is_hiccup) {
+            return Approach::Repair;
+        }
+        self.remedies
+            .iter()
+            .map(|it| it.definition().approach)
+            .max()
+            .unwrap_or(Approach::Absorb)
+    }
+
+    /// What to do, in whole sentences.
+    pub(crate) fn advice(&self) -> String {
+        match &self.suggestion {
+            Some(it) => format!("The lesson suggests: {}.", it.say.trim_end_matches('.')),
+            None => self
+                .remedies
+                .iter()
+                .map(|it| it.advice())
+                .collect::<Vec<_>>()
+                .join(" "),
+        }
+    }
+
+    /// Sentences on the costs that no measure shows.
+    pub(crate) fn prices(&self) -> impl Iterator<Item = &'static str> {
+        self.remedies
+            .iter()
+            .map(|it| it.definition().price)
+            .filter(|it| !it.is_empty())
+    }
+
+    /// `acks=all linger.ms=0`, or `without broker kill 1`.
+    pub(crate) fn settings(&self) -> String {
+        self.describe(str::to_owned)
+    }
+
+    /// `` `acks=all` for trips ``.
+    pub(crate) fn label(&self) -> String {
+        let text = self.describe(|it| format!("`{it}`"));
+        let subjects: Vec<_> = self.subjects.iter().map(String::as_str).collect();
+        match subjects[..] {
+            [] => text,
+            [first, _, _, _, ..] => format!("{text} for {first} and {} more", subjects.len() - 1),
+            _ => format!("{text} for {}", listed(&subjects, "and")),
+        }
+    }
+
+    /// A key with a value for each subject shows the first.
+    fn describe(&self, quote: fn(&str) -> String) -> String {
+        let mut first: Vec<&Shown> = Vec::new();
+        for shown in &self.shown {
+            if first.iter().all(|it| it.key != shown.key) {
+                first.push(shown);
+            }
+        }
+        let texts: Vec<_> = first.iter().map(|it| it.text.as_str()).collect();
+        let mut parts = Vec::new();
+        if let [fault, others @ ..] = &self.omitted[..] {
+            let more = if others.is_empty() {
+                String::new()
+            } else {
+                format!(" and {} more", others.len())
+            };
+            parts.push(format!("without {}{more}", quote(&fault.line)));
+        }
+        if !texts.is_empty() {
+            let more = if first.len() < self.shown.len() {
+                " and the like"
+            } else {
+                ""
+            };
+            parts.push(quote(&texts.join(" ")) + more);
+        }
+        parts.join(", with ")
+    }
+
+    /// The `--set` arguments that apply the fix, with secrets masked.
+    pub(crate) fn overrides(&self) -> Vec<String> {
+        let changes = lesson::overrides(&self.changes)
+            .into_iter()
+            .map(|it| redact_override(&it));
+        changes.chain(self.omission.clone()).collect()
+    }
+
+    /// This fix together with the settings of one that was proposed for its replay.
+    /// `None` if both change the timeline, which `--set` could then not express.
+    pub(crate) fn with(&self, next: &Self) -> Option<Self> {
+        if self.omission.is_some()
+            && next
+                .changes
+                .iter()
+                .any(|(path, _)| path.starts_with("timeline."))
+        {
+            return None;
+        }
+        let mut fix = self.clone();
+        fix.changes
+            .retain(|(path, _)| next.changes.iter().all(|(other, _)| other != path));
+        fix.changes.extend_from_slice(&next.changes);
+        fix.shown
+            .retain(|old| next.shown.iter().all(|it| it.key != old.key));
+        fix.shown.extend_from_slice(&next.shown);
+
+        for &remedy in &next.remedies {
+            push_new(&mut fix.remedies, remedy);
+        }
+        for subject in &next.subjects {
+            push_new(&mut fix.subjects, subject.clone());
+        }
+        Some(fix)
+    }
+}
+
+impl Session {
+    /// Untested advice for one part of a finding: the first remedies that apply to its cause.
+    pub(crate) fn advice(&self, finding: &Finding, part: usize) -> String {
+        let finding = Finding {
+            symptom: finding.symptom,
+            amount: finding.amount,
+            role: finding.role,
+            parts: vec![finding.parts[part].clone()],
+            main: 0,
+            notes: Vec::new(),
+        };
+        if finding.main().is_intended {
+            return crate::remedy::NONE_NEEDED.to_owned();
+        }
+        let faults = self.suspect_faults();
+        let mut remedies = Vec::new();
+        for fix in self.proposals(&finding, &super::faults::behind(&faults, &finding)) {
+            push_new(&mut remedies, fix.remedies[0]);
+        }
+        remedies.truncate(2);
+        match finding.symptom {
+            Symptom::Warning(kind) if remedies.is_empty() => {
+                crate::remedy::alternatives(kind.definition().remedies)
+            }
+            _ => crate::remedy::alternatives(&remedies),
+        }
+    }
+
+    /// [`Session::advice`] for a warning.
+    pub(crate) fn advice_for(&self, warning: &Warning) -> Option<String> {
+        let triage = Triage::of(&self.simulation, &self.insight, None);
+        let finding = triage
+            .findings
+            .iter()
+            .find(|it| Some(it.symptom) == warning.kind().map(Symptom::Warning))?;
+        Some(self.advice(finding, finding.part_of(warning.subject)?))
+    }
+
+    /// The fixes for a finding, the most promising first. `causes` are the faults behind it.
+    pub(super) fn proposals(&self, finding: &Finding, causes: &[&Fault]) -> Vec<Fix> {
+        let mut part = finding.main().clone();
+        addressed(finding).for_each(|it| part.absorb(it));
+        let class = finding.symptom.class();
+        let is_direct = finding.symptom.is_left_to_chance();
+        let mut mechanisms: Vec<_> = part.cause.mechanisms().collect();
+        mechanisms.truncate(if is_direct { 1 } else { usize::MAX });
+        let mut fixes = Vec::new();
+        for &mechanism in mechanisms.iter().rev() {
+            let draft = Draft::new(self, &part, causes, mechanism);
+            let remedies = mechanism.remedies().iter().filter(|&&it| {
+                // A symptom's general remedies give way to those of its cause.
+                let is_general = matches!(
+                    mechanism,
+                    Mechanism::Condition(
+                        WarningKind::LagGrows
+                            | WarningKind::NoProgress
+                            | WarningKind::LostAtExit
+                            | WarningKind::ReadersWaitForTransaction,
+                        _
+                    )
+                ) && mechanisms.last() != Some(&mechanism)
+                    && it != Remedy::ShorterTransactions;
+                let only_waits = matches!(
+                    it,
+                    Remedy::LargerBuffer | Remedy::OutlastOutage | Remedy::LongerBlock
+                );
+                // The load is the last link of many chains. It matters only where records wait.
+                let is_incidental =
+                    matches!(mechanism, Mechanism::Overload(_)) && class > Class::Risk;
+                !(is_general || is_incidental || (only_waits && class == Class::Delay))
+            });
+            fixes.extend(remedies.filter_map(|&it| draft.clone().complete(it)));
+        }
+        let repairs = operations::repairs(self, causes);
+
+        fixes.retain(|it| {
+            it.can_be_replayed() || repairs.iter().all(|repair| repair.remedies != it.remedies)
+        });
+        // A fault that is not in the chain has only set off what the chain describes.
+        if is_direct || part.cause.command().is_none() {
+            fixes.extend(repairs);
+        } else {
+            fixes.splice(..0, repairs);
+        }
+        fixes.stable_sort_by_key(Fix::approach);
+        let mut distinct = Vec::new();
+        for fix in fixes {
+            push_new(&mut distinct, fix);
+        }
+        distinct
+    }
+}
+
+/// Adds the settings of a remedy to a draft. It adds none if they are in effect or do not apply.
+type Fit = fn(&mut Draft<'_>);
+
+#[expect(clippy::too_many_lines, reason = "one row for each remedy")]
+fn fit_of(remedy: Remedy) -> Fit {
+    match remedy {
+        Remedy::TwoInSync => durability::two_in_sync,
+        Remedy::CleanElections => durability::clean_elections,
+        Remedy::Replicate => durability::replicate,
+        Remedy::SpreadRacks => durability::spread_racks,
+        Remedy::TolerateOneFailure => durability::tolerate_one_failure,
+        Remedy::OneInSync => durability::one_in_sync,
+        Remedy::KeepProducerIds => durability::keep_producer_ids,
+        Remedy::Flush => durability::flush,
+        Remedy::Retry => durability::retry,
+        Remedy::OutlastOutage => timeouts::outlast_outage,
+        Remedy::LargerBuffer => timeouts::larger_buffer,
+        Remedy::LongerBlock => timeouts::longer_block,
+        Remedy::ShorterRequests => timeouts::shorter_requests,
+        Remedy::FasterFailover => timeouts::faster_failover,
+        Remedy::FasterIsrShrink => timeouts::faster_isr_shrink,
+        Remedy::CloseIdle => timeouts::close_idle,
+        Remedy::ControlledShutdown => operations::controlled_shutdown,
+        Remedy::StaggerRestarts => operations::stagger_restarts,
+        Remedy::GrantAccess => operations::grant_access,
+        Remedy::RemoveDenial => operations::remove_denial,
+        Remedy::DedicatedControllers => operations::dedicated_controllers,
+        Remedy::CreateTopic => operations::create_topic,
+        Remedy::RepairBroker => operations::repair_broker,
+        Remedy::ThrottleReassignment => operations::throttle_reassignment,
+        Remedy::RaiseQuota => throughput::raise_quota,
+        Remedy::SeparateQuota => throughput::separate_quota,
+        Remedy::AddQuota => throughput::add_quota,
+        Remedy::LowerRate => throughput::lower_rate,
+        Remedy::Compress => throughput::compress,
+        Remedy::NoCompression => throughput::no_compression,
+        Remedy::KeepCodec => throughput::keep_codec,
+        Remedy::LargerBatches => throughput::larger_batches,
+        Remedy::SmallerBatches => throughput::smaller_batches,
+        Remedy::NoLinger => throughput::no_linger,
+        Remedy::MoreInFlight => throughput::more_in_flight,
+        Remedy::Asynchronous => throughput::asynchronous,
+        Remedy::Poll => throughput::poll,
+        Remedy::FastCallbacks => throughput::fast_callbacks,
+        Remedy::ShareProducer => throughput::share_producer,
+        Remedy::SocketBuffers => throughput::socket_buffers,
+        Remedy::ReplicaBuffers => capacity::replica_buffers,
+        Remedy::MoreHandlers => capacity::more_handlers,
+        Remedy::SpreadLeaders => capacity::spread_leaders,
+        Remedy::FasterDisks => capacity::faster_disks,
+        Remedy::MoreBandwidth => capacity::more_bandwidth,
+        Remedy::LimitRetention => capacity::limit_retention,
+        Remedy::LargerDisk => capacity::larger_disk,
+        Remedy::LargerHeap => capacity::larger_heap,
+        Remedy::LargerRecords => records::larger_records,
+        Remedy::FitBatches => records::fit_batches,
+        Remedy::EntityKeys => records::entity_keys,
+        Remedy::NoCompaction => records::no_compaction,
+        Remedy::SpreadKeyless => records::spread_keyless,
+        Remedy::DistinctKeys => records::distinct_keys,
+        Remedy::AdaptivePartitioner => records::adaptive_partitioner,
+        Remedy::AnyRack => records::any_rack,
+        Remedy::RefreshMetadata => records::refresh_metadata,
+        Remedy::Salt => records::salt,
+        Remedy::NoSalt => records::no_salt,
+        Remedy::SameHash => records::same_hash,
+        Remedy::SameSerializer => records::same_serializer,
+        Remedy::ExactlyOnce => transactions::exactly_once,
+        Remedy::UniqueTransactionalId => transactions::unique_transactional_id,
+        Remedy::ExitWhenFenced => transactions::exit_when_fenced,
+        Remedy::AllowTransactionTimeout => transactions::allow_transaction_timeout,
+        Remedy::CommitSooner => transactions::commit_sooner,
+        Remedy::LargerTransactions => transactions::larger_transactions,
+        Remedy::LongerTransactions => transactions::longer_transactions,
+        Remedy::ShorterTransactions => transactions::shorter_transactions,
+        Remedy::KeepTransactionalIds => transactions::keep_transactional_ids,
+        Remedy::VerifyTransactions => transactions::verify_transactions,
+        Remedy::MoreConsumers => consumers::more_consumers,
+        Remedy::MorePartitions => consumers::more_partitions,
+        Remedy::FasterConsumers => consumers::faster_consumers,
+        Remedy::SmallerPolls => consumers::smaller_polls,
+        Remedy::StaticMembership => consumers::static_membership,
+        Remedy::ShorterSession => consumers::shorter_session,
+        Remedy::ResetEarliest => consumers::reset_earliest,
+        Remedy::LongerRetention => consumers::longer_retention,
+        Remedy::FetchBuffers => consumers::fetch_buffers,
+        Remedy::AcksAll | Remedy::Idempotence => durability::idempotence,
+        Remedy::RenewCredentials => |it| it.advise_after(SymptomKind::AuthenticationFailed),
+        Remedy::CorrectAddress => |it| it.advise_after(SymptomKind::ConnectFailed),
+        Remedy::MatchProtocol => |it| it.advise_after(SymptomKind::ProtocolMismatch),
+        // The engine cannot express these.
+        Remedy::DurableSource
+        | Remedy::SeparateProducers
+        | Remedy::WatchBlockedThreads
+        | Remedy::FenceInstances
+        | Remedy::AbortHanging
+        | Remedy::FewerConsumers
+        | Remedy::LongerRequests => |draft| draft.advise(),
+        // These leave out a fault, so they apply only where one is the cause.
+        Remedy::RollBack
+        | Remedy::RepairDisk
+        | Remedy::RestoreBroker
+        | Remedy::RepairNetwork
+        | Remedy::RestoreProcess
+        | Remedy::AvoidCommand
+        | Remedy::RemoveError
+        | Remedy::RewindOffsets
+        | Remedy::KeepPartitions => |_| {},
+    }
+}
+
+fn push_new<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
+    }
+}

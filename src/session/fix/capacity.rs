@@ -1,0 +1,225 @@
+//! Fits the remedies for the capacity of disks, heaps, request handlers and networks.
+
+use super::draft::{Draft, MIB, ample};
+use super::durability::{assign, extended, replicas};
+use crate::command::units::show_byte_rate;
+use crate::insight::warning::Subject;
+use crate::remedy::Remedy;
+use crate::sim::config::environment::{BrokerHost, Capacity, ClientIndex};
+use crate::sim::ids::BrokerIndex;
+
+/// The shortest time between two checks of the retention limits.
+const RETENTION_CHECK_SECONDS: u64 = 5;
+
+/// The bytes per second that the busiest broker appends, if every load is at its peak.
+fn disk_load(draft: &Draft<'_>) -> f64 {
+    let mut loads = vec![0.0; draft.config.brokers.len()];
+    for topic in draft.config.topic_indices() {
+        let lists = draft.existing(topic).map_or(&[][..], |it| &it.replicas);
+        let bytes = draft.inflow(topic).bytes / lists.len() as f64;
+        for broker in lists.iter().flatten() {
+            loads[broker.index()] += bytes;
+        }
+    }
+    loads.into_iter().fold(0.0, f64::max)
+}
+
+/// A rate for `need`, which is at least twice a limit that seemed enough.
+pub(super) fn raised(limit: u64, need: f64) -> String {
+    show_byte_rate(if limit < need as u64 {
+        ample(need)
+    } else {
+        2 * limit
+    })
+}
+
+pub(super) fn replica_buffers(draft: &mut Draft<'_>) {
+    draft.brokers("replica.socket.receive.buffer.bytes", -1);
+    draft.brokers("socket.send.buffer.bytes", -1);
+}
+
+pub(super) fn more_handlers(draft: &mut Draft<'_>) {
+    let threads = draft.config.brokers[0].settings.requests.num_io_threads;
+    draft.brokers("num.io.threads", (2 * threads).max(8));
+}
+
+/// Reassigns a topic of which one broker leads at least twice its share.
+pub(super) fn spread_leaders(draft: &mut Draft<'_>) {
+    if !draft.causes.is_empty() {
+        return;
+    }
+    let config = draft.config;
+    let with_leaders = draft.document().tables_having("topic", "leaders");
+    for index in draft.topics.clone() {
+        let Some(topic) = draft.existing(index) else {
+            continue;
+        };
+        let led = |broker| {
+            topic
+                .replicas
+                .iter()
+                .filter(|it| it.first() == Some(&broker))
+                .count()
+        };
+        let share = topic.replicas.len().div_ceil(config.brokers.len());
+        if config.broker_indices().all(|it| led(it) < 2 * share) {
+            continue;
+        }
+        let leaders =
+            (0..topic.replicas.len()).map(|it| BrokerIndex((it % config.brokers.len()) as u16));
+        let table = format!("topic.{}", config.topics[index.index()].name);
+        if with_leaders.contains(&table) {
+            let ids: Vec<_> = leaders.map(|it| config.brokers[it.index()].id).collect();
+            draft.put(format!("{table}.leaders"), format!("{ids:?}"));
+        } else {
+            assign(
+                draft,
+                index,
+                leaders.map(|it| extended(config, vec![it], replicas(topic))),
+            );
+        }
+        draft.show("leaders", "leaders on all brokers".to_owned());
+    }
+}
+
+pub(super) fn faster_disks(draft: &mut Draft<'_>) {
+    let Some(Subject::Broker(broker)) = draft.mechanism.subject() else {
+        return;
+    };
+    let is_slowed = draft
+        .causes
+        .iter()
+        .any(|it| it.repair() == Remedy::RepairDisk);
+    let Some(limit) = draft.config.brokers[broker.index()]
+        .append_rate
+        .filter(|_| !is_slowed)
+    else {
+        return;
+    };
+    let rate = raised(limit, disk_load(draft));
+    let table = format!("broker.{}", draft.config.brokers[broker.index()].id);
+    let is_own = draft
+        .document()
+        .tables_having("broker", "append-rate")
+        .contains(&table);
+    draft.set(if is_own { &table } else { "cluster" }, "append-rate", rate);
+}
+
+pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
+    let environment = draft.run.simulation.environment();
+    let busiest = draft
+        .services
+        .iter()
+        .map(|it| it.demand.bytes)
+        .fold(0.0, f64::max);
+    match draft.mechanism.subject() {
+        Some(Subject::Broker(broker)) => {
+            if let Some(limit) = environment.broker(broker).bandwidth {
+                draft.hosts("host-bandwidth", raised(limit, disk_load(draft)));
+            }
+        }
+        Some(_) => {
+            for service in draft.services.clone() {
+                if let Some(limit) = environment
+                    .client(ClientIndex::Producer(service.first))
+                    .bandwidth
+                {
+                    draft.set(
+                        &format!("producer.{}", service.name),
+                        "host-bandwidth",
+                        raised(limit, busiest),
+                    );
+                }
+            }
+        }
+        None => {
+            let rate = show_byte_rate(ample(busiest));
+            for table in draft.document().tables_having("link", "bandwidth") {
+                draft.set(&table, "bandwidth", &rate);
+            }
+            if draft
+                .config
+                .link
+                .bandwidth
+                .is_some_and(|it| it < ample(busiest))
+            {
+                draft.set("cluster.link", "bandwidth", &rate);
+            }
+        }
+    }
+}
+
+/// The smallest limited disk or heap.
+fn smallest(draft: &Draft<'_>, of: fn(BrokerHost) -> Capacity) -> Option<Capacity> {
+    let environment = &draft.run.spec.scenario.setup.environment;
+    let all = draft
+        .config
+        .broker_indices()
+        .map(|it| of(environment.broker(it)));
+    all.filter(|it| it.size.is_some())
+        .min_by_key(|it| it.size.map(|size| size.saturating_sub(it.used)))
+}
+
+/// Divides half of the free space among the partitions, by their rates. Retention deletes only
+/// whole segments and only when it is checked, so both are made to fit.
+pub(super) fn limit_retention(draft: &mut Draft<'_>) {
+    let Some(Capacity {
+        size: Some(size),
+        used,
+    }) = smallest(draft, |it| it.disk)
+    else {
+        return;
+    };
+    let seconds = size.saturating_sub(used) as f64 / 2.0 / disk_load(draft).max(1.0);
+    // A topic that takes little space keeps its records.
+    let inflows: Vec<_> = draft
+        .config
+        .topic_indices()
+        .map(|it| draft.inflow(it).bytes)
+        .collect();
+    let largest = inflows.iter().copied().fold(0.0, f64::max);
+    draft
+        .topics
+        .retain(|it| largest <= 4.0 * inflows[it.index()]);
+    for index in draft.topics.clone() {
+        let Some(topic) = draft
+            .existing(index)
+            .filter(|it| !it.settings.cleanup_policy.compacts())
+        else {
+            continue;
+        };
+        let bytes = (seconds * draft.inflow(index).bytes / topic.replicas.len() as f64) as u64;
+        let bytes = (bytes / MIB).max(1) * MIB;
+        let segment = (bytes / MIB / 4).max(1) * MIB;
+        if topic.settings.retention_bytes.is_none_or(|it| bytes < it) {
+            draft.topic(index, "config.retention.bytes", bytes);
+        }
+        if segment < topic.settings.segment_bytes.into() {
+            draft.topic(index, "config.segment.bytes", segment);
+        }
+    }
+    let interval = (seconds as u64 / 4).max(RETENTION_CHECK_SECONDS) * 1_000;
+    if interval < draft.config.brokers[0].settings.retention_check_interval_ms {
+        draft.brokers("log.retention.check.interval.ms", interval);
+    }
+}
+
+pub(super) fn larger_disk(draft: &mut Draft<'_>) {
+    if let Some(Capacity {
+        size: Some(size),
+        used,
+    }) = smallest(draft, |it| it.disk)
+    {
+        let need = used as f64 + disk_load(draft) * draft.run.end().as_seconds();
+        draft.hosts(
+            "disk-size",
+            format!("{}MB", ample(need.max(size as f64) / 1e6)),
+        );
+    }
+}
+
+pub(super) fn larger_heap(draft: &mut Draft<'_>) {
+    if let Some(size) = smallest(draft, |it| it.heap).and_then(|it| it.size) {
+        draft.hosts("heap-size", format!("{}MiB", 2 * size.div_ceil(MIB)));
+    }
+}

@@ -1,0 +1,203 @@
+//! Fits the remedies for consumer groups, from their processing rates and their input.
+
+use super::draft::{Draft, HEADROOM, ample, setting};
+use crate::kafka::settings::OffsetReset;
+use crate::sim::command::Command;
+use crate::sim::config::ConsumerConfig;
+
+/// The shortest session that allows three heartbeats at the default interval.
+const SESSION_MS: u64 = 10_000;
+/// The brokers' default retention.
+const RETENTION_MS: u64 = 604_800_000;
+/// The most partitions and members that are proposed.
+const MEMBERS_MAX: u64 = 200;
+
+/// What a group has to process, and with what.
+struct Workload {
+    /// The path of its first `[[consumer]]` table, unless others could differ from it.
+    table: Option<String>,
+    members: u64,
+    partitions: u64,
+    /// In records per second: the peak of one partition, and what one member processes.
+    inflow: f64,
+    rate: f64,
+}
+
+impl Workload {
+    /// For the first of the draft's groups, to which the draft is narrowed.
+    fn of(draft: &mut Draft<'_>) -> Option<Self> {
+        draft.groups.truncate(1);
+        let config = draft.config;
+        let group = *draft.groups.first()?;
+        let members: Vec<_> = config
+            .consumers
+            .iter()
+            .filter(|it| it.group == group)
+            .collect();
+        draft.topics.clone_from(&members.first()?.topics);
+        let partitions: u32 = draft
+            .topics
+            .iter()
+            .map(|&it| config.partitions_of(it))
+            .sum();
+        let mut tables =
+            draft
+                .document()
+                .tables_with("consumer", "group", &config.groups[group.index()].name);
+        Some(Self {
+            table: tables.pop().filter(|_| tables.is_empty()),
+            members: members.len() as u64,
+            partitions: partitions.into(),
+            inflow: draft
+                .topics
+                .iter()
+                .map(|&it| draft.inflow(it).records)
+                .sum::<f64>()
+                / f64::from(partitions.max(1)),
+            rate: processing_rate(draft, members[0])?,
+        })
+    }
+}
+
+/// The lowest records per second that a member has had; `None` if unlimited.
+fn processing_rate(draft: &Draft<'_>, member: &ConsumerConfig) -> Option<f64> {
+    let changed = draft
+        .config
+        .timeline
+        .iter()
+        .filter_map(|(_, command)| match *command {
+            Command::SetConsumerRate {
+                group,
+                micro_records_per_second,
+            } if group == member.group => Some(micro_records_per_second),
+            _ => None,
+        });
+    let lowest = changed
+        .chain(member.micro_records_per_second)
+        .filter(|&it| it > 0)
+        .min()?;
+    Some(lowest as f64 / 1e6)
+}
+
+pub(super) fn more_consumers(draft: &mut Draft<'_>) {
+    let Some(Workload {
+        table: Some(table),
+        members,
+        partitions,
+        inflow,
+        rate,
+    }) = Workload::of(draft)
+    else {
+        return;
+    };
+    let needed = partitions.div_ceil(((rate / inflow / HEADROOM) as u64).max(1));
+    if members < needed && inflow < rate {
+        draft.set(&table, "members", needed);
+    }
+}
+
+pub(super) fn more_partitions(draft: &mut Draft<'_>) {
+    let Some(Workload {
+        table: Some(table),
+        partitions,
+        inflow,
+        rate,
+        ..
+    }) = Workload::of(draft)
+    else {
+        return;
+    };
+    let needed = ample(inflow * partitions as f64 / rate);
+    if let [topic] = draft.topics[..]
+        && (partitions + 1..=MEMBERS_MAX).contains(&needed)
+    {
+        draft.topic(topic, "partitions", needed);
+        draft.set(&table, "members", needed);
+    }
+}
+
+pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
+    if let Some(it) = Workload::of(draft) {
+        let need = it.inflow * it.partitions.div_ceil(it.members) as f64;
+        draft.consumers(|_| setting(true, "rate", ample(need.max(it.rate * HEADROOM))));
+    }
+    draft.advise();
+}
+
+/// One poll then takes half of the interval.
+pub(super) fn smaller_polls(draft: &mut Draft<'_>) {
+    if let Some(Workload { rate, .. }) = Workload::of(draft) {
+        draft.consumers(|it| {
+            let records = ((rate * it.settings.max_poll_interval_ms as f64 / 2e3) as u32).max(1);
+            setting(
+                records < it.settings.max_poll_records,
+                "config.max.poll.records",
+                records,
+            )
+        });
+    }
+    draft.advise();
+}
+
+pub(super) fn static_membership(draft: &mut Draft<'_>) {
+    let ids = &draft.run.spec.scenario.setup.groups.instance_ids;
+    let simulation = &draft.run.simulation;
+    draft.groups.retain(|&group| {
+        simulation
+            .members_of(group)
+            .all(|it| !ids.contains_key(&it))
+    });
+    draft.consumers(|_| setting(true, "config.group.instance.id", "instance"));
+    draft.advise();
+}
+
+pub(super) fn shorter_session(draft: &mut Draft<'_>) {
+    // Another member must be there to take over.
+    let simulation = &draft.run.simulation;
+    draft
+        .groups
+        .retain(|&it| simulation.members_of(it).count() > 1);
+    draft.consumers(|it| {
+        let timeout = SESSION_MS.max(3 * it.settings.heartbeat_interval_ms);
+        setting(
+            timeout < it.settings.session_timeout_ms,
+            "config.session.timeout.ms",
+            timeout,
+        )
+    });
+}
+
+pub(super) fn reset_earliest(draft: &mut Draft<'_>) {
+    draft.consumers(|it| {
+        setting(
+            it.settings.offset_reset != OffsetReset::Earliest,
+            "config.auto.offset.reset",
+            "earliest",
+        )
+    });
+}
+
+pub(super) fn longer_retention(draft: &mut Draft<'_>) {
+    draft.topics(|it| {
+        setting(
+            it.settings.retention_ms? < RETENTION_MS,
+            "config.retention.ms",
+            RETENTION_MS,
+        )
+    });
+    for topic in draft.topics.clone() {
+        if let Some(it) = draft
+            .existing(topic)
+            .filter(|it| it.settings.retention_bytes.is_some())
+        {
+            let written =
+                draft.inflow(topic).bytes * draft.run.end().as_seconds() / it.replicas.len() as f64;
+            draft.topic(topic, "config.retention.bytes", ample(written));
+        }
+    }
+}
+
+pub(super) fn fetch_buffers(draft: &mut Draft<'_>) {
+    draft.consumers(|_| setting(true, "config.receive.buffer.bytes", -1));
+    draft.brokers("socket.send.buffer.bytes", -1);
+}

@@ -1,0 +1,405 @@
+//! A fix under construction: its subjects, and the `--set` paths of their settings.
+
+use std::cmp::Reverse;
+use std::fmt::Display;
+
+use super::{Fix, Shown, fit_of, push_new};
+use crate::compact::Sort;
+use crate::insight::triage::Part;
+use crate::insight::warning::Subject;
+use crate::insight::why::{Demand, Mechanism};
+use crate::remedy::Remedy;
+use crate::scenario::document::Document;
+use crate::session::Session;
+use crate::session::faults::Fault;
+use crate::sim::command::Command;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::{
+    Call, ClientConfig, Config, ConsumerConfig, ExistingTopic, LoadConfig, Peer, ProducerConfig,
+};
+use crate::sim::fact::symptom::SymptomKind;
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+
+/// The maximum number of services, and of topics, that one fix changes.
+const SUBJECTS_MAX: usize = 16;
+/// The factor by which a new limit exceeds the need.
+pub(super) const HEADROOM: f64 = 1.25;
+pub(super) const MIB: u64 = 1 << 20;
+
+/// A key and its new value; `None` if it needs no change.
+pub(super) type Setting = Option<(&'static str, String)>;
+
+pub(super) fn setting(is_needed: bool, key: &'static str, value: impl Display) -> Setting {
+    is_needed.then(|| (key, value.to_string()))
+}
+
+/// A need with [`HEADROOM`], rounded up to two significant digits.
+pub(super) fn ample(need: f64) -> u64 {
+    let value = ((need * HEADROOM).ceil() as u64).clamp(1, u64::MAX / 2);
+    value.next_multiple_of(10_u64.pow(value.ilog10().saturating_sub(1)))
+}
+
+/// A `[[producer]]` table, as configured at the start of the run.
+#[derive(Clone, Copy)]
+pub(super) struct Service<'a> {
+    pub(super) name: &'a str,
+    pub(super) first: ProducerIndex,
+    pub(super) instances: usize,
+    pub(super) config: &'a ProducerConfig,
+    /// That of one instance.
+    pub(super) demand: Demand,
+}
+
+#[derive(Clone)]
+pub(super) struct Draft<'a> {
+    pub(super) run: &'a Session,
+    /// As of the start of the run.
+    pub(super) config: &'a Config,
+    pub(super) part: &'a Part,
+    pub(super) causes: &'a [&'a Fault],
+    /// The mechanism that calls for the remedy.
+    pub(super) mechanism: Mechanism,
+    pub(super) services: Vec<Service<'a>>,
+    pub(super) topics: Vec<TopicIndex>,
+    pub(super) groups: Vec<GroupIndex>,
+    fix: Fix,
+    is_advice: bool,
+}
+
+impl<'a> Draft<'a> {
+    /// The subjects are the victims, unless the mechanism lies in another service or in a broker.
+    pub(super) fn new(
+        run: &'a Session,
+        part: &'a Part,
+        causes: &'a [&'a Fault],
+        mechanism: Mechanism,
+    ) -> Self {
+        let config = &*run.spec.scenario.config;
+        let subjects = match mechanism.subject() {
+            Some(it @ (Subject::Producer(_) | Subject::Broker(_)))
+                if !part.victims.contains(&it) =>
+            {
+                vec![it]
+            }
+            _ => part.victims.clone(),
+        };
+        let groups: Vec<_> = config
+            .group_indices()
+            .filter(|&it| subjects.contains(&Subject::Group(it)))
+            .collect();
+        let is_read = |topic| {
+            config
+                .consumers
+                .iter()
+                .any(|it| groups.contains(&it.group) && it.topics.contains(&topic))
+        };
+        let mut topics: Vec<_> = config
+            .topic_indices()
+            .filter(|&it| subjects.contains(&Subject::Topic(it)) || is_read(it))
+            .collect();
+        let is_general = subjects
+            .iter()
+            .any(|it| matches!(it, Subject::Broker(_) | Subject::Run));
+        let producers = config.producer_indices().filter(|&it| {
+            is_general
+                || subjects.contains(&Subject::Producer(it))
+                || written(&config.producers[it.index()]).any(|it| topics.contains(&it))
+        });
+        let services = services_of(run, producers);
+        if topics.is_empty() {
+            for topic in services.iter().flat_map(|it| written(it.config)) {
+                push_new(&mut topics, topic);
+            }
+        }
+        topics.truncate(SUBJECTS_MAX);
+        Self {
+            run,
+            config,
+            part,
+            causes,
+            mechanism,
+            services,
+            topics,
+            groups,
+            fix: Fix::default(),
+            is_advice: false,
+        }
+    }
+
+    /// The remedy with its prerequisites; `None` if it does not apply.
+    pub(super) fn complete(mut self, remedy: Remedy) -> Option<Fix> {
+        self.fix.remedies.push(remedy);
+        // The settings of real clients are unknown.
+        if self.run.is_live() {
+            return Some(self.fix);
+        }
+        fit_of(remedy)(&mut self);
+        if self.fix.changes.is_empty() {
+            return self.is_advice.then_some(self.fix);
+        }
+        self.add_prerequisites(remedy);
+        (!self.is_overridden()).then_some(self.fix)
+    }
+
+    fn add_prerequisites(&mut self, remedy: Remedy) {
+        for &needed in remedy.definition().needs {
+            fit_of(needed)(self);
+            self.add_prerequisites(needed);
+        }
+    }
+
+    /// Keeps the remedy as advice if it gets no settings.
+    pub(super) const fn advise(&mut self) {
+        self.is_advice = true;
+    }
+
+    /// [`Draft::advise`] if some client has had this symptom.
+    pub(super) fn advise_after(&mut self, kind: SymptomKind) {
+        self.is_advice = ClientIndex::all(self.config).any(|it| {
+            self.run
+                .simulation
+                .symptoms(kind, Some(it))
+                .next()
+                .is_some()
+        });
+    }
+
+    /// Whether the timeline gives the clients another value for one of the settings.
+    fn is_overridden(&self) -> bool {
+        let timeline = self
+            .run
+            .spec
+            .scenario
+            .setup
+            .timeline
+            .iter()
+            .filter(|(at, it)| !self.run.spec.omits(*at, it));
+        timeline
+            .flat_map(|(_, it)| it.client_changes())
+            .any(|deploy| {
+                let hosts = deploy.target.hosts();
+                self.services
+                    .iter()
+                    .any(|it| hosts.contains(&Peer::Producer(it.first)))
+                    && deploy.settings.iter().any(|(key, value)| {
+                        let suffix = format!(".config.{key}");
+                        self.fix.changes.iter().any(|(path, own)| {
+                            path.ends_with(&suffix) && Some(own) != value.as_ref()
+                        })
+                    })
+            })
+    }
+
+    pub(super) fn document(&self) -> &'a Document {
+        &self.run.spec.scenario.document
+    }
+
+    /// The peak demand of all producers on a topic.
+    pub(super) fn inflow(&self, topic: TopicIndex) -> Demand {
+        self.config
+            .producer_indices()
+            .map(|it| {
+                self.run
+                    .insight
+                    .demand(&self.run.simulation, it, Some(topic))
+            })
+            .sum()
+    }
+
+    pub(super) fn existing(&self, topic: TopicIndex) -> Option<&'a ExistingTopic> {
+        self.config.topics.get(topic.index())?.existing.as_ref()
+    }
+
+    /// Sets `path` without naming it in the fix's label.
+    pub(super) fn put(&mut self, path: String, value: impl Display) {
+        push_new(&mut self.fix.changes, (path, value.to_string()));
+    }
+
+    pub(super) fn show(&mut self, key: &str, text: String) {
+        push_new(
+            &mut self.fix.shown,
+            Shown {
+                key: key.to_owned(),
+                text,
+            },
+        );
+    }
+
+    /// Sets `key` in the table at `table`.
+    pub(super) fn set(&mut self, table: &str, key: &str, value: impl Display) {
+        self.put(format!("{table}.{key}"), &value);
+        let key = key.trim_start_matches("config.");
+        self.show(key, format!("{key}={value}"));
+    }
+
+    /// Adds a table to a numbered list, such as `quota`.
+    pub(super) fn append(&mut self, kind: &str, table: &str) {
+        let added = self
+            .fix
+            .changes
+            .iter()
+            .filter(|(path, _)| path.rsplit_once('.').is_some_and(|(list, _)| list == kind));
+        let number = self.document().count(kind) + added.count() + 1;
+        self.put(format!("{kind}.{number}"), table);
+    }
+
+    /// Names a changed subject, if the scenario has several of its kind.
+    pub(super) fn name(&mut self, kind: &str, name: &str) {
+        if self.document().count(kind) > 1 {
+            push_new(&mut self.fix.subjects, name.to_owned());
+        }
+    }
+
+    pub(super) fn clients(&mut self, change: impl Fn(&ClientConfig) -> Setting) {
+        self.each_service(|it| change(&it.config.client));
+    }
+
+    /// Changes a client setting, under the name that each service's library has for it.
+    pub(super) fn each_service(&mut self, change: impl Fn(&Service<'_>) -> Setting) {
+        for service in self.services.clone() {
+            let Some((mut key, value)) = change(&service) else {
+                continue;
+            };
+            let python = self.run.spec.scenario.python_clients.get(service.name);
+            if key == "delivery.timeout.ms" && python.is_some_and(|it| it.expires_with_request()) {
+                key = "request.timeout.ms";
+            }
+            // Under another alias, the old value would stay beside the new one.
+            let given = service
+                .config
+                .client
+                .component()
+                .given(&service.config.given, key);
+            let key = given.map_or(key, |(alias, _)| alias);
+            let text = format!("{key}={value}");
+            let text = match python {
+                Some(it) => crate::explain::spell_setting(it.id(), &text),
+                None => Some(text),
+            };
+            if let Some(text) = text {
+                self.put(format!("producer.{}.config.{key}", service.name), value);
+                self.show(key, text);
+                self.name("producer", service.name);
+            }
+        }
+    }
+
+    pub(super) fn loads(&mut self, change: impl Fn(&ClientConfig, &LoadConfig) -> Setting) {
+        for service in self.services.clone() {
+            for (number, load) in (1..).zip(&service.config.loads) {
+                if self.topics.contains(&load.topic)
+                    && let Some((key, value)) = change(&service.config.client, load)
+                {
+                    self.set(
+                        &format!("producer.{}.load.{number}", service.name),
+                        key,
+                        value,
+                    );
+                    self.name("producer", service.name);
+                }
+            }
+        }
+    }
+
+    pub(super) fn topics(&mut self, change: impl Fn(&ExistingTopic) -> Setting) {
+        for topic in self.topics.clone() {
+            if let Some((key, value)) = self.existing(topic).and_then(&change) {
+                self.topic(topic, key, value);
+            }
+        }
+    }
+
+    pub(super) fn topic(&mut self, topic: TopicIndex, key: &str, value: impl Display) {
+        let name = &self.config.topics[topic.index()].name;
+        self.set(&format!("topic.{name}"), key, value);
+        self.name("topic", name);
+    }
+
+    /// Changes every table of the groups' members, `source` loads included.
+    pub(super) fn consumers(&mut self, change: impl Fn(&ConsumerConfig) -> Setting) {
+        for group in self.groups.clone() {
+            let name = &self.config.groups[group.index()].name;
+            let Some((key, value)) = self
+                .config
+                .consumers
+                .iter()
+                .find(|it| it.group == group)
+                .and_then(&change)
+            else {
+                continue;
+            };
+            let mut tables = self.document().tables_with("consumer", "group", name);
+            let sources = services_of(
+                self.run,
+                self.run.simulation.sources_of(group).map(|it| it.producer),
+            );
+            tables.extend(
+                sources
+                    .iter()
+                    .map(|it| format!("producer.{}.load.1.source", it.name)),
+            );
+            for table in tables {
+                self.set(&table, key, &value);
+            }
+            self.name("consumer", name);
+        }
+    }
+
+    pub(super) fn brokers(&mut self, key: &str, value: impl Display) {
+        self.set("cluster", &format!("config.{key}"), value);
+    }
+
+    /// Sets a property of the brokers' hosts, wherever the scenario has it.
+    pub(super) fn hosts(&mut self, key: &str, value: impl Display) {
+        self.set("cluster", key, &value);
+        for table in self.document().tables_having("broker", key) {
+            self.set(&table, key, &value);
+        }
+    }
+}
+
+/// The services of these producers, the busiest first if there are too many.
+pub(super) fn services_of(
+    run: &Session,
+    producers: impl Iterator<Item = ProducerIndex>,
+) -> Vec<Service<'_>> {
+    let setup = run.spec.scenario.setup();
+    // A clone has the settings of its original.
+    let original = |producer| {
+        let found = setup
+            .config
+            .timeline
+            .iter()
+            .find_map(|(_, command)| match *command {
+                Command::CloneProducer { original, clone } if clone == producer => Some(original),
+                _ => None,
+            });
+        found.unwrap_or(producer)
+    };
+    let mut services: Vec<Service<'_>> = Vec::new();
+    for service in producers.filter_map(|it| setup.focus.service_of(original(it))) {
+        let first = service.first();
+        if services.iter().all(|it| it.first != first) {
+            services.push(Service {
+                name: &service.name,
+                first,
+                instances: service.producers.len(),
+                config: &setup.config.producers[first.index()],
+                demand: run.insight.demand(&run.simulation, first, None),
+            });
+        }
+    }
+    if services.len() > SUBJECTS_MAX {
+        services.stable_sort_by_key(|it| Reverse(it.demand.bytes as usize * it.instances));
+        services.truncate(SUBJECTS_MAX);
+    }
+    services
+}
+
+pub(super) fn written(producer: &ProducerConfig) -> impl Iterator<Item = TopicIndex> {
+    let scripted = producer.script.iter().filter_map(|step| match &step.call {
+        Call::Produce(record) => Some(record.topic),
+        _ => None,
+    });
+    producer.loads.iter().map(|load| load.topic).chain(scripted)
+}

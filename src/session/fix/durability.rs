@@ -1,0 +1,183 @@
+//! Fits the remedies for lost, duplicated and reordered records, and for missing replicas.
+
+use super::draft::{Draft, setting};
+use crate::compact::SortedSet;
+use crate::kafka::settings::Acks;
+use crate::sim::config::{AtEnd, Config, ExistingTopic};
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+
+pub(super) const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
+const MIN_ISR: &str = "config.min.insync.replicas";
+/// The default of `retries` in both clients.
+const RETRIES: u32 = i32::MAX.cast_unsigned();
+/// The brokers' default, in milliseconds.
+const PRODUCER_ID_EXPIRATION: u64 = 86_400_000;
+
+pub(super) fn replicas(topic: &ExistingTopic) -> u32 {
+    topic.replicas.first().map_or(0, Vec::len) as u32
+}
+
+/// Enables idempotence, with the settings that it requires.
+pub(super) fn idempotence(draft: &mut Draft<'_>) {
+    let all = draft.services.clone();
+    draft
+        .services
+        .retain(|it| !it.config.client.is_idempotent());
+    draft.clients(|client| setting(client.acks() != Some(Acks::All), "acks", "all"));
+    draft.clients(|_| setting(true, "enable.idempotence", true));
+    draft.clients(|client| setting(client.retries() == 0, "retries", RETRIES));
+    // librdkafka lowers the limit by itself, unless it is given.
+    draft.each_service(|it| {
+        let client = &it.config.client;
+        client.component().given(&it.config.given, IN_FLIGHT)?;
+        setting(client.max_in_flight() > 5, IN_FLIGHT, 5)
+    });
+    draft.services = all;
+}
+
+pub(super) fn retry(draft: &mut Draft<'_>) {
+    draft.clients(|client| setting(client.retries() < RETRIES, "retries", RETRIES));
+}
+
+pub(super) fn two_in_sync(draft: &mut Draft<'_>) {
+    let has_brokers = draft.config.brokers.len() > 1;
+    draft.topics(|it| {
+        setting(
+            has_brokers && it.settings.min_insync_replicas < 2,
+            MIN_ISR,
+            2,
+        )
+    });
+}
+
+/// Three replicas, or one more than `min.insync.replicas`, as far as there are brokers.
+pub(super) fn replicate(draft: &mut Draft<'_>) {
+    let config = draft.config;
+    let brokers = config.brokers.len() as u32;
+    let listing = draft.document().tables_having("topic", "replicas");
+    for index in draft.topics.clone() {
+        let Some(topic) = draft.existing(index) else {
+            continue;
+        };
+        let factor = (topic.settings.min_insync_replicas + 1).max(3).min(brokers);
+        if factor <= replicas(topic) {
+            continue;
+        }
+        draft.topic(index, "replication-factor", factor);
+        if listing.contains(&format!("topic.{}", config.topics[index.index()].name)) {
+            assign(
+                draft,
+                index,
+                topic
+                    .replicas
+                    .iter()
+                    .map(|it| extended(config, it.clone(), factor)),
+            );
+        }
+    }
+    let settings = &config.brokers[0].settings;
+    let least = brokers.min(3) as u16;
+    if draft.topics.iter().any(|&it| draft.existing(it).is_none())
+        && settings.default_replication_factor < least
+    {
+        draft.brokers("default.replication.factor", least);
+    }
+    if settings.groups.offsets_replication_factor < least {
+        draft.brokers("offsets.topic.replication.factor", least);
+    }
+    if settings.transactions.state_log_replication_factor < least {
+        draft.brokers("transaction.state.log.replication.factor", least);
+    }
+}
+
+/// Adds the next brokers to a replica list, those of its least used racks first.
+pub(super) fn extended(
+    config: &Config,
+    mut list: Vec<BrokerIndex>,
+    length: u32,
+) -> Vec<BrokerIndex> {
+    let rack = |broker: BrokerIndex| &config.brokers[broker.index()].rack;
+    for _ in list.len()..length as usize {
+        let free = config.broker_indices().filter(|it| !list.contains(it));
+        let next = free.min_by_key(|&broker| {
+            (
+                list.iter().filter(|&&it| rack(it) == rack(broker)).count(),
+                Some(&broker) < list.last(),
+            )
+        });
+        list.extend(next);
+    }
+    list
+}
+
+/// Lists the replicas of each partition.
+pub(super) fn assign(
+    draft: &mut Draft<'_>,
+    topic: TopicIndex,
+    lists: impl Iterator<Item = Vec<BrokerIndex>>,
+) {
+    let config = draft.config;
+    let ids: Vec<Vec<_>> = lists
+        .map(|list| {
+            list.iter()
+                .map(|it| config.brokers[it.index()].id)
+                .collect()
+        })
+        .collect();
+    draft.put(
+        format!("topic.{}.replicas", config.topics[topic.index()].name),
+        format!("{ids:?}").replace(' ', ""),
+    );
+}
+
+pub(super) fn spread_racks(draft: &mut Draft<'_>) {
+    let config = draft.config;
+    let racks = |list: &[BrokerIndex]| {
+        list.iter()
+            .map(|it| &config.brokers[it.index()].rack)
+            .collect::<SortedSet<_>>()
+            .len()
+    };
+    let spread = |list: &Vec<_>| extended(config, list[..1].to_vec(), list.len() as u32);
+    for index in draft.topics.clone() {
+        if let Some(topic) = draft.existing(index)
+            && topic
+                .replicas
+                .iter()
+                .any(|it| racks(it) < racks(&spread(it)))
+        {
+            assign(draft, index, topic.replicas.iter().map(spread));
+            draft.show("replicas", "replicas in different racks".to_owned());
+        }
+    }
+}
+
+pub(super) fn tolerate_one_failure(draft: &mut Draft<'_>) {
+    draft.topics(|it| {
+        setting(
+            (3..=it.settings.min_insync_replicas).contains(&replicas(it)),
+            MIN_ISR,
+            replicas(it).saturating_sub(1),
+        )
+    });
+}
+
+pub(super) fn one_in_sync(draft: &mut Draft<'_>) {
+    draft.topics(|it| setting(it.settings.min_insync_replicas > 1, MIN_ISR, 1));
+}
+
+pub(super) fn clean_elections(draft: &mut Draft<'_>) {
+    let key = "config.unclean.leader.election.enable";
+    draft.topics(|topic| setting(topic.settings.unclean_leader_election, key, false));
+}
+
+pub(super) fn keep_producer_ids(draft: &mut Draft<'_>) {
+    draft.brokers("producer.id.expiration.ms", PRODUCER_ID_EXPIRATION);
+}
+
+pub(super) fn flush(draft: &mut Draft<'_>) {
+    draft.loads(|_, load| setting(load.at_end == AtEnd::Exit, "at-end", "close"));
+    if draft.causes.is_empty() {
+        draft.advise();
+    }
+}

@@ -1,0 +1,279 @@
+//! Fits an operator's actions: they leave out, move or rewrite commands of the timeline.
+
+use super::Fix;
+use super::draft::{Draft, MIB, ample};
+use crate::command::units::show_duration;
+use crate::compact::{Sort, SortedSet};
+use crate::insight::warning::Subject;
+use crate::kafka::acl::ResourceType;
+use crate::scenario::document::short_time;
+use crate::scenario::quoted;
+use crate::secrets::masked;
+use crate::session::Session;
+use crate::session::faults::Fault;
+use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::{BrokerFault, Command, Placement, Reassign};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Detail, SymptomKind};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::text::pattern::pattern;
+
+/// The least time that a restarted broker gets to catch up.
+const CATCH_UP: SimSpan = SimSpan::from_seconds(20);
+
+/// A `[[timeline]]` table.
+struct Entry<'a> {
+    path: String,
+    at: SimTime,
+    line: String,
+    operation: &'a Operation,
+}
+
+impl Entry<'_> {
+    fn is_in(&self, fault: &Fault) -> bool {
+        fault
+            .commands
+            .iter()
+            .any(|it| it.at == self.at && *it.operation == *self.operation)
+    }
+}
+
+/// In time order, without those that the run leaves out.
+fn entries(run: &Session) -> Vec<Entry<'_>> {
+    let scenario = &run.spec.scenario;
+    let mut written: Vec<_> = (1..).zip(scenario.document.timeline()).collect();
+    written.stable_sort_by_key(|&(_, (at, _))| at);
+    let all = written.into_iter().zip(&scenario.setup.timeline).map(
+        |((number, (at, line)), (_, operation))| Entry {
+            path: format!("timeline.{number}"),
+            at,
+            line,
+            operation,
+        },
+    );
+    all.filter(|it| !run.spec.omits(it.at, it.operation))
+        .collect()
+}
+
+/// A `[[timeline]]` table as an inline table.
+pub(super) fn entry(at: SimTime, line: &str) -> String {
+    format!(
+        "{{at={},do={}}}",
+        quoted(&crate::scenario::continued::moment(at)),
+        quoted(line)
+    )
+}
+
+/// One fix for each kind of fault among `causes`, which leaves all of that kind out.
+pub(super) fn repairs(run: &Session, causes: &[&Fault]) -> Vec<Fix> {
+    let mut fixes: Vec<Fix> = Vec::new();
+    for &fault in causes {
+        let remedies = vec![fault.repair()];
+        match fixes.iter_mut().find(|it| it.remedies == remedies) {
+            Some(fix) => fix.omitted.push(fault.clone()),
+            None => fixes.push(Fix {
+                remedies,
+                omitted: vec![fault.clone()],
+                ..Fix::default()
+            }),
+        }
+    }
+    for fix in &mut fixes {
+        let kept = entries(run)
+            .into_iter()
+            .filter(|it| !fix.omitted.iter().any(|fault| it.is_in(fault)));
+        let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
+        fix.omission = Some(format!("timeline=[{}]", kept.join(",")));
+    }
+    fixes
+}
+
+/// The faults that each take one broker down and bring it back, if there are several.
+fn restarts(draft: &Draft<'_>) -> Vec<Fault> {
+    let mut faults = draft.run.applied_faults();
+    faults.retain(|fault| match fault.steps() {
+        [Step::Command(Command::Broker(_, BrokerFault::Stop | BrokerFault::Kill { .. }))] => {
+            fault.duration().is_some()
+        }
+        steps => matches!(steps, [Step::Restart(_)]),
+    });
+    if faults.len() < 2 {
+        faults.clear();
+    }
+    faults
+}
+
+/// A single kill is a crash. A series of them is a rolling restart.
+pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
+    if !draft.config.brokers[0].settings.controlled_shutdown {
+        return draft.brokers("controlled.shutdown.enable", true);
+    }
+    let faults = restarts(draft);
+    for entry in entries(draft.run)
+        .iter()
+        .filter(|it| faults.iter().any(|fault| it.is_in(fault)))
+    {
+        if let [Step::Command(Command::Broker(broker, BrokerFault::Kill { .. }))] =
+            entry.operation.steps[..]
+        {
+            let line = format!("broker stop {}", draft.config.brokers[broker.index()].id);
+            let line = match entry.operation.duration {
+                Some(it) => format!("{line} --for {}", show_duration(it)),
+                None => line,
+            };
+            draft.put(format!("{}.do", entry.path), &line);
+            draft.show("do", line);
+        }
+    }
+}
+
+/// Gives each broker as long to catch up as it was down, or as much of that as the run has left.
+pub(super) fn stagger_restarts(draft: &mut Draft<'_>) {
+    let faults = restarts(draft);
+    let [first, .., last] = &faults[..] else {
+        return;
+    };
+    let down = |fault: &Fault| fault.duration().unwrap_or_default();
+    let busy = faults.iter().fold(first.at, |end, it| end + down(it)) - down(last);
+    let spare =
+        (draft.run.end() - CATCH_UP).since(busy).as_millis() / 1_000 / (faults.len() as u64 - 1);
+    let mut earliest = first.at;
+    for fault in faults.iter().filter(|_| spare > 0) {
+        let delay = earliest.since(fault.at);
+        if delay > SimSpan::ZERO {
+            for entry in entries(draft.run).iter().filter(|it| it.is_in(fault)) {
+                draft.put(format!("{}.at", entry.path), short_time(entry.at + delay));
+            }
+            draft.show(
+                "at",
+                format!("{} at {}", fault.line, short_time(fault.at + delay)),
+            );
+        }
+        earliest = fault.at
+            + delay
+            + down(fault)
+            + down(fault).max(CATCH_UP).min(SimSpan::from_seconds(spare));
+    }
+}
+
+/// A leader's throttle also counts its in-sync followers, so it must exceed what all followers of
+/// the moving partitions fetch.
+pub(super) fn throttle_reassignment(draft: &mut Draft<'_>) {
+    for entry in entries(draft.run) {
+        let Some(Command::Reassign(Reassign::Execute { plan, .. })) = entry.operation.command()
+        else {
+            continue;
+        };
+        let mut traffic = vec![0.0; draft.config.brokers.len()];
+        for Placement {
+            partition,
+            replicas,
+        } in plan
+        {
+            let lists = draft
+                .existing(partition.topic)
+                .map_or(&[][..], |it| &it.replicas);
+            let Some(old) = lists.get(partition.number as usize) else {
+                continue;
+            };
+            let inflow = draft.inflow(partition.topic).bytes / lists.len() as f64;
+            traffic[old[0].index()] += inflow * (old.len() - 1) as f64;
+            for added in replicas.iter().filter(|it| !old.contains(it)) {
+                traffic[old[0].index()] += inflow;
+                traffic[added.index()] += inflow;
+            }
+        }
+        let throttle = format!(
+            "--throttle {}",
+            ample(traffic.into_iter().fold(MIB as f64, f64::max))
+        );
+        let line = pattern!(r" --throttle[ =]+\S+").replace(&entry.line, "");
+        draft.put(
+            format!("{}.do", entry.path),
+            quoted(&format!("{line} {throttle}")),
+        );
+        draft.show("throttle", throttle);
+    }
+}
+
+/// Adds the ACLs that were missing from the start.
+pub(super) fn grant_access(draft: &mut Draft<'_>) {
+    if !draft.causes.is_empty() {
+        return;
+    }
+    let denied = ClientIndex::all(draft.config).flat_map(|it| {
+        draft
+            .run
+            .simulation
+            .symptoms(SymptomKind::AuthorizationFailed, Some(it))
+    });
+    let mut tables = SortedSet::new();
+    for seen in denied {
+        let Detail::AuthorizationFailed(denial) = &seen.symptom.detail else {
+            continue;
+        };
+        // No grant overrides a rule that denies.
+        if denial.rule.is_some() {
+            continue;
+        }
+        let operation = match seen.symptom.client {
+            Some(ClientIndex::Producer(_)) => "Write",
+            _ => "Read",
+        };
+        let (kind, name) = &denial.resource;
+        let (key, operation) = match kind {
+            ResourceType::Topic => ("topic", operation),
+            ResourceType::Group => ("group", "Read"),
+            ResourceType::TransactionalId => ("transactional-id", operation),
+            ResourceType::Cluster => continue,
+        };
+        tables.insert(format!(
+            "{{principal={},{key}={},operations=[\"{operation}\"]}}",
+            quoted(&denial.principal),
+            quoted(name)
+        ));
+    }
+    for table in tables {
+        draft.append("acl", &table);
+        draft.show("acl", format!("acl={table}"));
+    }
+}
+
+pub(super) fn create_topic(draft: &mut Draft<'_>) {
+    for topic in draft.topics.clone() {
+        if draft.existing(topic).is_none() && draft.run.simulation.partitions_of(topic) == 0 {
+            let name = &draft.config.topics[topic.index()].name;
+            draft.put(format!("topic.{}", quoted(name)), "{}");
+            draft.put(
+                format!("topic.{name}.replication-factor"),
+                draft.config.brokers.len().min(3),
+            );
+            draft.show("topic", format!("kafka-topics.sh --create --topic {name}"));
+        }
+    }
+}
+
+/// Makes a broker that is configured to be slow as fast as the others.
+pub(super) fn repair_broker(draft: &mut Draft<'_>) {
+    let brokers = &draft.config.brokers;
+    if let Some(Subject::Broker(slow)) = draft.mechanism.subject()
+        && let Some(fastest) = brokers.iter().map(|it| it.request_time).min()
+        && fastest < brokers[slow.index()].request_time
+    {
+        draft.hosts("request-time", show_duration(fastest));
+    }
+}
+
+pub(super) fn remove_denial(draft: &mut Draft<'_>) {
+    if !draft
+        .document()
+        .tables_with("acl", "permission", "deny")
+        .is_empty()
+    {
+        draft.advise_after(SymptomKind::AuthorizationFailed);
+    }
+}
+
+pub(super) fn dedicated_controllers(draft: &mut Draft<'_>) {
+    draft.set("cluster", "controllers", "[]");
+}

@@ -1,0 +1,199 @@
+//! Fits the remedies that outlast or shorten an outage, from its length and the producers' rates.
+
+use super::draft::{Draft, HEADROOM, MIB, Service, ample, setting};
+use crate::insight::warning::WarningKind;
+use crate::insight::why::Mechanism;
+use crate::remedy::Remedy;
+use crate::sim::command::operation::Step;
+use crate::sim::config::ClientConfig;
+use crate::sim::time::SimTime;
+
+/// The largest client buffer that is proposed.
+const BUFFER_BYTES_MAX: u64 = 1 << 30;
+/// The time in which a client reconnects and drains its backlog, at least.
+const RECOVERY_MS: u64 = 10_000;
+/// Twice the default `broker.heartbeat.interval.ms`.
+const BROKER_SESSION_MS: u64 = 4_000;
+/// A third of the default request timeout and of the default `replica.lag.time.max.ms`.
+const IMPATIENT_MS: u64 = 10_000;
+
+/// The milliseconds of the longest fault and the recovery from it, in whole 10 s. Without a known
+/// end, the fault lasts as long as its victims were late.
+pub(super) fn outage_ms(draft: &Draft<'_>) -> u64 {
+    let part = draft.part;
+    let latencies = &draft.run.insight.latency().by_record;
+    let last = part
+        .producers()
+        .filter_map(|it| latencies.producer(it)?.last_late)
+        .fold(part.last, SimTime::max);
+    let lengths = draft
+        .causes
+        .iter()
+        .map(|it| it.duration().unwrap_or_else(|| last.since(it.at)));
+    let length = lengths
+        .max()
+        .unwrap_or_else(|| last.since(part.first))
+        .as_millis();
+    (length + RECOVERY_MS.max(length / 10)).next_multiple_of(10_000)
+}
+
+/// Raises the delivery timeout, with the buffer and the transaction timeout that this needs.
+pub(super) fn outlast_outage(draft: &mut Draft<'_>) {
+    let outage = outage_ms(draft);
+    let cap = draft.config.brokers[0].settings.transactions.max_timeout_ms;
+    let longer = |client: &ClientConfig| {
+        let timeout = client.delivery_timeout()?.as_millis();
+        let longer = if timeout < outage {
+            outage
+        } else {
+            2 * timeout
+        };
+        Some(longer.min(client.transactional_id().map_or(i32::MAX as u64, |_| cap)))
+    };
+    draft.clients(|client| {
+        setting(
+            true,
+            client
+                .java()
+                .map_or("message.timeout.ms", |_| "delivery.timeout.ms"),
+            longer(client)?,
+        )
+    });
+    draft.clients(|client| {
+        setting(
+            client.transaction_timeout_ms()? < longer(client)?,
+            "transaction.timeout.ms",
+            longer(client)?,
+        )
+    });
+    hold_backlog(draft, false);
+}
+
+pub(super) fn larger_buffer(draft: &mut Draft<'_>) {
+    hold_backlog(draft, true);
+}
+
+/// Raises each limit that the outage's records exceed. If the buffer `was_full`, the tightest one
+/// at least doubles.
+fn hold_backlog(draft: &mut Draft<'_>, was_full: bool) {
+    let seconds = outage_ms(draft) as f64 / 1e3;
+    let records = |service: &Service<'_>| {
+        let size = service.demand.mean_bytes().max(1.0);
+        let capacity = match &service.config.client {
+            ClientConfig::Java(it) => it.buffer_memory as f64 / size,
+            ClientConfig::Rdkafka(it) => (it.queue.value_bytes_max as f64 / size)
+                .min(it.queue.messages_max.map_or(f64::MAX, f64::from)),
+        };
+        let least = if was_full {
+            2.0 * capacity / HEADROOM
+        } else {
+            0.0
+        };
+        (service.demand.records * seconds)
+            .max(least)
+            .min(BUFFER_BYTES_MAX as f64 / size)
+    };
+    draft.each_service(|service| {
+        let need = (records(service) * service.demand.mean_bytes() * HEADROOM) as u64;
+        let bytes = need.next_power_of_two().clamp(MIB, BUFFER_BYTES_MAX);
+        match &service.config.client {
+            ClientConfig::Java(it) => {
+                setting(it.buffer_memory < need.min(bytes), "buffer.memory", bytes)
+            }
+            ClientConfig::Rdkafka(it) => setting(
+                it.queue.value_bytes_max < need.min(bytes),
+                "queue.buffering.max.kbytes",
+                bytes / 1_024,
+            ),
+        }
+    });
+    draft.each_service(|service| {
+        let limit = service.config.client.rdkafka()?.queue.messages_max?;
+        setting(
+            f64::from(limit) < records(service),
+            "queue.buffering.max.messages",
+            ample(records(service)),
+        )
+    });
+}
+
+pub(super) fn longer_block(draft: &mut Draft<'_>) {
+    let outage = outage_ms(draft);
+    let exists = draft
+        .topics
+        .iter()
+        .all(|&it| draft.run.simulation.partitions_of(it) > 0);
+    draft.clients(|client| {
+        setting(
+            exists && client.java()?.max_block_ms < outage,
+            "max.block.ms",
+            outage,
+        )
+    });
+}
+
+pub(super) fn shorter_requests(draft: &mut Draft<'_>) {
+    draft.clients(|client| match client {
+        ClientConfig::Java(it) => setting(
+            IMPATIENT_MS < it.request_timeout_ms,
+            "request.timeout.ms",
+            IMPATIENT_MS,
+        ),
+        ClientConfig::Rdkafka(it) => setting(
+            IMPATIENT_MS < it.connections.socket_timeout_ms,
+            "socket.timeout.ms",
+            IMPATIENT_MS,
+        ),
+    });
+}
+
+pub(super) fn faster_failover(draft: &mut Draft<'_>) {
+    let controller = &draft.config.brokers[0].settings.controller;
+    let timeout = BROKER_SESSION_MS.max(2 * controller.broker_heartbeat_interval_ms);
+    // Waiting for the failover is safer than hurrying it.
+    let can_wait = draft.part.cause.has_condition(WarningKind::BatchesExpiring)
+        || draft.part.cause.has_condition(WarningKind::BufferBound);
+    if timeout < controller.broker_session_timeout_ms
+        && draft.config.brokers.len() > 1
+        && !can_wait
+        && !is_ailing(draft)
+    {
+        draft.brokers("broker.session.timeout.ms", timeout);
+    }
+}
+
+pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
+    let lag = draft.config.brokers[0].settings.replication.lag_time_max_ms;
+    if IMPATIENT_MS < lag
+        && !draft.causes.is_empty()
+        && !is_ailing(draft)
+        && !draft.part.cause.has(Mechanism::Failover)
+    {
+        draft.brokers("replica.lag.time.max.ms", IMPATIENT_MS);
+    }
+}
+
+pub(super) fn close_idle(draft: &mut Draft<'_>) {
+    let setup = draft.run.spec.scenario.setup();
+    let steps = setup.timeline.iter().flat_map(|(_, it)| &it.steps);
+    let added = steps.filter_map(|step| match *step {
+        Step::IdleTimeout(_, _, timeout) => timeout,
+        _ => None,
+    });
+    let configured = setup
+        .environment
+        .idle_timeouts
+        .iter()
+        .map(|&(_, _, timeout)| timeout);
+    if let Some(timeout) = configured.chain(added).min() {
+        draft.clients(|_| setting(true, "connections.max.idle.ms", timeout.as_millis() / 2));
+    }
+}
+
+/// Whether a broker is slow or pauses. Giving up on it sooner would make it flap.
+pub(super) fn is_ailing(draft: &Draft<'_>) -> bool {
+    draft
+        .causes
+        .iter()
+        .any(|it| matches!(it.repair(), Remedy::RepairBroker | Remedy::RepairDisk))
+}

@@ -1,0 +1,78 @@
+//! Uses the library as a test of the findings: each lesson is about one of them.
+
+use super::remedies::report;
+use crate::sandbox::Sandbox;
+use crate::tier::Tier;
+
+/// Each lesson with its key in `lessons.toml`.
+fn lessons(sandbox: &Sandbox) -> Vec<[String; 2]> {
+    let file: toml::Table = sandbox.read("lessons.toml").parse().expect("well-formed");
+    let mut all = Vec::new();
+    for (subject, names) in file {
+        let names: Vec<String> = names.try_into().expect("names");
+        all.extend(names.into_iter().map(|name| [name, subject.clone()]));
+    }
+    all
+}
+
+fn check_subjects(tier: Tier) {
+    let sandbox = Sandbox::of("remedies");
+    for [name, subject] in tier.select(lessons(&sandbox), 8) {
+        sandbox.write(
+            "own.toml",
+            format!("extends = '{name}'\nnarration = []\nexpect = []"),
+        );
+        let report = report(&sandbox, "own.toml --replay-budget 0");
+        let mut findings = report["replays"]["problems"]
+            .as_array()
+            .expect("a list")
+            .iter();
+        let is_right = match subject.as_str() {
+            "exceptions" => continue,
+            "healthy" => findings.all(|it| it["role"] != "problem"),
+            subject => findings.any(|it| it["symptom"] == subject && it["role"] != "intended"),
+        };
+        assert!(
+            is_right && report["answer"]["lesson"].is_null(),
+            "{name}: {:#}",
+            report["answer"]
+        );
+    }
+}
+
+#[test]
+fn a_sampled_lesson_without_its_texts_has_its_subject_among_its_findings() {
+    check_subjects(Tier::Sample);
+}
+
+#[test]
+fn only_an_unchanged_lesson_gives_its_conclusion() {
+    let lesson = |options| {
+        report(&Sandbox::empty(), &format!("zombie {options}"))["answer"]["lesson"].is_string()
+    };
+    assert!(lesson("") && !lesson("--set timeline=[]") && !lesson("--until 3s"));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "the whole library"]
+    fn every_lesson_without_its_texts_has_its_subject_among_its_findings() {
+        check_subjects(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "the whole library with its replays"]
+    fn at_most_twelve_lessons_open_without_a_tested_fix() {
+        let sandbox = Sandbox::of("remedies");
+        let mut lacking = lessons(&sandbox);
+        lacking.retain(|[name, _]| {
+            let fix = report(&sandbox, name)["answer"]["fix"].to_string();
+            !(fix.contains('→') || fix.contains("Nothing needs fixing"))
+                || fix.contains("No change")
+        });
+        println!("{lacking:?}");
+        assert!(lacking.len() <= 12);
+    }
+}
