@@ -238,6 +238,9 @@ remedies! {
     RestoreProcess: Repair {
         advice: "Restart or resume the process, and remove what stopped it.",
     }
+    StopGracefully: Repair {
+        advice: "Let the process close its client before it restarts.",
+    }
     RemoveError: Repair {
         advice: "Remove the cause of the broker's error, and restart a producer that it has ended.",
     }
@@ -367,8 +370,8 @@ remedies! {
             empty one.",
     }
     AdaptivePartitioner: Prevent {
-        advice: "Use the default partitioner of Java client 3.3 or later, which sends fewer \
-            keyless records to a slow broker.",
+        advice: "Use the default partitioner of Java client 3.3 or later, which spreads \
+            keyless records evenly and avoids a slow broker.",
     }
     AnyRack: Prevent {
         advice: "Run producers in every rack, or turn `partitioner.rack.aware` off.",
@@ -469,6 +472,10 @@ remedies! {
     }
     FasterConsumers: Prevent {
         advice: "Speed up the consumers' processing.",
+    }
+    LargerFetches: Prevent {
+        advice: "Raise `max.partition.fetch.bytes` and `fetch.max.bytes`.",
+        needs: [FetchBuffers],
     }
     FewerConsumers: Prevent {
         advice: "Remove consumers or add partitions, unless the idle members are standbys.",

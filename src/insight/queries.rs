@@ -110,7 +110,7 @@ impl Insight {
     /// The expectations on latency that hold, but leave out a delay.
     pub(crate) fn expectation_caveats(&self, simulation: &Simulation) -> Vec<Caveat> {
         let mut caveats: Vec<_> = self.judge.caveats().collect();
-        for (name, producers) in self.judge.held_latency_limits() {
+        for (name, producers) in self.judge.latency_limits(super::Outcome::Held) {
             let delayed = producers
                 .into_iter()
                 .filter(|&it| self.has_been_late(it) || simulation.records_unsent(it).skipped > 0);

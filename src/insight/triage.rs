@@ -17,6 +17,7 @@ use super::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
 use super::{Insight, names};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::events::message::count;
+use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::sim::Simulation;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
@@ -201,6 +202,19 @@ impl Triage {
     /// A few stalled records are normal, unless a command delayed them.
     fn is_notable(&self, symptom: Symptom, parts: &[Part], simulation: &Simulation) -> bool {
         let acked = |producer| simulation.producer_totals(producer).records_acked;
+        // A bulk load without a rate limit queues behind itself.
+        let is_bulk = |part: &Part| {
+            part.producers().all(|it| simulation.is_unpaced(it))
+                && part.cause.command().is_none()
+                && part
+                    .cause
+                    .mechanisms()
+                    .next_back()
+                    .is_none_or(|it| matches!(it, Mechanism::Overload(_)))
+        };
+        if symptom == Symptom::Late && parts.iter().all(is_bulk) {
+            return false;
+        }
         !Symptom::STALLS.contains(&symptom)
             || self
                 .amounts
@@ -222,6 +236,12 @@ impl Triage {
                 Role::Secondary => false,
             })
         };
+        // A skew that has evened out was the partitioner's chance.
+        let is_passing = |part: &Part| {
+            symptom == Symptom::Warning(WarningKind::SkewedPartitions)
+                && part.last < now
+                && 1.0 + part.amount as f64 / 100.0 < SUSTAINED_FACTOR
+        };
         let largest = parts
             .iter()
             .filter(|it| !it.is_intended)
@@ -230,7 +250,8 @@ impl Triage {
         let role = |part: &Part| {
             if part.is_intended {
                 Role::Intended
-            } else if Some(part.amount * PARTS) < largest || is_explained(part) {
+            } else if Some(part.amount * PARTS) < largest || is_explained(part) || is_passing(part)
+            {
                 Role::Secondary
             } else {
                 Role::Problem

@@ -23,7 +23,7 @@ const LINKS_MAX: usize = 4;
 /// Each part is escaped, and empty if there is nothing to say.
 pub(super) struct Answer {
     question: String,
-    pub(super) result: String,
+    result: String,
     lesson: String,
     pub(super) main: Section,
     others: Vec<Section>,
@@ -36,7 +36,7 @@ pub(super) struct Section {
     symptom: String,
     /// Sentences, the root cause first.
     pub(super) why: Vec<String>,
-    pub(super) replay: String,
+    replay: String,
     pub(super) fix: String,
 }
 
@@ -45,8 +45,8 @@ impl Answer {
         let findings = &details.findings;
         // A failed expectation without a cause of its own is already in the result.
         let is_explained = |it: &&Problem| {
-            it.finding.symptom != Symptom::Expectations
-                || !it.faults.is_empty()
+            !it.explained.cause.links().is_empty()
+                || it.finding.symptom != Symptom::Expectations
                 || findings.leading().count() == 1
         };
         let mut others: Vec<_> = findings
@@ -69,7 +69,7 @@ impl Answer {
         let one_line = |text: &str| escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "));
         Self {
             question: one_line(&details.question),
-            result: result::text(report, details),
+            result: result::text(report, details, true),
             lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
             main,
             others,
@@ -132,7 +132,7 @@ impl Section {
     fn of(problem: &Problem, details: &Details) -> Self {
         let replays = details.replays(problem);
         Self {
-            symptom: replays.clause(problem.finding.amount),
+            symptom: replays.share(),
             why: why(problem, details),
             replay: replays
                 .evidence()

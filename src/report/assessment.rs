@@ -14,7 +14,7 @@ use crate::text::strings::escaped;
 /// All texts are escaped.
 pub(crate) struct Assessment {
     pub(crate) result: String,
-    /// The cause of the main problem, and what replays showed about it; empty without a problem.
+    /// The cause of the main problem; empty without a problem.
     pub(crate) cause: String,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
@@ -32,7 +32,8 @@ impl Assessment {
     /// Replays the run within the default budget, as `kdrill run` does.
     pub(crate) fn of(session: &Session) -> Self {
         let details = Details::with(session, session.tested_findings());
-        let answer = Answer::of(&Report::without_producer_metrics(session), &details);
+        let report = Report::without_producer_metrics(session);
+        let answer = Answer::of(&report, &details);
         let mut trials = Vec::new();
         for problem in details.findings.leading() {
             let useful = problem
@@ -56,17 +57,10 @@ impl Assessment {
                 });
             }
         }
-        let mut cause = answer.main.why;
-        // The dashboard has no --replay-budget to raise.
-        let is_tested = details
-            .findings
-            .leading()
-            .next()
-            .is_some_and(|it| it.explained.attribution.is_confirmed);
-        cause.extend(is_tested.then_some(answer.main.replay));
+
         Self {
-            result: answer.result,
-            cause: unbound(&cause.join(" ")),
+            result: super::result::text(&report, &details, false),
+            cause: unbound(&answer.main.why.join(" ")),
             fixes,
             advice: unbound(&answer.main.fix),
         }

@@ -92,7 +92,7 @@ fn faults(tested: &[Tested]) -> Vec<usize> {
 
 impl Replays<'_> {
     /// `3,172 records fail`.
-    pub(super) fn clause(self, amount: u64) -> String {
+    fn clause(self, amount: u64) -> String {
         let (noun, [one, several]) = match self.problem.finding.symptom {
             Symptom::Warning(WarningKind::OffsetsSkipped) => {
                 ("offset", ["is skipped", "are skipped"].map(str::to_owned))
@@ -257,6 +257,21 @@ impl Replays<'_> {
         })
     }
 
+    /// The symptom as a clause, and whether the main part is only some of it.
+    pub(super) fn share(self) -> String {
+        let finding = &self.problem.finding;
+        let is_minor = finding
+            .parts
+            .iter()
+            .any(|it| finding.main().amount < it.amount);
+        self.clause(finding.amount)
+            + if is_minor {
+                ", partly for another reason"
+            } else {
+                ""
+            }
+    }
+
     /// The one sentence that says most about the cause of the main part.
     pub(super) fn evidence(self) -> Option<String> {
         let causes = &self.problem.causes;
@@ -268,6 +283,8 @@ impl Replays<'_> {
             Some(&own) if !matches!(causes.conclusion, Conclusion::Together(_)) => {
                 Some(self.without(own))
             }
+            // The effects are those of another part.
+            None if self.problem.faults.is_empty() && !causes.effects.is_empty() => None,
             _ => self.causes().into_iter().next(),
         }
     }

@@ -13,7 +13,7 @@ use crate::text::strings::{escaped, listed};
 /// The most warnings that are named.
 const WARNINGS_MAX: usize = 3;
 
-pub(super) fn text(report: &Report, details: &Details) -> String {
+pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) -> String {
     let harms = harms(details);
     let warned = details
         .findings
@@ -73,7 +73,7 @@ pub(super) fn text(report: &Report, details: &Details) -> String {
         None => {}
     }
 
-    sentences.extend(circumstances(details));
+    sentences.extend(circumstances(details).filter(|_| has_circumstances));
     sentences.extend(latency::sentences(&details.services));
     sentences.extend(untested(details));
     sentences.join(". ") + "."

@@ -217,6 +217,9 @@ pub(super) fn repair_of(step: &Step) -> Remedy {
             Command::Broker(_, BrokerFault::Slow(_) | BrokerFault::Pause) => Remedy::RepairBroker,
             Command::Broker(..) | Command::KillCoordinator(_) => Remedy::RestoreBroker,
             Command::Link(..) | Command::SwallowResponses { .. } => Remedy::RepairNetwork,
+            Command::Producer(_, ProducerFault::Restart)
+            | Command::Consumer(_, ConsumerFault::Restart)
+            | Command::Group(_, ConsumerFault::Restart) => Remedy::StopGracefully,
             Command::Producer(..) | Command::Consumer(..) | Command::Group(..) => {
                 Remedy::RestoreProcess
             }

@@ -18,7 +18,7 @@ use crate::compact::Sort;
 use crate::insight::triage::{Class, Finding, Symptom, Triage};
 use crate::insight::warning::{Warning, WarningKind};
 use crate::insight::why::Mechanism;
-use crate::remedy::{Approach, Remedy};
+use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
@@ -197,7 +197,7 @@ impl Session {
             notes: Vec::new(),
         };
         if finding.main().is_intended {
-            return crate::remedy::NONE_NEEDED.to_owned();
+            return remedy::NONE_NEEDED.to_owned();
         }
         let faults = self.suspect_faults();
         let mut remedies = Vec::new();
@@ -207,9 +207,10 @@ impl Session {
         remedies.truncate(2);
         match finding.symptom {
             Symptom::Warning(kind) if remedies.is_empty() => {
-                crate::remedy::alternatives(kind.definition().remedies)
+                let general = remedy::alternatives(kind.definition().remedies);
+                format!("No remedy is known to fit this run. In general: {general}")
             }
-            _ => crate::remedy::alternatives(&remedies),
+            _ => remedy::alternatives(&remedies),
         }
     }
 
@@ -269,7 +270,9 @@ impl Session {
         } else {
             fixes.splice(..0, repairs);
         }
-        fixes.stable_sort_by_key(Fix::approach);
+        // The right partitioner also copes with the next slow broker.
+        fixes
+            .stable_sort_by_key(|it| (it.approach(), it.remedies != [Remedy::AdaptivePartitioner]));
         let mut distinct = Vec::new();
         for fix in fixes {
             push_new(&mut distinct, fix);
@@ -358,6 +361,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::MoreConsumers => consumers::more_consumers,
         Remedy::MorePartitions => consumers::more_partitions,
         Remedy::FasterConsumers => consumers::faster_consumers,
+        Remedy::LargerFetches => consumers::larger_fetches,
         Remedy::SmallerPolls => consumers::smaller_polls,
         Remedy::StaticMembership => consumers::static_membership,
         Remedy::ShorterSession => consumers::shorter_session,
@@ -365,12 +369,16 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::LongerRetention => consumers::longer_retention,
         Remedy::FetchBuffers => consumers::fetch_buffers,
         Remedy::AcksAll | Remedy::Idempotence => durability::idempotence,
+        Remedy::SeparateProducers => |it| {
+            if it.topics.len() > 1 {
+                it.advise();
+            }
+        },
         Remedy::RenewCredentials => |it| it.advise_after(SymptomKind::AuthenticationFailed),
         Remedy::CorrectAddress => |it| it.advise_after(SymptomKind::ConnectFailed),
         Remedy::MatchProtocol => |it| it.advise_after(SymptomKind::ProtocolMismatch),
         // The engine cannot express these.
         Remedy::DurableSource
-        | Remedy::SeparateProducers
         | Remedy::WatchBlockedThreads
         | Remedy::FenceInstances
         | Remedy::AbortHanging
@@ -384,6 +392,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         | Remedy::RestoreProcess
         | Remedy::AvoidCommand
         | Remedy::RemoveError
+        | Remedy::StopGracefully
         | Remedy::RewindOffsets
         | Remedy::KeepPartitions => |_| {},
     }

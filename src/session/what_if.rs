@@ -160,7 +160,7 @@ impl Session {
     }
 
     /// Restores the default partitioner. No value of `partitioner.class` selects it.
-    fn remove_partitioner(
+    pub(super) fn remove_partitioner(
         &self,
         (producer, table): (ProducerIndex, &str),
         sets: &mut Vec<String>,

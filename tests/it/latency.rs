@@ -214,6 +214,19 @@ fn a_backlog_counts_as_late_although_it_is_discarded_or_waits_behind_retries() {
 }
 
 #[test]
+fn a_load_that_pauses_sends_only_the_records_of_its_steps() {
+    let steps =
+        "rate = [{ rate = 1000 }, { from = '10s', rate = 0 }, { from = '50s', rate = 1000 }]";
+    for client in ["java", "librdkafka"] {
+        let report = report(
+            &FREEZE.replace("rate = 1000", steps),
+            &format!("--set producer.app.client={client}"),
+        );
+        assert_near(&report["totals"]["records_acked"], 20_000.0);
+    }
+}
+
+#[test]
 fn the_backlog_of_an_open_load_is_named_beside_its_latency() {
     let load = "rate = 10, pacing = 'open', await = 'each'";
     let expect = "expect = [{ metric = 'producer.app.kdrill-record-latency-p99-ms', below = 100 }]";

@@ -33,8 +33,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Fact, Limit};
-use crate::sim::ids::ProducerIndex;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 pub use compat::is_event;
@@ -255,11 +254,14 @@ impl Judge {
         }
     }
 
-    /// The name and producers of each limit on the whole run's latency that has held.
-    pub(crate) fn held_latency_limits(&self) -> impl Iterator<Item = (&str, Vec<ProducerIndex>)> {
+    /// The limits on latency by record that have this outcome, with their producers.
+    pub(crate) fn latency_limits(
+        &self,
+        outcome: Outcome,
+    ) -> impl Iterator<Item = (&str, Vec<ProducerIndex>)> {
         let all = self.states.iter().zip(&self.judgements);
-        all.filter_map(|(state, judgement)| match state {
-            State::Metric(state) if judgement.outcome == Outcome::Held => {
+        all.filter_map(move |(state, judgement)| match state {
+            State::Metric(state) if judgement.outcome == outcome => {
                 Some((judgement.name.as_str(), state.latency_limited_producers()?))
             }
             _ => None,

@@ -6,7 +6,7 @@ use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
 use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::why::{self, Explanation, Link, Mechanism};
-use crate::insight::{Insight, names};
+use crate::insight::{Insight, Outcome, names};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
@@ -83,7 +83,7 @@ pub(super) fn of(
         Symptom::Expectations => vec![Part {
             amount: amounts.of(symptom),
             last: simulation.now(),
-            ..Part::default()
+            ..lingering(simulation, insight).unwrap_or_default()
         }],
         Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
             of_stall(symptom, amounts, simulation, insight)
@@ -106,6 +106,31 @@ pub(super) fn of(
             || (is_replaced && !part.cause.has(Mechanism::Refencing));
     }
     parts
+}
+
+/// A producer that has failed a limit on its latency, most of which is `linger.ms`. Such records
+/// are not late, so no other symptom explains them.
+fn lingering(simulation: &Simulation, insight: &Insight) -> Option<Part> {
+    let mut producers = insight
+        .judge
+        .latency_limits(Outcome::Failed)
+        .flat_map(|(_, producers)| producers);
+    producers.find_map(|producer| {
+        let client = simulation.client_settings(producer);
+        let latency = insight
+            .record_latency(simulation, [producer])
+            .quantile(0.99)?;
+        let text = format!(
+            "the batches of {} wait for {}",
+            names::service_of(simulation, producer),
+            names::linger_setting(client)
+        );
+        (latency < client.linger().times(2)).then(|| Part {
+            victims: vec![Subject::Producer(producer)],
+            cause: Explanation::default().after(Mechanism::Linger, Link { at: None, text }),
+            ..Part::default()
+        })
+    })
 }
 
 /// Whether a producer that started later has taken over this one's transactional id.

@@ -53,7 +53,7 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
     }
     let rate = |records: u64| records_per_second(records as f64 / GROWS_SECONDS as f64);
     let mut partitions = view.partitions.iter().filter(|_| 1 < view.partitions.len());
-    let hot = partitions.find(|it| it.unread().is_some_and(|it| last.unread < 2 * it));
+    let hot = partitions.find(|it| it.unread().is_some_and(|it| 2 * last.unread < 3 * it));
     let hot = hot.map_or(String::new(), |it| {
         let partition = names::partition(checkup.config(), it.partition);
         format!(", mostly on {partition}, which only one member can read")

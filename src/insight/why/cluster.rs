@@ -400,7 +400,7 @@ impl Context<'_> {
             names::broker(self.config(), broker),
             self.simulation.broker(broker).request_time.as_millis(),
         );
-        let setting = || Cause::Root(Link::now("that is its configured request-time".to_owned()));
+        let setting = || Cause::Root(Link::now("the scenario sets that request-time".to_owned()));
         (
             Link::now(text),
             self.slow_requests_command(broker).or_else(setting),

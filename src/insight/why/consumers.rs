@@ -5,6 +5,7 @@ use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::count;
 use crate::insight::names::{self, transactional_id};
 use crate::insight::obstacle;
+use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::insight::warning::{Subject, WarningKind};
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::command::operation::Step;
@@ -14,7 +15,9 @@ use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{GroupPartitionView, GroupState, GroupView, ProcessState, TransactionView};
+use crate::sim::view::{
+    GroupPartitionView, GroupState, GroupView, LoopState, ProcessState, TransactionView,
+};
 
 /// The lag, in records, from which a group's lag is explained.
 const LAG_MIN: u64 = 100;
@@ -120,7 +123,7 @@ impl<'a> Context<'a> {
                 Box::new(self.member_change(group)),
             )
         } else if let Some(link) = self.poll_timeout(group) {
-            let text = "processing the max.poll.records of one poll() takes longer than that";
+            let text = "processing the max.poll.records of one poll() exceeds the poll interval";
             let root = || Cause::Root(Link::now(text.to_owned()));
             let paused = || self.pause_of(group);
             let slowed = self.rate_change(|peer| peer == Peer::Group(group));
@@ -154,18 +157,29 @@ impl<'a> Context<'a> {
         } else if let Some(partition) = self.lagging_hot_partition(view, lag) {
             Cause::Effect(Effect::Skewed(partition))
         } else if lag >= LAG_MIN {
-            Cause::Effect(Effect::SlowConsumers(group))
+            self.small_fetches(group)
+                .unwrap_or(Cause::Effect(Effect::SlowConsumers(group)))
         } else {
             Cause::Unknown
         }
     }
 
-    /// The hot partition that has most of a group's lag.
+    /// The hot partition that explains a group's lag.
     fn lagging_hot_partition(self, view: &GroupView, lag: u64) -> Option<PartitionIndex> {
         let worst = view.partitions.iter().max_by_key(|it| it.lag())?;
         let hot = self.hot_partitions(worst.partition.name().topic);
         let is_hot = hot.contains(&worst.partition);
-        (is_hot && lag >= LAG_MIN && worst.lag()? > lag / 2).then_some(worst.partition)
+        // Milder skew explains the lag if it leaves other members with nothing to read.
+        let is_idle = |member| {
+            view.partitions
+                .iter()
+                .filter(|it| it.owner == member)
+                .all(|it| it.unread().unwrap_or(0) < LAG_MIN)
+        };
+        let is_uneven = SUSTAINED_FACTOR < self.load_factor(worst.partition)
+            && view.partitions.iter().any(|it| is_idle(it.owner));
+        (lag >= LAG_MIN && (is_uneven || (is_hot && worst.lag()? > lag / 2)))
+            .then_some(worst.partition)
     }
 
     fn leader_unavailable(self, partition: PartitionIndex) -> Option<Effect> {
@@ -174,6 +188,34 @@ impl<'a> Context<'a> {
         };
         self.is_unavailable(leader)
             .then_some(Effect::Unavailable(leader))
+    }
+
+    /// The fetch size of a lagging group whose members all wait in `poll()`.
+    fn small_fetches(self, group: GroupIndex) -> Option<Cause> {
+        let member = &self.config().consumers[self.simulation.members_of(group).next()?.index()];
+        let mut views = self
+            .insight
+            .consumers()
+            .iter()
+            .filter(|it| it.group == group);
+        let is_waiting = self.simulation.sources_of(group).next().is_none()
+            && views.all(|it| it.application == LoopState::Polling);
+        let text = format!(
+            "its consumers wait for their fetches (max.partition.fetch.bytes={})",
+            member.settings.fetch.max_partition_bytes
+        );
+        let mut links = self
+            .config()
+            .broker_indices()
+            .map(|it| self.link_command(Peer::Group(group), Peer::Broker(it)));
+        is_waiting.then(|| {
+            let fault = links.find(|it| matches!(it, Cause::Command(_)));
+            Cause::Via(
+                Mechanism::SmallFetches,
+                Link::now(text),
+                Box::new(fault.unwrap_or(Cause::Unknown)),
+            )
+        })
     }
 
     pub(super) fn slow_consumers(self, group: GroupIndex) -> (Link, Cause) {

@@ -4,6 +4,7 @@ use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Explanation, Mechanism};
 use crate::compact::Sort;
 use crate::insight::obstacle::longest_wait;
+use crate::insight::warning::WarningKind;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -146,6 +147,13 @@ impl Context<'_> {
             cause = self.follow(limit);
         } else if !present.is_fault && self.id_shared_with(producer).is_some() {
             cause = self.follow(Cause::Effect(Effect::SharedId(producer)));
+        }
+        let is_slow = cause
+            .mechanisms()
+            .any(|it| matches!(it, Mechanism::SlowBroker(_)))
+            || (cause.is_fault && cause.has_condition(WarningKind::DiskBound));
+        if is_slow && let Some(link) = self.rigid_partitioner(producer) {
+            cause = cause.after(Mechanism::Partitioner, link);
         }
         match longest_wait(&self.simulation.producer(producer)) {
             Some((BlockedOn::Memory { .. } | BlockedOn::Room, _)) => {

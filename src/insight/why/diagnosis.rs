@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::delays::{Delay, Delays};
 use super::evidence::{Evidence, Interruption};
 use super::harm::{Harm, Incident};
-use super::{Cause, Chain, Context, Explanation, Link};
+use super::{Cause, Chain, Context, Explanation, Link, Mechanism};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
 use crate::insight::warning::{Subject, WarningKind};
@@ -355,6 +355,9 @@ impl Diagnoses {
                     Some(WarningKind::NoProgress | WarningKind::ExitedOnFailedSend),
                     Subject::Producer(it),
                 ) if !cause.is_fault => self.evidence(it).and_then(|it| it.last_error.clone()),
+                (_, Subject::Producer(it)) if cause.has(Mechanism::Overload(it)) => self
+                    .evidence(it)
+                    .and_then(|evidence| evidence.draining(context, it)),
                 _ => None,
             };
             self.warnings.push(error.unwrap_or(cause));

@@ -11,7 +11,7 @@ use crate::insight::ledger::DuplicateCause;
 use crate::insight::obstacle::longest_wait;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::operation::Step;
-use crate::sim::command::{Command, LinkFault};
+use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
@@ -291,6 +291,9 @@ impl Context<'_> {
         let change = self.last_change(|it| match it.step {
             Step::Command(Command::Link(a, b, LinkFault::Reset | LinkFault::Refuse)) => {
                 joins((a, b), ends).then_some(true)
+            }
+            Step::Command(Command::Broker(other, BrokerFault::DiskFull)) => {
+                (other == broker).then_some(true)
             }
             _ => it.takes_down(broker).then_some(true),
         });

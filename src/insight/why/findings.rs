@@ -52,11 +52,12 @@ impl<'a> Context<'a> {
             }
             (WarningKind::HeapPressure, Subject::Broker(broker)) => self
                 .churning_producer()
-                .or_else(|| self.shrunk_heap(broker)),
+                .or_else(|| self.shrunk_heap(broker))
+                .or_else(|| self.crowded_heap(broker)),
             (WarningKind::HandlersSaturated, Subject::Broker(broker)) => self
                 .slow_requests_command(broker)
                 .or_else(|| attribute_to(self.disk_rate_change(broker))),
-            (WarningKind::BrokerBandwidthBound, _) => self.heaviest_load(),
+            (WarningKind::BrokerBandwidthBound, Subject::Broker(it)) => self.network_load(it),
             (WarningKind::SlowCallbacks, Subject::Producer(producer)) => {
                 self.deployed(producer, |it| Some(it.callback_time? > SimSpan::ZERO))
             }
@@ -150,6 +151,17 @@ impl<'a> Context<'a> {
             Link::since(seen.last, seen.symptom.text(self.config())),
             cause,
         )
+    }
+
+    fn crowded_heap(self, broker: BrokerIndex) -> Cause {
+        const CROWDED: f64 = 0.85;
+        let heap = self.simulation.environment().broker(broker).heap;
+        match heap.size {
+            Some(size) if CROWDED * size as f64 <= heap.used as f64 => Cause::Root(Link::now(
+                "most of the heap holds other data (heap-used)".to_owned(),
+            )),
+            _ => Cause::Unknown,
+        }
     }
 
     fn churning_producer(self) -> Cause {

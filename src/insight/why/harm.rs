@@ -184,7 +184,7 @@ impl Context<'_> {
             None if present.is_fault => present,
             None => interrupted
                 .map(|it| it.0)
-                .or_else(|| Some(self.follow(self.application_limit(producer)?)))
+                .or_else(|| Some(self.follow(self.split_batches(producer)?)))
                 .unwrap_or(present),
         };
         match self.expiry(producer) {
@@ -320,6 +320,30 @@ impl Context<'_> {
         Some(self.follow(Cause::setting(Mechanism::RecordTooLarge, text)))
     }
 
+    /// A size limit that the batches of a producer with `acks=0` can exceed.
+    fn silent_rejection(self, producer: ProducerIndex) -> Option<Explanation> {
+        let batch_size = self.simulation.client_settings(producer).batch_size();
+        self.config().producers[producer.index()]
+            .loads
+            .iter()
+            .find_map(|load| {
+                let limit = self
+                    .simulation
+                    .topic_settings(load.topic)?
+                    .max_message_bytes;
+                let largest = self
+                    .insight
+                    .demand(self.simulation, producer, Some(load.topic))
+                    .largest;
+                let incident = Incident {
+                    topic: Some(load.topic),
+                    ..Incident::new(producer, Harm::Lost, self.simulation.now())
+                };
+                self.too_large(&incident)
+                    .filter(|_| limit < largest.max(batch_size))
+            })
+    }
+
     fn missing_key(self, incident: &Incident) -> Option<Explanation> {
         let topic = incident.topic?;
         if self.simulation.topic_settings(topic)?.cleanup_policy == CleanupPolicy::Delete {
@@ -384,7 +408,9 @@ impl Context<'_> {
         });
         let Some((partition, _)) = truncated else {
             let text = "with acks=0, a record counts as delivered once it is written to the socket";
-            let cause = self.earlier_fault(producer, evidence);
+            let cause = self
+                .earlier_fault(producer, evidence)
+                .or_else(|| self.silent_rejection(producer));
             let cause = cause.unwrap_or_else(|| self.current_delay_cause(producer));
             return cause.after(Mechanism::WeakAcks, Link::now(text.to_owned()));
         };

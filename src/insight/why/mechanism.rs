@@ -58,6 +58,10 @@ pub(crate) enum Mechanism {
     TimeoutAboveCap,
     Hanging,
     SlowConsumers,
+    /// Consumers wait for fetches that carry too little.
+    SmallFetches,
+    /// A partitioner spreads keyless records unevenly.
+    Partitioner,
     /// A consumer has stopped, but keeps its partitions.
     AbsentMember,
 }
@@ -75,7 +79,6 @@ impl Mechanism {
             Self::NoQuorum => &[Remedy::DedicatedControllers],
             Self::SlowFollower => &[Remedy::FasterIsrShrink],
             Self::SlowBroker(_) => &[
-                Remedy::AdaptivePartitioner,
                 Remedy::RepairBroker,
                 Remedy::LargerBatches,
                 Remedy::MoreHandlers,
@@ -111,6 +114,8 @@ impl Mechanism {
                 Remedy::MorePartitions,
                 Remedy::FasterConsumers,
             ],
+            Self::SmallFetches => &[Remedy::LargerFetches],
+            Self::Partitioner => &[Remedy::AdaptivePartitioner],
             Self::AbsentMember => &[Remedy::ShorterSession],
         }
     }

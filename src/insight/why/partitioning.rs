@@ -1,12 +1,13 @@
 //! Root-cause analysis of hot partitions, and of keys that are split over several partitions.
 
-use super::{Cause, Context, Effect, Link};
+use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::placing::placers;
 use crate::insight::skew::load::{Reason, TopicLoad};
 use crate::insight::skew::{self, sticky};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::{Insight, names, obstacle};
+use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
@@ -49,8 +50,36 @@ impl Context<'_> {
                 "{name} received {factor:.2} times the mean {window}"
             ))
         });
-        let text = text.unwrap_or_else(|| format!("{name} was a hot partition"));
+        let text = text.unwrap_or_else(|| {
+            format!(
+                "{name} received {:.2} times the mean since the start",
+                self.load_factor(partition)
+            )
+        });
         (Link::now(text), Cause::Effect(Effect::Favored(partition)))
+    }
+
+    /// A partition's records so far, over the mean of its topic.
+    pub(super) fn load_factor(self, partition: PartitionIndex) -> f64 {
+        let all = of_topic(self.insight.partitions(), partition.name().topic);
+        let total: u64 = all.iter().map(|it| it.records_in).sum();
+        self.simulation.partition_state(partition).records_in as f64 * all.len() as f64
+            / total.max(1) as f64
+    }
+
+    fn round_robin(self, topic: TopicIndex) -> Cause {
+        let mut clients = placers(self.config(), topic)
+            .filter_map(|it| self.simulation.client_settings(it.producer).java());
+        let client = clients.find(|it| {
+            it.partitioner.class == PartitionerClass::RoundRobin && it.version.round_robin_skips()
+        });
+        client.map_or(Cause::Unknown, |it| {
+            let text = format!(
+                "the RoundRobinPartitioner of client {} skips a partition for each new batch",
+                it.version
+            );
+            Cause::setting(Mechanism::Partitioner, text)
+        })
     }
 
     /// Why producers choose a hot partition.
@@ -93,6 +122,7 @@ impl Context<'_> {
                     })
                     .unwrap_or(Cause::Unknown)
             }
+            skew::Cause::Chance => self.round_robin(topic),
             skew::Cause::Hashing => self.mixed_hashing(topic),
             _ => self.rate_change(is_concentrated),
         };

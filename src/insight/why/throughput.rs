@@ -10,15 +10,19 @@ use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, connection, longest_wait};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::kafka::metric_name::ProducerMetric;
+use crate::kafka::settings::PartitionerClass;
+use crate::sim::command::{Command, Reassign};
 use crate::sim::config::{Peer, RATE_MAX};
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{ProducerView, ThreadState};
+use crate::sim::view::{GroupPartitionView, ProducerView, ThreadState};
 use crate::text::number;
 
 /// The share of a link's bandwidth from which the link is the bottleneck.
 const SATURATED: f64 = 0.85;
+/// Consumers read a backlog if more than 1/N of all records is unread.
+const BACKLOG_PARTS: u64 = 4;
 /// The buffer fill from which open batches are worth a mention.
 const CROWDED: f64 = 0.5;
 
@@ -185,21 +189,94 @@ impl<'a> Context<'a> {
         })
     }
 
+    pub(super) fn split_batches(self, producer: ProducerIndex) -> Option<Cause> {
+        let splits = self
+            .simulation
+            .producer_metric(producer, ProducerMetric::BatchSplitRate)?;
+        let text = format!(
+            "{} splits and resends batches that exceed the topic's max.message.bytes \
+             (batch.size={})",
+            names::producer(self.config(), producer),
+            self.simulation.client_settings(producer).batch_size()
+        );
+        (splits > 0.0).then(|| Cause::setting(Mechanism::BatchTooLarge, text))
+    }
+
+    /// How a partitioner adds to the delay at a slow broker, if it does not adapt to that.
+    pub(super) fn rigid_partitioner(self, producer: ProducerIndex) -> Option<Link> {
+        let java = self.simulation.client_settings(producer).java()?;
+        let loads = &self.config().producers[producer.index()].loads;
+        let is_keyless = loads
+            .iter()
+            .all(|it| it.keys.keys.is_empty() && it.keys.explicit_partition.is_none());
+        let is_sticky = matches!(
+            java.partitioner.class,
+            PartitionerClass::StickyByBatch | PartitionerClass::UniformSticky
+        );
+        (is_keyless && is_sticky && self.config().brokers.len() > 1).then(|| {
+            Link::now(format!(
+                "the sticky partitioner of client {} sends more records to a slow broker, because \
+                 its batches stay open for longer",
+                java.version
+            ))
+        })
+    }
+
+    /// Why a broker's network interface is saturated.
+    pub(super) fn network_load(self, broker: BrokerIndex) -> Cause {
+        let partitions = self.insight.partitions();
+        let active = || partitions.iter().filter(|it| it.records_in > 0);
+        let led = active().filter(|it| it.leader == Some(broker)).count();
+        if partitions.iter().any(|it| !it.adding.is_empty()) {
+            let command =
+                self.caused_by(|it| matches!(it, Command::Reassign(Reassign::Execute { .. })));
+            return Cause::Via(
+                Mechanism::Reason,
+                Link::now("new replicas are copying their partitions".to_owned()),
+                Box::new(command),
+            );
+        }
+        if 2 * active()
+            .count()
+            .div_ceil(self.config().brokers.len())
+            .max(1)
+            <= led
+        {
+            return Cause::Root(Link::now(format!(
+                "broker {} leads {led} of the {} partitions with traffic",
+                names::broker(self.config(), broker),
+                active().count()
+            )));
+        }
+        // Each record leaves the broker once for each follower, and once for each group.
+        let groups = self.insight.groups().iter().filter(|it| it.members > 0);
+        let followers = active()
+            .map(|it| it.replicas.len().saturating_sub(1))
+            .max()
+            .unwrap_or(0);
+        let unread: u64 = groups
+            .clone()
+            .flat_map(|it| &it.partitions)
+            .filter_map(GroupPartitionView::unread)
+            .sum();
+        let written: u64 = active().map(|it| it.records_in).sum();
+        if followers.max(1) < groups.clone().count() || written < BACKLOG_PARTS * unread {
+            return Cause::Root(Link::now(format!(
+                "the brokers also serve {}, with {} still to read",
+                count(groups.count() as u64, "consumer group"),
+                count(unread, "record")
+            )));
+        }
+        self.heaviest_load()
+    }
+
     /// A way of using the client that limits a producer on a healthy cluster.
     pub(super) fn application_limit(self, producer: ProducerIndex) -> Option<Cause> {
         let view = self.simulation.producer(producer);
         let name = names::producer(self.config(), producer);
         let client = self.simulation.client_settings(producer);
-        let splits = self
-            .simulation
-            .producer_metric(producer, ProducerMetric::BatchSplitRate);
-        if splits.is_some_and(|it| it > 0.0) {
-            let text = format!(
-                "{name} splits and resends batches that exceed the topic's max.message.bytes \
-                 (batch.size={})",
-                client.batch_size()
-            );
-            return Some(Cause::setting(Mechanism::BatchTooLarge, text));
+        if let Some(cause) = self.split_batches(producer) {
+            return Some(cause);
         }
         if self.delay(&view).is_some() {
             return None;

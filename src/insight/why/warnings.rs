@@ -31,6 +31,8 @@ impl<'a> Context<'a> {
             {
                 vec![Effect::Waits(it)]
             }
+            // A delay at the same time is not the cause of these.
+            (_, Kind::TinyBatches | Kind::CompressedInVain) => Vec::new(),
             (Subject::Producer(it), Kind::HandoverLossRisk) => {
                 let deposed = self
                     .simulation

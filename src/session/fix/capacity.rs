@@ -2,11 +2,14 @@
 
 use super::draft::{Draft, MIB, ample};
 use super::durability::{assign, extended, replicas};
+use super::operations;
 use crate::command::units::show_byte_rate;
 use crate::insight::warning::Subject;
 use crate::remedy::Remedy;
 use crate::sim::config::environment::{BrokerHost, Capacity, ClientIndex};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::time::SimTime;
+use crate::sim::view::PartitionView;
 
 /// The shortest time between two checks of the retention limits.
 const RETENTION_CHECK_SECONDS: u64 = 5;
@@ -43,8 +46,29 @@ pub(super) fn more_handlers(draft: &mut Draft<'_>) {
     draft.brokers("num.io.threads", (2 * threads).max(8));
 }
 
-/// Reassigns a topic of which one broker leads at least twice its share.
+/// Elects the preferred leaders, or else reassigns a topic of which one broker leads at least twice
+/// its share.
 pub(super) fn spread_leaders(draft: &mut Draft<'_>) {
+    let views = draft.run.insight.partitions();
+    let is_displaced = |it: &PartitionView| {
+        it.replicas
+            .first()
+            .is_some_and(|first| it.leader != Some(*first) && it.isr.contains(first))
+    };
+    if views.iter().any(is_displaced) {
+        // As soon as the brokers that were down have had time to catch up.
+        let ends = draft
+            .run
+            .applied_faults()
+            .into_iter()
+            .filter_map(|it| Some(it.at + it.duration()? + operations::CATCH_UP));
+        let line = "kafka-leader-election.sh --election-type preferred --all-topic-partitions";
+        draft.append(
+            "timeline",
+            &operations::entry(ends.max().unwrap_or(SimTime::from_millis(1_000)), line),
+        );
+        return draft.show("election", line.to_owned());
+    }
     if !draft.causes.is_empty() {
         return;
     }

@@ -1,6 +1,6 @@
 //! Fits the remedies for consumer groups, from their processing rates and their input.
 
-use super::draft::{Draft, HEADROOM, ample, setting};
+use super::draft::{Draft, HEADROOM, MIB, ample, setting};
 use crate::kafka::settings::OffsetReset;
 use crate::sim::command::Command;
 use crate::sim::config::ConsumerConfig;
@@ -80,6 +80,14 @@ fn processing_rate(draft: &Draft<'_>, member: &ConsumerConfig) -> Option<f64> {
 }
 
 pub(super) fn more_consumers(draft: &mut Draft<'_>) {
+    // More instances of a `source` load would change the names that commands use.
+    if draft
+        .groups
+        .iter()
+        .any(|&it| draft.run.simulation.sources_of(it).next().is_some())
+    {
+        draft.advise();
+    }
     let Some(Workload {
         table: Some(table),
         members,
@@ -99,10 +107,10 @@ pub(super) fn more_consumers(draft: &mut Draft<'_>) {
 pub(super) fn more_partitions(draft: &mut Draft<'_>) {
     let Some(Workload {
         table: Some(table),
+        members,
         partitions,
         inflow,
         rate,
-        ..
     }) = Workload::of(draft)
     else {
         return;
@@ -112,7 +120,9 @@ pub(super) fn more_partitions(draft: &mut Draft<'_>) {
         && (partitions + 1..=MEMBERS_MAX).contains(&needed)
     {
         draft.topic(topic, "partitions", needed);
-        draft.set(&table, "members", needed);
+        if members < needed {
+            draft.set(&table, "members", needed);
+        }
     }
 }
 
@@ -200,4 +210,22 @@ pub(super) fn longer_retention(draft: &mut Draft<'_>) {
 pub(super) fn fetch_buffers(draft: &mut Draft<'_>) {
     draft.consumers(|_| setting(true, "config.receive.buffer.bytes", -1));
     draft.brokers("socket.send.buffer.bytes", -1);
+}
+
+/// Four times the limit for a partition, and at least the defaults.
+pub(super) fn larger_fetches(draft: &mut Draft<'_>) {
+    draft.consumers(|it| {
+        setting(
+            true,
+            "config.max.partition.fetch.bytes",
+            MIB.max(4 * u64::from(it.settings.fetch.max_partition_bytes)),
+        )
+    });
+    draft.consumers(|it| {
+        setting(
+            u64::from(it.settings.fetch.max_bytes) < 50 * MIB,
+            "config.fetch.max.bytes",
+            50 * MIB,
+        )
+    });
 }

@@ -19,7 +19,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern::pattern;
 
 /// The least time that a restarted broker gets to catch up.
-const CATCH_UP: SimSpan = SimSpan::from_seconds(20);
+pub(super) const CATCH_UP: SimSpan = SimSpan::from_seconds(20);
 
 /// A `[[timeline]]` table.
 struct Entry<'a> {

@@ -178,28 +178,33 @@ pub(super) fn same_serializer(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn adaptive_partitioner(draft: &mut Draft<'_>) {
-    draft
-        .services
-        .retain(|it| it.config.loads.iter().any(|it| it.keys.keys.is_empty()));
     for service in draft.services.clone() {
-        if service
-            .config
-            .client
-            .java()
-            .is_some_and(|it| !it.version.at_least(3, 3))
-        {
+        let Some(java) = service.config.client.java() else {
+            continue;
+        };
+        if !java.version.at_least(3, 3) {
             draft.set(&format!("producer.{}", service.name), "version", "3.9");
             draft.name("producer", service.name);
         }
+        let mut sets = draft.run.spec.scenario.origin.overrides.set.clone();
+        let known = sets.len();
+        // With keys, the default partitioner would place the records differently.
+        if service
+            .config
+            .loads
+            .iter()
+            .all(|it| it.keys.keys.is_empty())
+            && draft
+                .run
+                .remove_partitioner((service.first, service.name), &mut sets)
+                .is_ok()
+            && let Some((path, value)) = sets.get(known).and_then(|it| it.split_once('='))
+        {
+            draft.put(path.to_owned(), value);
+            draft.show("partitioner.class", "no partitioner.class".to_owned());
+        }
     }
-    draft.clients(|client| {
-        let java = client.java()?;
-        setting(
-            java.version.at_least(3, 3) && !java.partitioner.adaptive,
-            "partitioner.adaptive.partitioning.enable",
-            true,
-        )
-    });
+    draft.advise();
 }
 
 pub(super) fn any_rack(draft: &mut Draft<'_>) {

@@ -233,8 +233,15 @@ pub(super) fn more_in_flight(draft: &mut Draft<'_>) {
     draft.clients(|client| setting(client.max_in_flight() < 5, IN_FLIGHT, 5));
 }
 
+/// The default for a long linger time, and otherwise none.
 pub(super) fn no_linger(draft: &mut Draft<'_>) {
-    draft.clients(|client| setting(client.linger() > SimSpan::ZERO, "linger.ms", 0));
+    draft.clients(|client| {
+        setting(
+            client.linger() > SimSpan::ZERO,
+            "linger.ms",
+            if LINGER < client.linger() { 5 } else { 0 },
+        )
+    });
 }
 
 pub(super) fn asynchronous(draft: &mut Draft<'_>) {

@@ -128,11 +128,18 @@ pub(super) fn exit_when_fenced(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn commit_sooner(draft: &mut Draft<'_>) {
-    if !draft.causes.is_empty() {
-        return;
+    // With a fault, this helps only transactions that are long by design.
+    let has_fault = !draft.causes.is_empty();
+    draft.loads(|_, load| {
+        let is_long = match load.transaction?.ends {
+            TransactionEnd::Every(it) => SHORT_TIMEOUT_MS < it.as_millis(),
+            TransactionEnd::Records(_) => false,
+        };
+        setting(is_long || !has_fault, "transaction", r#"{every="1s"}"#)
+    });
+    if !has_fault {
+        draft.advise();
     }
-    draft.loads(|_, load| setting(load.transaction.is_some(), "transaction", r#"{every="1s"}"#));
-    draft.advise();
 }
 
 pub(super) fn larger_transactions(draft: &mut Draft<'_>) {

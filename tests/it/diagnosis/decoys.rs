@@ -124,7 +124,7 @@ fn assert_misses(count: usize, known: &[u64]) {
 
 #[test]
 fn a_sample_of_diagnoses_names_the_harmful_fault_except_in_known_seeds() {
-    assert_misses(4, &[10_019]);
+    assert_misses(4, &[]);
 }
 
 mod slow {

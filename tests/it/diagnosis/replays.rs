@@ -429,9 +429,7 @@ fn names_a_real_cause(sandbox: &Sandbox, seed: u64) -> Option<bool> {
         2 * total(&report, kind).saturating_sub(left) >= records
             || 2 * total(&unreplayed(&|other| other == fault), kind) >= records
     });
-    if !is_real {
-        println!("seed {seed}: {found}\n{}", report["replays"]["problems"]);
-    }
+
     Some(is_real)
 }
 

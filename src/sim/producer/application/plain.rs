@@ -72,7 +72,7 @@ impl Application {
         client.metadata.topic_mut(topic).queues = queues;
         client.counts.sent += sent;
         load.begun += sent;
-        thread.end_loop(&load.pace, step);
+        thread.end_loop(&load.pace, step, ctx.now);
         if let Some(key) = stopped {
             load.begun += 1;
             thread.in_hand = Some(load.in_hand(client, Some(key), load.config.values.fixed()));

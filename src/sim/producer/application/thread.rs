@@ -212,9 +212,13 @@ impl Thread {
     }
 
     /// Ends the fast loop, and recomputes the next record's time if the rate changes before it.
-    pub fn end_loop(&mut self, pace: &Pace, step: Step) {
+    pub fn end_loop(&mut self, pace: &Pace, step: Step, now: SimTime) {
         if self.next_at > step.until {
-            let sent_at = self.before(step.interval);
+            // At rate 0 the interval is endless, so it cannot be subtracted.
+            let sent_at = match self.next_at {
+                SimTime::NEVER => now,
+                _ => self.before(step.interval),
+            };
             self.next_at = self.next_interval(pace, Arrival::Constant, sent_at);
         }
         self.arrives_at = self.next_at;

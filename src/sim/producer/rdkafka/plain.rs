@@ -6,8 +6,7 @@
 
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, Polling, ValueConfig};
 use crate::sim::ids::TopicIndex;
-use crate::sim::producer::api::Closing;
-use crate::sim::producer::api::Route;
+use crate::sim::producer::api::{Closing, Route};
 use crate::sim::producer::application::{Application, Load};
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
@@ -105,7 +104,7 @@ impl Rdkafka {
         }
         self.counts.sent += sent;
         load.begun += sent;
-        thread.end_loop(&load.pace, step);
+        thread.end_loop(&load.pace, step, ctx.now);
         // The poll and the slow-path call each run at their own time, as do their effects.
         if let Some(at) = polls_at {
             ctx.now = at;
