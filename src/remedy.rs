@@ -102,7 +102,7 @@ remedies! {
         needs: [AcksAll, Replicate],
     }
     CleanElections: Prevent {
-        advice: "Disable `unclean.leader.election.enable`.",
+        advice: "Disable `unclean.leader.election.enable`, and keep `min.insync.replicas=2`.",
         price: "A partition stays offline until an in-sync replica returns.",
         needs: [TwoInSync],
     }
@@ -210,7 +210,8 @@ remedies! {
             valid ones.",
     }
     CorrectAddress: Prevent {
-        advice: "Correct the address in `bootstrap.servers`, `advertised.listeners` or DNS.",
+        advice: "Correct the failing address, in `advertised.listeners`, `bootstrap.servers` or \
+            DNS.",
     }
     MatchProtocol: Prevent {
         advice: "Set `security.protocol` to the listener's, or use the port of another listener.",

@@ -9,6 +9,7 @@ use super::text::COLUMNS;
 use super::{Report, result};
 use crate::insight::triage::{Class, Role, Symptom};
 use crate::remedy;
+use crate::session::replay::causes::Conclusion;
 use crate::session::replay::findings::Problem;
 use crate::session::replay::fixes::Verdict;
 use crate::text::strings::{append, escaped, listed};
@@ -118,10 +119,7 @@ impl Answer {
         if !unexplained.is_empty() {
             opening += &row(
                 "Also",
-                &format!(
-                    "{}. See below for the cause and fix.",
-                    listed(&unexplained, "and")
-                ),
+                &format!("{}. The details are below.", listed(&unexplained, "and")),
             );
         }
         *text += &opening;
@@ -189,6 +187,9 @@ fn why(problem: &Problem, details: &Details) -> Vec<String> {
         "cause"
     };
     let root = match &problem.faults[..] {
+        [] if matches!(problem.causes.conclusion, Conclusion::Combined(_)) => Some(format!(
+            "The {role}s are several commands of the timeline together."
+        )),
         [] => explained
             .cause
             .command()

@@ -343,12 +343,12 @@ impl Replays<'_> {
             _ => false,
         });
         let others = gains()
-            .filter(|it| it.measure() != symptom.measure())
+            .filter(|it| ![symptom.measure(), Some(Measure::Skew)].contains(&it.measure()))
             .take(gains_max);
         effects.extend(own.chain(others).map(|it| it.text("→")));
         let [failed, fail] = trial.failed_expectations;
         effects.extend(
-            (trial.verdict == Verdict::Helps && failed != fail)
+            (trial.verdict == Verdict::Helps && failed != fail && symptom != Symptom::Expectations)
                 .then(|| format!("failed expectations {failed} → {fail}")),
         );
         let effects = with_prices(&effects, prices);

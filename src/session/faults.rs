@@ -22,6 +22,7 @@ pub(crate) struct Fault {
     pub(crate) line: String,
     /// The harmful command, followed by those that undo or repeat it.
     pub(crate) commands: Vec<Scheduled>,
+    repair: Remedy,
 }
 
 impl Fault {
@@ -30,8 +31,8 @@ impl Fault {
     }
 
     /// The remedy that a replay without it tests.
-    pub(crate) fn repair(&self) -> Remedy {
-        self.steps().first().map_or(Remedy::AvoidCommand, repair_of)
+    pub(crate) const fn repair(&self) -> Remedy {
+        self.repair
     }
 
     /// Whether it changes a setting of a client, topic or broker, or a quota.
@@ -184,11 +185,22 @@ impl Session {
                 None => faults.push(Fault {
                     at: command.at,
                     line: masked(&command.line),
+                    repair: self.repair_for(&command).unwrap_or(Remedy::AvoidCommand),
                     commands: vec![command],
                 }),
             }
         }
         faults
+    }
+
+    /// A command with a name such as `coordinator:GROUP` has its steps only once it is applied.
+    fn repair_for(&self, command: &Scheduled) -> Option<Remedy> {
+        if command.operation.deferred().is_none() {
+            return command.operation.steps.first().map(repair_of);
+        }
+        let mut repairs = self.insight.steps_at(command.at).map(repair_of);
+        let first = repairs.next()?;
+        repairs.all(|it| it == first).then_some(first)
     }
 
     pub(crate) fn omits(&self, fault: &Fault) -> bool {

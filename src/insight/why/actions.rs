@@ -59,6 +59,32 @@ impl<'a> Context<'a> {
         }))
     }
 
+    /// A `link delay` that has ended, but whose last messages are still in transit.
+    pub(super) fn delay_in_transit(self, one: Peer, two: Peer) -> Option<Cause> {
+        let mut repair = None;
+        for applied in self.insight.history.steps().rev() {
+            match applied.step {
+                Step::RevertLink(a, b, LinkFault::Delay(_))
+                | Step::Command(Command::Link(a, b, LinkFault::Heal))
+                    if joins((a, b), (one, two)) =>
+                {
+                    repair = Some(applied);
+                }
+                Step::Command(Command::Link(a, b, LinkFault::Delay(delay)))
+                    if joins((a, b), (one, two)) =>
+                {
+                    let repair = Change {
+                        applied: repair.filter(|it| self.simulation.now().since(it.at) <= delay)?,
+                        is_fault: false,
+                    };
+                    return Some(ended(repair, Cause::Command(applied.clone())));
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
     /// The command that took a broker down, unless the broker has been running again since.
     pub(super) fn outage_command(self, broker: BrokerIndex) -> Cause {
         let cause = attribute_to(self.last_change(|it| it.takes_down(broker).then_some(true)));

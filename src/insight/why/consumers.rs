@@ -7,16 +7,18 @@ use crate::insight::names::{self, transactional_id};
 use crate::insight::obstacle;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::insight::warning::{Subject, WarningKind};
+use crate::kafka::hash::coordinator_partition;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::Fact;
-use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
-    GroupPartitionView, GroupState, GroupView, LoopState, ProcessState, TransactionView,
+    GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
+    TransactionView,
 };
 
 /// The lag, in records, from which a group's lag is explained.
@@ -112,6 +114,8 @@ impl<'a> Context<'a> {
         let paused = members.find(|it| it.state == ProcessState::Paused && !it.assigned.is_empty());
         if let Some(effect) = self.blocked_source(group) {
             Cause::Effect(effect)
+        } else if let Some(cause) = self.missing_coordinator(view) {
+            cause
         } else if let Some(member) = paused {
             let text = format!(
                 "consumer {} is paused",
@@ -164,6 +168,31 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// The offline partition of `__consumer_offsets` that leaves a group without a coordinator.
+    fn missing_coordinator(self, view: &GroupView) -> Option<Cause> {
+        if view.coordinator.is_some() {
+            return None;
+        }
+        let topic = TopicIndex::CONSUMER_OFFSETS;
+        let number = coordinator_partition(
+            &self.config().groups[view.index.index()].name,
+            self.config().internal_partitions(topic),
+        );
+        let replicas = self
+            .simulation
+            .described_partition(TopicPartition { topic, number })?
+            .replicas;
+        let text = format!(
+            "the group has no coordinator: __consumer_offsets-{number} has {} and is offline",
+            count(replicas.len() as u64, "replica")
+        );
+        Some(Cause::Via(
+            Mechanism::Condition(WarningKind::PartitionsOffline, Subject::Group(view.index)),
+            Link::now(text),
+            Box::new(Cause::Effect(Effect::Unavailable(*replicas.first()?))),
+        ))
+    }
+
     /// The hot partition that explains a group's lag.
     fn lagging_hot_partition(self, view: &GroupView, lag: u64) -> Option<PartitionIndex> {
         let worst = view.partitions.iter().max_by_key(|it| it.lag())?;
@@ -199,7 +228,8 @@ impl<'a> Context<'a> {
             .iter()
             .filter(|it| it.group == group);
         let is_waiting = self.simulation.sources_of(group).next().is_none()
-            && views.all(|it| it.application == LoopState::Polling);
+            && views
+                .all(|it| it.application == LoopState::Polling && it.stage == MemberStage::Stable);
         let text = format!(
             "its consumers wait for their fetches (max.partition.fetch.bytes={})",
             member.settings.fetch.max_partition_bytes

@@ -98,7 +98,16 @@ impl Delays {
         }
         if self.all.len() == DELAYS_MAX {
             self.all.stable_sort_by_key(|it| (it.unsent, it.late));
-            self.all.remove(0);
+            let smallest = self.all.remove(0);
+            // Otherwise one slight, lasting cause would outweigh many short faults.
+            let alike = self
+                .all
+                .iter_mut()
+                .find(|it| it.cause.is_fault == smallest.cause.is_fault);
+            if let Some(next) = alike {
+                next.late += smallest.late;
+                next.unsent += smallest.unsent;
+            }
         }
         delay.first = now - delay.late;
         self.all.push(delay);

@@ -104,7 +104,14 @@ impl Context<'_> {
             (Obstacle::Overloaded, _) | (_, None) => {
                 return self.broker_finding(broker).unwrap_or(Cause::Unknown);
             }
-            (_, Some(producer)) => self.connection_limit(producer, broker, obstacle),
+            (_, Some(producer)) => {
+                if let Some(cause) =
+                    self.delay_in_transit(Peer::Producer(producer), Peer::Broker(broker))
+                {
+                    return cause;
+                }
+                self.connection_limit(producer, broker, obstacle)
+            }
         })
     }
 

@@ -87,10 +87,11 @@ impl Explanation {
         }
     }
 
-    /// Replaces the text of the first link.
-    pub(crate) fn restate(&mut self, text: &str) {
-        if let Some(first) = Arc::make_mut(&mut self.chain).first_mut() {
-            text.clone_into(&mut first.text);
+    /// Replaces the text of the first link that states this condition.
+    pub(crate) fn restate(&mut self, kind: WarningKind, text: &str) {
+        let condition = Mechanism::Condition(kind, Subject::Run);
+        if let Some(index) = self.mechanisms.iter().position(|it| it.is_like(condition)) {
+            text.clone_into(&mut Arc::make_mut(&mut self.chain)[index].text);
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::Link;
 use crate::compact::SortedMap;
+use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{BrokerFault, Command};
@@ -39,6 +40,16 @@ pub(super) struct Applied {
     pub(super) step: Step,
     /// `None` for a `Step::Command`, which has a fact of its own.
     operation: Option<Arc<Operation>>,
+}
+
+impl Insight {
+    /// The steps that were applied at this time, if they are among the latest.
+    pub(crate) fn steps_at(&self, at: SimTime) -> impl Iterator<Item = &Step> {
+        self.history
+            .steps()
+            .filter(move |it| it.at == at)
+            .map(|it| &it.step)
+    }
 }
 
 impl History {

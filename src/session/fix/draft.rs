@@ -129,11 +129,15 @@ impl<'a> Draft<'a> {
     /// The remedy with its prerequisites; `None` if it does not apply.
     pub(super) fn complete(mut self, remedy: Remedy) -> Option<Fix> {
         self.fix.remedies.push(remedy);
-        // The settings of real clients are unknown.
-        if self.run.is_live() {
-            return Some(self.fix);
-        }
+        let advice = self.fix.clone();
         fit_of(remedy)(&mut self);
+        if self.run.is_live() {
+            // The settings of real clients are unknown, so any client setting may apply.
+            let applies =
+                self.is_advice || !self.fix.changes.is_empty() || !remedy.settings().is_empty();
+            return applies.then_some(advice);
+        }
+
         if self.fix.changes.is_empty() {
             return self.is_advice.then_some(self.fix);
         }

@@ -450,7 +450,9 @@ fn is_postponed(symptom: Symptom, before: &Outcome, after: &Outcome) -> bool {
             } else {
                 failure
             });
-            undelivered >= failure / 2.0 && increase(Measure::Acked) <= -failure / 2.0
+            // An aborted record is acknowledged, but not delivered.
+            let delivered = increase(Measure::Acked) - increase(Measure::Aborted);
+            undelivered >= failure / 2.0 && delivered <= -failure / 2.0
         }
         Symptom::Unsent | Symptom::Stuck => {
             -2.0 * undelivered < saved && 2.0 * increase(Measure::Acked) < saved
