@@ -133,8 +133,7 @@ mod slow {
     #[test]
     #[ignore = "about 1,400 runs"]
     fn a_large_sample_of_diagnoses_names_the_harmful_fault_except_in_known_seeds() {
-        let known = [10_019, 10_138, 10_351, 10_369, 10_411, 10_475, 10_588];
-        assert_misses(200, &known);
+        assert_misses(200, &[10_138]);
     }
 
     #[test]
