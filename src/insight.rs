@@ -32,7 +32,6 @@ pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
 pub(crate) mod finding;
-
 pub mod interval;
 pub mod ledger;
 pub(crate) mod measure;

@@ -46,6 +46,7 @@ pub use compat::{DIAGNOSES, Diagnosis};
 pub(super) use evidence::Evidence;
 use evidence::ProducerEvidence;
 pub(crate) use history::History;
+pub(crate) use kind::Total;
 #[cfg(test)]
 pub(crate) use kind::reference;
 pub(crate) use table::WarningKind;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::command::render_action;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::triage::{Finding, Part, Symptom};
 use crate::rehearsal::log::Scheduled;
 use crate::remedy::Remedy;
@@ -23,6 +23,8 @@ pub(crate) struct Fault {
     /// The harmful command, followed by those that undo or repeat it.
     pub(crate) commands: Vec<Scheduled>,
     repair: Remedy,
+    /// The steps that would undo it; none once a command has done so.
+    undo: Vec<Step>,
 }
 
 impl Fault {
@@ -130,19 +132,22 @@ impl Session {
     /// fault. Leaving out a single repetition would show little.
     pub(super) fn suspect_faults(&self) -> Vec<Fault> {
         let all = self.applied_faults();
-        let mut faults: Vec<Fault> = Vec::new();
-        for fault in &all {
-            let is_series = all
-                .iter()
-                .filter(|it| it.line == fault.line)
-                .nth(2)
-                .is_some();
-            match faults
-                .iter_mut()
-                .find(|it| is_series && it.line == fault.line)
-            {
-                Some(first) => first.commands.extend_from_slice(&fault.commands),
+        let mut by_line = SortedMap::<&str, Vec<usize>>::new();
+        for (index, fault) in all.iter().enumerate() {
+            by_line.entry(&fault.line).or_default().push(index);
+        }
+        let mut faults = Vec::new();
+        for (index, fault) in all.iter().enumerate() {
+            match by_line.get(&fault.line.as_str()).filter(|it| it.len() > 2) {
                 None => faults.push(fault.clone()),
+                Some(series) if series[0] == index => faults.push(Fault {
+                    commands: series
+                        .iter()
+                        .flat_map(|&it| all[it].commands.clone())
+                        .collect(),
+                    ..fault.clone()
+                }),
+                Some(_) => {}
             }
         }
         faults
@@ -174,18 +179,19 @@ impl Session {
                 continue;
             }
             // Group a restart with its crash: without the crash, it would be a fault itself.
-            let is_undone = |fault: &&mut Fault| {
-                let reverse = fault.steps().iter().flat_map(Step::reverse);
-                fault.commands.len() == 1
-                    && fault.steps() != steps
-                    && reverse.eq(steps.iter().cloned())
-            };
-            match faults.iter_mut().rfind(is_undone) {
-                Some(fault) => fault.commands.push(command),
+            match faults
+                .iter_mut()
+                .rfind(|it| it.undo == *steps && it.steps() != steps)
+            {
+                Some(fault) => {
+                    fault.undo.clear();
+                    fault.commands.push(command);
+                }
                 None => faults.push(Fault {
                     at: command.at,
                     line: masked(&command.line),
                     repair: self.repair_for(&command).unwrap_or(Remedy::AvoidCommand),
+                    undo: steps.iter().flat_map(Step::reverse).collect(),
                     commands: vec![command],
                 }),
             }

@@ -267,9 +267,16 @@ impl<'a> Replayer<'a> {
         }
         let end = self.run.now();
         let culprits = self.triage.culprits.clone();
+        let variation = variation.clone();
         Ok(Task::start(move || {
             let start = events(&session);
-            let outcome = play(&mut session, end, start.saturating_add(share), &culprits);
+            let outcome = play(
+                &mut session,
+                end,
+                start.saturating_add(share),
+                &culprits,
+                &variation,
+            );
             Played {
                 events: events(&session) - start,
                 outcome: outcome.ok(),
@@ -327,12 +334,13 @@ fn play(
     end: SimTime,
     events_max: u64,
     culprits: &[ProducerIndex],
+    variation: &Variation,
 ) -> Result<Outcome, Skipped> {
     advance(session, Backlogs::start(end), events_max)?;
     let backlogs = Backlogs::of(session);
     advance(session, end, events_max)?;
     session.finish();
-    Ok(Outcome::of_replay(session, &backlogs, culprits))
+    Ok(Outcome::of_replay(session, &backlogs, culprits, variation))
 }
 
 fn advance(session: &mut Session, to: SimTime, events_max: u64) -> Result<(), Skipped> {

@@ -258,7 +258,7 @@ impl Producer {
             ctx.now = at;
             if repeats > ACTIONS_AT_ONE_MOMENT_MAX {
                 // An application that sends its backlog makes progress until the buffer is full.
-                let before = std::mem::replace(&mut buffered, self.records_pending(at));
+                let before = std::mem::replace(&mut buffered, self.records_pending());
                 if buffered > before {
                     repeats = 0;
                 } else {

@@ -4,6 +4,9 @@ use crate::insight::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::view::PartitionView;
 
+/// The most keys of a topic that are checked for stale values.
+const STALE_CHECKED_MAX: usize = 24;
+
 /// A number is one of records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PartitionFinding {
@@ -21,6 +24,19 @@ pub(crate) enum PartitionFinding {
 }
 
 impl PartitionFinding {
+    /// The offsets of tracked keys that have a newer value in another partition.
+    pub(crate) fn stale_offsets(
+        view: &PartitionView,
+        simulation: &Simulation,
+    ) -> impl Iterator<Item = u64> {
+        simulation
+            .tracked_keys(view.topic)
+            .take(STALE_CHECKED_MAX)
+            .flat_map(|key| simulation.stale_values(view.topic, key))
+            .filter(|(span, _)| span.partition == view.index)
+            .map(|(span, _)| span.last_offset)
+    }
+
     /// The worst first.
     pub(crate) fn of(view: &PartitionView, simulation: &Simulation, ledger: &Ledger) -> Vec<Self> {
         let tally = ledger.of_partition(view.index);

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
-use crate::insight::warning::{Standing, Subject, WarningKind};
+use crate::insight::warning::{Standing, Subject, Total, WarningKind};
 use crate::insight::why::{self, Explanation, Link, Mechanism};
 use crate::insight::{Insight, Outcome, names};
 use crate::sim::Simulation;
@@ -170,12 +170,12 @@ fn of_warnings(kind: WarningKind, amounts: &Amounts, insight: &Insight) -> Vec<P
                 cause = cause.after(Mechanism::Condition(kind, warning.subject), link);
             }
             // Whether its text has a total that has grown since it was explained.
-            let has_total = match kind {
-                WarningKind::PollIntervalExceeded | WarningKind::ClientChurn => true,
-                WarningKind::LagGrows => {
+            let has_total = match kind.definition().total {
+                Total::None => false,
+                Total::OfRun => true,
+                Total::OfPeriod => {
                     warning.standing == Standing::Active && history.periods.len() == 1
                 }
-                _ => Symptom::Warning(kind).class() <= Class::Keys,
             };
             if has_total {
                 cause.restate(kind, &warning.text);

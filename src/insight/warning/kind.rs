@@ -20,6 +20,16 @@ pub(crate) struct Definition {
     pub(crate) remedies: &'static [Remedy],
     /// Where a finding's `why` chain ends if no command caused it.
     pub(crate) cause: &'static str,
+    pub(crate) total: Total,
+}
+
+/// What the text of a warning adds up. Such a text supersedes the earlier ones.
+#[derive(Clone, Copy)]
+pub(crate) enum Total {
+    None,
+    OfRun,
+    /// It starts again in each period, and falls towards the end of one.
+    OfPeriod,
 }
 
 /// Returns `None` if nothing is wrong. A finding reads only the engine's present state, so `why`

@@ -5,7 +5,7 @@
 use super::kind::Check::{
     Broker, BrokerFinding, Group, GroupFinding, Producer, ProducerFinding, Run, Topic,
 };
-use super::kind::Definition;
+use super::kind::{Definition, Total};
 use super::{
     aborts, batching, cluster, compression, consumer, keys, producer, progress, quota, rdkafka,
     rebalances, replication, skew, source, transactions, waiting,
@@ -20,6 +20,7 @@ macro_rules! warnings {
         summary: $summary:literal,
         trigger: $trigger:literal,
         remedies: [$($remedy:ident),*],
+        $(total: $total:ident,)?
         $(cause: $cause:literal,)?
     })*) => {
         /// A warning. Its name is that of the variant, in kebab case.
@@ -37,6 +38,7 @@ macro_rules! warnings {
             #[cfg(test)]
             trigger: $trigger,
             remedies: &[$(Remedy::$remedy),*],
+            total: [$(Total::$total,)? Total::None][0],
             cause: concat!($($cause)?),
         },)*];
     };
@@ -146,12 +148,14 @@ warnings! {
         summary: "topics have keys on several partitions",
         trigger: "A tracked key has records on several partitions.",
         remedies: [SameHash, KeepPartitions],
+        total: OfRun,
     }
     OutOfOrderReads {
         check: Group(keys::out_of_order_reads),
         summary: "consumer groups read keys out of order",
         trigger: "A group consumed a tracked record after a newer one with the same key.",
         remedies: [SameHash, KeepPartitions],
+        total: OfRun,
     }
     SkewedPartitions {
         check: Topic(skew::skewed_partitions),
@@ -164,6 +168,7 @@ warnings! {
         summary: "topics have producers with different partitioners",
         trigger: "Two producers map the same key to different partitions.",
         remedies: [SameHash],
+        total: OfRun,
     }
     DiskBound {
         check: Broker(cluster::disk_bound),
@@ -198,6 +203,7 @@ warnings! {
             1,000 records (or half of those produced, if fewer). Or its minimum rose that much \
             in two such periods in a row.",
         remedies: [MoreConsumers, FasterConsumers],
+        total: OfPeriod,
     }
     MoreMembersThanPartitions {
         check: Group(consumer::more_members_than_partitions),
@@ -222,6 +228,7 @@ warnings! {
         summary: "consumer groups sent source records twice",
         trigger: "A `source` load sent records again, not counting aborted transactions.",
         remedies: [ExactlyOnce],
+        total: OfRun,
     }
     AuthenticationFailing {
         check: ProducerFinding(finding::authentication_failing),
@@ -294,6 +301,7 @@ warnings! {
         summary: "producers keep creating clients",
         trigger: "An application has created at least 100 clients.",
         remedies: [ShareProducer],
+        total: OfRun,
         cause: "the load replaces its client after records-per-client records",
     }
     ConsumersLockedOut {
@@ -376,6 +384,7 @@ warnings! {
         trigger: "A transaction ended while a partition had no leader, so Kafka 4.3 or later wrote \
             no marker there. Its records are still open, or a later marker reversed their outcome.",
         remedies: [AbortHanging],
+        total: OfRun,
     }
     NoProgress {
         check: Producer(progress::no_progress),
@@ -427,6 +436,7 @@ warnings! {
         summary: "topics have producers with different key serializers",
         trigger: "Producers serialize the same key to different bytes.",
         remedies: [SameSerializer],
+        total: OfRun,
     }
     NotCoPartitioned {
         check: Group(keys::not_co_partitioned),
@@ -434,12 +444,14 @@ warnings! {
         trigger: "A group reads two topics with the same keys and partition count, and a key is \
             on different partitions of them.",
         remedies: [SameHash, SameSerializer],
+        total: OfRun,
     }
     SaltedCompacted {
         check: Topic(keys::salted_compacted),
         summary: "compacted topics have salted keys",
         trigger: "A compacted topic has several salts of one key.",
         remedies: [NoSalt],
+        total: OfRun,
     }
     RepeatedRecords {
         check: Run(keys::repeated_records),
@@ -447,12 +459,14 @@ warnings! {
         trigger: "A partition has two scripted records with the same key and value, from \
             different producers or producer ids, and neither is aborted or open.",
         remedies: [FenceInstances],
+        total: OfRun,
     }
     OffsetsSkipped {
         check: Group(consumer::offsets_skipped),
         summary: "consumer groups skipped records",
         trigger: "A group has passed over offsets without reading them.",
         remedies: [LongerRetention, ResetEarliest],
+        total: OfRun,
     }
     PollIntervalExceeded {
         check: Group(consumer::poll_interval_exceeded),
@@ -460,6 +474,7 @@ warnings! {
         trigger: "A running member has recently left its group for exceeding \
             `max.poll.interval.ms`.",
         remedies: [SmallerPolls],
+        total: OfRun,
     }
     ReassignmentStalled {
         check: Topic(replication::reassignment_stalled),

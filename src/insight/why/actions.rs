@@ -63,22 +63,22 @@ impl<'a> Context<'a> {
     pub(super) fn delay_in_transit(self, one: Peer, two: Peer) -> Option<Cause> {
         let mut repair = None;
         for applied in self.insight.history.steps().rev() {
-            match applied.step {
-                Step::RevertLink(a, b, LinkFault::Delay(_))
-                | Step::Command(Command::Link(a, b, LinkFault::Heal))
-                    if joins((a, b), (one, two)) =>
-                {
-                    repair = Some(applied);
-                }
-                Step::Command(Command::Link(a, b, LinkFault::Delay(delay)))
-                    if joins((a, b), (one, two)) =>
-                {
+            match link_step(&applied.step, one, two) {
+                Some(LinkStep {
+                    fault: LinkFault::Delay(delay),
+                    is_fault: true,
+                }) => {
                     let repair = Change {
-                        applied: repair.filter(|it| self.simulation.now().since(it.at) <= delay)?,
+                        applied: repair
+                            .filter(|it: &&Applied| self.simulation.now().since(it.at) <= delay)?,
                         is_fault: false,
                     };
                     return Some(ended(repair, Cause::Command(applied.clone())));
                 }
+                Some(LinkStep {
+                    fault: LinkFault::Delay(_) | LinkFault::Heal,
+                    ..
+                }) => repair = Some(applied),
                 _ => {}
             }
         }
@@ -168,9 +168,7 @@ impl<'a> Context<'a> {
 
     /// The latest fault that is still in force on a link and accounts for its state.
     pub(super) fn link_command(self, one: Peer, two: Peer) -> Cause {
-        use LinkFault::{Cut, Delay, Heal, Limit, Loss, Refuse};
-        // The value that turns each degradation off stands for its kind.
-        const DEGRADATIONS: [LinkFault; 3] = [Delay(SimSpan::ZERO), Limit(None), Loss(0)];
+        use LinkFault::{Cut, Heal, Refuse};
         let kinds: &[LinkFault] = match self.simulation.link_state(one, two) {
             LinkState::Cut => &[Cut],
             LinkState::Refusing => &[Refuse],
@@ -178,17 +176,9 @@ impl<'a> Context<'a> {
         };
         let changes = kinds.iter().filter_map(|kind| {
             self.last_change(|it| {
-                let (named, fault, is_fault) = match it.step {
-                    Step::Command(Command::Link(a, b, fault)) => (
-                        (a, b),
-                        fault,
-                        fault != Heal && !DEGRADATIONS.contains(&fault),
-                    ),
-                    Step::RevertLink(a, b, fault) => ((a, b), fault, false),
-                    _ => return None,
-                };
+                let LinkStep { fault, is_fault } = link_step(&it.step, one, two)?;
                 let is_kind = fault == Heal || discriminant(&fault) == discriminant(kind);
-                (is_kind && joins(named, (one, two))).then_some(is_fault)
+                is_kind.then_some(is_fault)
             })
         });
         let faults = changes.filter(|it| it.is_fault);
@@ -295,4 +285,28 @@ impl<'a> Context<'a> {
         let mut matching = entries.filter(|entry| is_match(&entry.first.fact));
         matching.next().map(|entry| entry.first.at)
     }
+}
+
+/// The value that turns each degradation of a link off, which also stands for its kind.
+const DEGRADATIONS: [LinkFault; 3] = [
+    LinkFault::Delay(SimSpan::ZERO),
+    LinkFault::Limit(None),
+    LinkFault::Loss(0),
+];
+
+struct LinkStep {
+    fault: LinkFault,
+    /// Whether it starts that fault rather than ends it.
+    is_fault: bool,
+}
+
+/// What a step does to the link between two hosts.
+fn link_step(step: &Step, one: Peer, two: Peer) -> Option<LinkStep> {
+    let (Step::Command(Command::Link(a, b, fault)) | Step::RevertLink(a, b, fault)) = *step else {
+        return None;
+    };
+    let is_fault = matches!(step, Step::Command(_))
+        && fault != LinkFault::Heal
+        && !DEGRADATIONS.contains(&fault);
+    joins((a, b), (one, two)).then_some(LinkStep { fault, is_fault })
 }

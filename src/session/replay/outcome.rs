@@ -1,5 +1,8 @@
 //! What is kept of a run or replay to compare it with another.
 
+use std::cell::LazyCell;
+
+use super::Variation;
 use crate::insight::Judgement;
 use crate::insight::judge::gauge::Gauge;
 use crate::insight::triage::{Amounts, Class, Finding, Symptom, Triage};
@@ -93,6 +96,7 @@ impl Outcome {
         session: &Session,
         earlier: &Backlogs,
         culprits: &[ProducerIndex],
+        variation: &Variation,
     ) -> Self {
         let triage = Triage::of(&session.simulation, &session.insight, Some(culprits));
         let mut outcome = Self::of(session, &triage);
@@ -109,8 +113,14 @@ impl Outcome {
                 outcome.falling_behind.push(after.producer);
             }
         }
-        let all = session.suspect_faults();
-        for finding in triage.problems() {
+        // Another seed tests no fix, and an omission is extended only for its backlog.
+        let is_extended = |it: &&Finding| {
+            variation.seed == 0
+                && (variation.omitted.is_empty()
+                    || matches!(it.symptom.class(), Class::Delivery | Class::Delay))
+        };
+        let all = LazyCell::new(|| session.suspect_faults());
+        for finding in triage.problems().filter(is_extended) {
             let causes = faults::behind(&all, finding);
             let is_setting = |it: &Fix| !it.changes.is_empty() && it.approach() <= Approach::Absorb;
             let fix = session

@@ -121,7 +121,7 @@ pub(super) fn group_by_age(
     let middle = range.start.midpoint(range.end);
     let spread = now.since(first).as_nanos() / AGE_PARTS;
     let is_near = |index| called(index).as_nanos().wrapping_sub(first.as_nanos()) <= spread;
-    if is_near(range.end - 1) && is_near(middle) {
+    if range.len() == 1 || (is_near(range.end - 1) && is_near(middle)) {
         return visit(first, range);
     }
     group_by_age(range.start..middle, now, called, visit);

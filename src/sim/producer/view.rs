@@ -76,12 +76,11 @@ impl Producer {
     }
 
     /// Records that the client holds and has not reported to the application yet.
-    pub(crate) fn records_pending(&self, now: SimTime) -> u64 {
+    pub(crate) fn records_pending(&self) -> u64 {
         let Some(client) = self.live_client().and_then(Library::rdkafka) else {
             return self.records_waiting(|_| true);
         };
-        let queue = client.queue_view(now);
-        queue.unassigned + queue.waiting + queue.retrying + queue.in_flight + queue.reported
+        client.records_pending()
     }
 
     pub(crate) fn records_unsent(&self, now: SimTime) -> Unsent {

@@ -14,7 +14,7 @@ impl Simulation {
     /// The client's own count of records without a delivery result. `None` for real clients.
     pub(crate) fn records_pending(&self, producer: ProducerIndex) -> Option<u64> {
         (self.external_producer() != Some(producer))
-            .then(|| self.producers[producer.index()].records_pending(self.now))
+            .then(|| self.producers[producer.index()].records_pending())
     }
 
     /// Visits a producer's records that have no result yet, with their age.

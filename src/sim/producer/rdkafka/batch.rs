@@ -111,6 +111,8 @@ impl Batch {
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
     slots: Pool<Batch>,
+    /// The messages of all batches. A stalled client can have a batch for each.
+    messages: u64,
 }
 
 impl Batches {
@@ -127,11 +129,13 @@ impl Batches {
 
     /// Stores a filled batch in its slot.
     pub fn put(&mut self, id: BatchId, batch: Batch) {
+        self.messages += batch.len();
         self.slots[id] = batch;
     }
 
     /// Takes a batch out, leaving its slot reserved.
     pub fn take(&mut self, id: BatchId) -> Batch {
+        self.messages -= self.slots[id].len();
         std::mem::take(&mut self.slots[id])
     }
 
@@ -144,6 +148,11 @@ impl Batches {
         batch.runs.clear();
         self.put(id, batch);
         self.slots.release(id);
+    }
+
+    pub(super) fn messages(&self) -> u64 {
+        debug_assert_eq!(self.messages, self.in_use().map(Batch::len).sum::<u64>());
+        self.messages
     }
 
     /// The batches in occupied slots.

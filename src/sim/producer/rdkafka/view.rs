@@ -2,7 +2,6 @@
 
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::rdkafka::Rdkafka;
-use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Toppar;
 use crate::sim::time::SimTime;
 use crate::sim::view::queues::PartitionQueue;
@@ -50,7 +49,7 @@ impl Rdkafka {
             view.retrying += toppar.returned.len() as u64;
             view.waiting += toppar.fresh.len() as u64;
         }
-        view.in_flight = self.batches.in_use().map(Batch::len).sum();
+        view.in_flight = self.batches.messages();
         for topic in self.topics.values() {
             view.unassigned += topic.unassigned.len() as u64;
         }
@@ -100,6 +99,17 @@ impl Rdkafka {
     pub fn transaction_view(&self) -> Option<TransactionalClientView> {
         let own = self.transactions.as_ref()?;
         Some(own.view(self.me))
+    }
+
+    /// The messages that are queued, in flight or in a delivery report that was not polled.
+    pub(crate) fn records_pending(&self) -> u64 {
+        let unassigned = self.topics.values().iter().map(|it| it.unassigned.len());
+        let queued = self
+            .active_toppars()
+            .map(|it| it.returned.len() + it.fresh.len());
+        unassigned.chain(queued).sum::<usize>() as u64
+            + self.batches.messages()
+            + self.reports.messages()
     }
 
     /// Topics that the client has metadata for.

@@ -23,8 +23,6 @@ use crate::sim::view::log::ReplicaView;
 use crate::text::number::{self, count};
 use crate::tui::style::text;
 
-/// The most keys of a topic that a heading checks for stale values.
-const STALE_CHECKED_MAX: usize = 24;
 /// The most labels for sites on one axis.
 const SITE_LABELS_MAX: usize = 4;
 
@@ -93,15 +91,9 @@ fn heading(log: &Log<'_>, finding: PartitionFinding, is_brief: bool) -> Span<'st
 
 /// The stale values of tracked keys that are still in this partition.
 fn stale_values(log: &Log<'_>) -> Vec<Span<'static>> {
-    let view = &log.view;
-    let simulation = log.simulation();
     let warn = log.scene.theme().styles.tone.warn;
-    simulation
-        .tracked_keys(view.topic)
-        .take(STALE_CHECKED_MAX)
-        .flat_map(|key| simulation.stale_values(view.topic, key))
-        .filter(|(span, _)| span.partition == view.index)
-        .map(|(span, _)| Entry::at(log, Grain::Record, span.last_offset))
+    PartitionFinding::stale_offsets(&log.view, log.simulation())
+        .map(|offset| Entry::at(log, Grain::Record, offset))
         .filter(|entry| entry.record(log).is_some())
         .map(|entry| Span::styled(format!("{} is stale", entry.text), warn))
         .collect()
