@@ -14,3 +14,10 @@ pub(crate) use chunks::Chunks;
 pub(crate) use map::SortedMap;
 pub(crate) use set::SortedSet;
 pub(crate) use sort::Sort;
+
+/// Appends an item unless the list has it.
+pub(crate) fn push_new<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
+    }
+}

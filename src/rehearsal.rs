@@ -17,6 +17,7 @@ mod compat;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;
+pub(crate) mod handover;
 pub(crate) mod inspection;
 pub(crate) mod log;
 pub mod narration;
@@ -32,6 +33,7 @@ mod steps;
 pub(crate) mod subject;
 pub(crate) mod transcript;
 pub mod typed;
+mod verdict;
 mod watch;
 
 use std::sync::Arc;
@@ -40,11 +42,12 @@ use crate::compact::Sort;
 use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::why::Chain;
-use crate::insight::why::page::{Paged, of_page};
+use crate::rehearsal::goals::Losses;
+use crate::rehearsal::handover::{Harm, Risk, State};
+use crate::rehearsal::verdict::Recovery;
 use crate::sim::Simulation;
-use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;
-
+use crate::sim::config::{Config, Peer};
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordState;
 use crate::sim::time::{SimSpan, SimTime};
@@ -146,7 +149,7 @@ pub enum Verdict {
 /// How a rehearsal is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// The deadline passed.
+    /// The deadline passed, or the operator destroyed or skipped records.
     TooLate,
     /// The operator gave up.
     GaveUp,
@@ -175,6 +178,15 @@ pub struct Rehearsal {
     steps: Vec<Progress>,
     goals: Vec<Watch>,
     exemptions: Exemptions,
+    /// The cluster just before the incident, and at the verdict. `None` without goals.
+    healthy: Option<Arc<State>>,
+    final_state: Option<Arc<State>>,
+    /// The risks to records that the solution or a step takes.
+    allowed: Vec<Risk>,
+    /// The acknowledged records that the operator has deleted without need.
+    deleted: u64,
+    /// The hosts that paged or suffered before the operator's first change.
+    victims: Vec<Peer>,
     /// The number of command log entries that have been evaluated.
     taken: usize,
     /// Records that were acknowledged later than the objective allows.
@@ -182,6 +194,8 @@ pub struct Rehearsal {
     /// The causal chain of the first page that has one, for the debrief.
     chains: Vec<Chain>,
     verdict: Verdict,
+    /// Set once all goals have held for long enough.
+    recovery: Option<Recovery>,
     /// The time of the last sample.
     now: SimTime,
 }
@@ -220,10 +234,16 @@ impl Rehearsal {
             steps,
             goals,
             exemptions: Exemptions::new(playbook),
+            healthy: None,
+            final_state: None,
+            allowed: Vec::new(),
+            deleted: 0,
+            victims: Vec::new(),
             taken: 0,
             late: 0,
             chains: Vec::new(),
             verdict: Verdict::UnderWay,
+            recovery: None,
             now: SimTime::ZERO,
         }
     }
@@ -276,17 +296,32 @@ impl Rehearsal {
         simulation: &Simulation,
     ) {
         let now = simulation.now();
-        self.now = now;
+        let previous = std::mem::replace(&mut self.now, now);
         let pages = self.pages.len();
-        self.sample_alerts(insight, now);
+        let given = attempt.log.entries();
+        let given = &given[..given.partition_point(|it| it.at < now)];
+        let is_last_healthy =
+            now < self.playbook.begins && self.playbook.begins <= now + self.config.sample;
+        if self.healthy.is_none()
+            || (is_last_healthy && given.iter().all(|it| it.kind != Kind::Change))
+        {
+            self.set_healthy(simulation, insight);
+        }
+        self.sample_alerts(insight, previous);
+        if pages < self.pages.len()
+            && given
+                .iter()
+                .all(|it| it.kind != Kind::Change || it.team().is_some())
+        {
+            self.add_victims(pages, insight, simulation);
+        }
         if self.chains.is_empty() && self.verdict == Verdict::UnderWay {
             let mut new = self.pages[pages..].iter();
             let chain = new.find_map(|page| self.explain_page(page, attempt, insight, simulation));
             self.chains.extend(chain);
         }
         let firing = self.firing();
-        let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
-        let entries = &entries[..entries.partition_point(|it| it.at < now)];
+        let entries = given.get(self.taken..).unwrap_or_default();
         self.taken += entries.len();
         // An escalation counts from the reply, or its step would reveal early that it is right.
         let past = attempt.log.until(now).iter();
@@ -309,30 +344,19 @@ impl Rehearsal {
             });
             self.steps[index].sample(step, is_unblocked, &sample);
         }
-        let state_now = (sample.has_begun, firing.as_slice());
+        let harms = self.losses(given, simulation, insight);
+        self.deleted = harms.iter().map(Harm::deleted).sum();
+        let losses = Losses {
+            deleted: self.deleted,
+            may_skip: self
+                .config
+                .group_indices()
+                .map(|it| self.allows(Risk::Skipped(it)))
+                .collect(),
+        };
         self.exemptions
-            .sample(&mut self.goals, (insight, simulation), state_now);
-        self.verdict = self.verdict_after(entries);
-        if self.verdict == Verdict::UnderWay {
-            self.verdict = self.judged(now);
-        }
-    }
-
-    /// Decides the verdict at the end of the run, if it is still open.
-    pub(crate) fn conclude(&mut self, entries: &[Entry], now: SimTime) {
-        self.verdict = self.verdict_after(entries);
-        if self.verdict != Verdict::UnderWay || self.playbook.victory.is_empty() {
-            return;
-        }
-        let late = Verdict::Lost {
-            at: now,
-            how: Loss::TooLate,
-        };
-        // Meeting the goals without any page counts as a win: the incident was prevented.
-        self.verdict = match self.all_reached(now) {
-            Some(since) if self.pages.is_empty() => Verdict::Won { since, at: now },
-            _ => late,
-        };
+            .sample(&mut self.goals, simulation, &sample, &losses);
+        self.decide(entries, &harms, attempt, simulation, insight);
     }
 
     // === Getters ===
@@ -346,18 +370,6 @@ impl Rehearsal {
         let has_begun = self.playbook.alerts.is_empty() && self.playbook.begins <= self.now;
         let page = self.pages.first().map(|page| page.fired);
         page.or(has_begun.then_some(self.playbook.begins))
-    }
-
-    /// The verdict so far. Giving up loses at once, before the next sample.
-    pub(crate) fn verdict_after(&self, entries: &[Entry]) -> Verdict {
-        let gave_up = entries.iter().find(|it| it.kind == Kind::GaveUp);
-        match (self.verdict, gave_up) {
-            (Verdict::UnderWay, Some(entry)) => Verdict::Lost {
-                at: entry.at,
-                how: Loss::GaveUp,
-            },
-            (verdict, _) => verdict,
-        }
     }
 
     /// The state of the alert at this index in the plan.
@@ -385,17 +397,18 @@ impl Rehearsal {
     }
 
     /// Whether a step is shown as done. A change that no step waits for restores the service, so
-    /// it is done only when the goals hold.
+    /// it is done when the goals hold, in whatever way.
     pub(crate) fn is_step_complete(&self, index: usize) -> bool {
         let steps = &self.playbook.steps;
-        let is_won = matches!(self.verdict, Verdict::Won { .. });
+        let is_won = self.recovery.is_some() && !matches!(self.verdict, Verdict::Lost { .. });
         let restores = |step: &PlaybookStep| {
             step.requires_change()
                 && (step.is_optional || steps.iter().all(|it| it.after != Some(index)))
         };
         let is_open =
             !is_won && !self.playbook.victory.is_empty() && steps.get(index).is_some_and(restores);
-        self.step(index).done.is_some() && !is_open
+        let is_restored = is_won && steps.iter().position(restores) == Some(index);
+        is_restored || (self.step(index).done.is_some() && !is_open)
     }
 
     fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {
@@ -459,108 +472,5 @@ impl Rehearsal {
     /// The causal chain from the first page with a known cause to its fault; at most one.
     pub fn chains(&self) -> &[Chain] {
         &self.chains
-    }
-
-    // === Internals ===
-
-    fn explain_page(
-        &self,
-        page: &Page,
-        attempt: &Attempt,
-        insight: &Insight,
-        simulation: &Simulation,
-    ) -> Option<Chain> {
-        let (subjects, since) = page::describe(&self.alerts[page.alert].0, insight, &self.config);
-        let scheduled = attempt.log.entries().iter().flat_map(|it| &it.scheduled);
-        let paged = Paged {
-            alert: &self.playbook.alerts[page.alert].name,
-            subjects,
-            since,
-            begins: self.playbook.begins,
-            operated: scheduled.map(|it| it.at).collect(),
-        };
-        of_page(&paged, simulation, insight)
-    }
-
-    fn firing(&self) -> Vec<bool> {
-        let states = self.alerts.iter();
-        states
-            .map(|(_, state)| matches!(state, AlertState::Firing { .. }))
-            .collect()
-    }
-
-    fn sample_alerts(&mut self, insight: &Insight, now: SimTime) {
-        let plan = &self.playbook;
-        for (index, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
-        {
-            // An alert depends on metrics and events, not on other alerts.
-            watch.sample(insight, (now, &[]));
-            let fires = watch.holds(rule.check.hold, now);
-            *state = match (*state, watch.since()) {
-                (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
-                (AlertState::Firing { .. }, _) => {
-                    let mut pages = self.pages.iter_mut().rev();
-                    if let Some(page) = pages.find(|page| page.alert == index) {
-                        page.resolved = Some(now);
-                    }
-                    AlertState::Resolved { since: now }
-                }
-                (_, Some(_)) if fires => {
-                    // An imported rule may fire all the time, as a watchdog does.
-                    let is_unrelated =
-                        watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
-                    if self.pages.len() < PAGES_MAX && !is_unrelated {
-                        self.pages.push(Page {
-                            alert: index,
-                            fired: now,
-                            resolved: None,
-                        });
-                    }
-                    AlertState::Firing { since: now }
-                }
-                (_, Some(since)) => AlertState::Pending { since },
-                (AlertState::Resolved { since }, None) => AlertState::Resolved { since },
-                (_, None) if self.pages.iter().any(|page| page.alert == index) => {
-                    AlertState::Resolved { since: now }
-                }
-                (_, None) => AlertState::Inactive,
-            };
-        }
-    }
-
-    /// When all goals began to hold, if each has held for long enough. Hold times start no earlier
-    /// than the first page, because goals hold trivially before the incident.
-    fn all_reached(&self, now: SimTime) -> Option<SimTime> {
-        let page = self.pages.first().map(|page| page.fired);
-        let from = page.unwrap_or(self.playbook.begins);
-        let goals = self.goals.iter().zip(&self.playbook.victory);
-        let mut all_since = from;
-        for (watch, goal) in goals {
-            let since = watch.since()?.max(from);
-            if now.since(since) < goal.check.hold {
-                return None;
-            }
-            all_since = all_since.max(since);
-        }
-        Some(all_since)
-    }
-
-    fn judged(&self, now: SimTime) -> Verdict {
-        let plan = &self.playbook;
-        if plan.victory.is_empty() || now < plan.begins {
-            return Verdict::UnderWay;
-        }
-        let first_page = self.pages.first().map(|page| page.fired);
-        let can_be_won = (first_page.is_some() || plan.alerts.is_empty())
-            && plan.twist.as_ref().is_none_or(|it| it.until <= now);
-        let reached = can_be_won.then(|| self.all_reached(now)).flatten();
-        match reached {
-            Some(since) => Verdict::Won { since, at: now },
-            None if self.deadline() <= now && first_page.is_some() => Verdict::Lost {
-                at: now,
-                how: Loss::TooLate,
-            },
-            None => Verdict::UnderWay,
-        }
     }
 }

@@ -12,7 +12,7 @@ use crate::secrets::{Secrets, Syntax, TooMany};
 use crate::text::strings::{escaped, nearest};
 
 pub(crate) use code::is_assignment;
-pub(crate) use placeholder::Variable;
+pub(crate) use placeholder::{Variable, replaced as with_placeholders};
 
 const ENTRIES_MAX: usize = 10_000;
 

@@ -13,7 +13,7 @@ mod files;
 mod filters;
 mod host;
 pub(crate) mod input;
-mod intent;
+pub(crate) mod intent;
 mod machine;
 mod nesting;
 mod options;

@@ -54,7 +54,7 @@ pub struct RunbookOptions {
     /// Allow only real actions, with their delays, or every command.
     #[arg(long, value_name = "MODE", value_enum, default_value = "operator")]
     mode: Mode,
-    /// Also fail for unsupported lines and needless disruptions.
+    /// Also fail for unsupported lines, and for changes that cost points in the handover.
     #[arg(long)]
     strict: bool,
     /// Override the random seed, which also varies the incident.

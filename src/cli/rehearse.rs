@@ -15,18 +15,17 @@ use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
 use crate::app::headless::options::address;
 use crate::app::refuse;
-use crate::app::rehearse::attempts;
 use crate::app::rehearse::record::{self, Record};
 use crate::app::rehearse::{
-    self, Arranged, Detail, Format, Request, Setting, Twists, own_cluster, picker, verify,
+    self, Arranged, Detail, Format, Request, Setting, Twists, attempts, own_cluster, picker, verify,
 };
 use crate::os::{Exit, protect_inputs};
 use crate::rehearsal::Mode;
-
 use crate::report::serve::Exporter;
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::{Source, library, select};
 use crate::tui::{Checklist, Run, Start};
+
 use recorder::Recorder;
 
 /// The bound of random seeds, which keeps them short enough to retype.
@@ -282,7 +281,7 @@ impl Rehearse {
         };
         let was_shown = run.model.debrief.is_some() && !screen.is_plain();
         let exit = rehearse::conclude(&review, was_shown, file, request.format);
-        recorder.into_inner().finish(&run, &review, is_decided);
+        recorder.into_inner().finish(&run, &review);
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),
             // Only a rehearsal that was won has a time of mitigation.

@@ -236,6 +236,24 @@ impl Monitor {
         events
     }
 
+    /// The summaries of a rule's alerts that fire now, the newest first.
+    pub(crate) fn firing_summaries(&self, rule: RuleId) -> Vec<&str> {
+        let firing = self
+            .evaluator
+            .alerts()
+            .filter(|it| it.rule == rule && it.state == State::Firing);
+        let mut labels: SortedSet<_> = firing.map(|it| it.labels.clone()).collect();
+        let fired = self
+            .firings()
+            .rev()
+            .filter(|it| it.rule == rule)
+            .flat_map(|it| &it.alerts);
+        fired
+            .filter(|(own, _)| labels.remove(own))
+            .map(|(_, summary)| summary.as_str())
+            .collect()
+    }
+
     fn note_active(&mut self) {
         let mut all = SortedMap::<RuleId, Active>::new();
         for alert in self.evaluator.alerts() {

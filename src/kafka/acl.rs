@@ -8,7 +8,7 @@ use crate::compact::SortedSet;
 /// The name of the only resource of type `Cluster`.
 pub(crate) const CLUSTER: &str = "kafka-cluster";
 const WILDCARD: &str = "*";
-const ANY_USER: &str = "User:*";
+pub(crate) const ANY_USER: &str = "User:*";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]

@@ -32,6 +32,8 @@ pub(crate) struct Attempt {
     pub(crate) unplayed: Vec<usize>,
     /// Whether the briefing was printed while the incident was being prepared.
     pub(crate) is_briefed: bool,
+    /// Whether a person types the commands, so that a new page ends a `wait`.
+    pub(crate) is_at_prompt: bool,
     pub(crate) replies: Replies,
     /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.
     pub(crate) alias: Option<&'static str>,

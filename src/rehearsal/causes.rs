@@ -1,9 +1,9 @@
 //! The list of causes that `diagnose` offers, in which a custom answer must not stand out.
 
-use crate::compact::SortedMap;
-
 use super::operator::CAUSES;
 use super::playbook::Playbook;
+use crate::compact::SortedMap;
+use crate::text::strings::nearest;
 
 /// They accompany a custom answer that has no decoys. None is simulated, so none can be right.
 const DECOYS: [(&str, &str); 6] = [
@@ -16,6 +16,33 @@ const DECOYS: [(&str, &str); 6] = [
 ];
 
 impl Playbook {
+    /// A warning for each answer that is neither built in nor in `causes`.
+    pub(crate) fn undeclared_causes(&self) -> Vec<String> {
+        let known = CAUSES
+            .iter()
+            .map(|it| it.0)
+            .chain(self.causes.iter().map(|it| it.0.as_str()));
+        let undeclared = self
+            .diagnoses
+            .iter()
+            .filter(|name| known.clone().all(|it| it != *name));
+        undeclared
+            .map(|name| {
+                let is_like = |it: &&str| {
+                    it.split('-')
+                        .any(|word| name.split('-').any(|own| own == word))
+                };
+                let advice = nearest(name, known.clone())
+                    .or_else(|| known.clone().find(is_like))
+                    .map(|it| format!(", or accept `{it}` if it means the same"));
+                format!(
+                    "the cause `{name}` is not built in; declare it in `causes`{}",
+                    advice.unwrap_or_default()
+                )
+            })
+            .collect()
+    }
+
     /// The causes that `diagnose` accepts, sorted by name, with their descriptions. If an answer
     /// has no description, no cause has one.
     pub(crate) fn offered_causes(&self) -> Vec<(&str, &str)> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::command::{self, Names};
 use crate::insight::Insight;
 use crate::insight::expect::spec::{Across, Options};
+use crate::rehearsal::handover::Handover;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 use crate::sim::{Output, Simulation};
@@ -79,6 +80,7 @@ impl Debrief {
             title,
             rehearsal,
             &attempt(actions),
+            &Handover::default(),
             insight,
             simulation,
         )
@@ -115,6 +117,7 @@ impl Playbook {
                 name: it.name.clone(),
                 check: check(&it.sustained),
                 say: it.say.clone(),
+                is_follow_up: false,
             });
             self.alerts = alerts.collect();
         }
@@ -179,7 +182,7 @@ fn step(rule: &StepRule) -> PlaybookStep {
             Requirement::Commands(commands, text) => Task::Commands {
                 text: text.clone(),
                 meanings: Vec::new(),
-                exact: commands.clone(),
+                operations: commands.iter().cloned().map(Into::into).collect(),
             },
             Requirement::State(sustained) => Task::State(check(sustained)),
         }),

@@ -10,6 +10,7 @@ use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::ledger::Account;
 use crate::insight::why::Chain;
+use crate::rehearsal::handover::Handover;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 
@@ -171,6 +172,7 @@ impl Debrief {
         title: &str,
         rehearsal: &Rehearsal,
         attempt: &Attempt,
+        handover: &Handover,
         insight: &Insight,
         simulation: &Simulation,
     ) -> Self {
@@ -188,7 +190,7 @@ impl Debrief {
             budget
         });
         let times = times(rehearsal, entries, verdict);
-        let (score, costs) = grade::score(rehearsal, attempt, budget, now);
+        let (score, costs) = grade::score(rehearsal, attempt, handover, budget, now);
         let config = simulation.config();
         Self {
             format: 1,
@@ -200,7 +202,7 @@ impl Debrief {
                 Verdict::Lost { .. } => "lost",
                 Verdict::UnderWay => "under way",
             },
-            verdict_text: verdict_text(verdict, Clock(None)),
+            verdict_text: verdict_text(verdict, handover, Clock(None)),
             score,
             costs,
             times,
@@ -208,7 +210,7 @@ impl Debrief {
             deeds: entries.iter().map(line_of).collect(),
             requirements: requirements(rehearsal, entries),
             goals: goals(rehearsal),
-            records: records(&account, late),
+            records: records(&account, rehearsal),
             budget,
             faults: config
                 .timeline
@@ -269,7 +271,17 @@ pub(super) fn chain_lines(chain: &Chain, clock: Clock) -> Vec<String> {
     lines.collect()
 }
 
-pub(super) fn verdict_text(verdict: Verdict, clock: Clock) -> String {
+pub(super) fn verdict_text(verdict: Verdict, handover: &Handover, clock: Clock) -> String {
+    if let (
+        Verdict::Lost {
+            at,
+            how: Loss::TooLate,
+        },
+        Some(loss),
+    ) = (verdict, handover.loss())
+    {
+        return format!("Lost at {}: {loss}.", clock.time(at));
+    }
     match verdict {
         Verdict::Won { since, at } => {
             let since = clock.time(since);
@@ -361,15 +373,15 @@ fn goals(rehearsal: &Rehearsal) -> Vec<GoalLine> {
     lines.collect()
 }
 
-fn records(account: &Account, late: u64) -> Records {
+fn records(account: &Account, rehearsal: &Rehearsal) -> Records {
     let tally = &account.tally;
     Records {
         sent: account.sent,
         acknowledged: tally.acknowledged(),
-        lost: tally.acknowledged_lost,
+        lost: tally.acknowledged_lost + rehearsal.deleted,
         abandoned: tally.abandoned_absent,
         duplicated: tally.duplicated,
-        delayed: late,
+        delayed: rehearsal.late,
         refused: tally.refused,
         failed: tally.failed(),
         reordered: tally.reordered,

@@ -4,6 +4,9 @@
 //! A goal that limits lag counts at least the records that the group has really not consumed. A
 //! goal that limits the latency of producers has no value while all of them have exited.
 
+use super::playbook::{Playbook, Predicate};
+use super::steps::Sample;
+use super::watch::Watch;
 use crate::compact::SortedMap;
 use crate::insight::Insight;
 use crate::insight::expect::expectation::Bound;
@@ -11,27 +14,30 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::subject::Subject;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
-use crate::sim::command::tool::ResetTarget;
-use crate::sim::command::{Command, ProducerFault, ResetTo};
+use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::simulation::backlog::Backlog;
 use crate::sim::view::ProcessState;
 
-use super::playbook::{Playbook, Predicate};
-use super::watch::Watch;
-
 /// The metrics of consumer lag that are sums over partitions, and those that are maxima.
 const LAG_SUMS: [&str; 4] = ["kdrill-unread", "kdrill-lag", "lag_sum", "lag"];
 const LAG_MAXIMA: [&str; 2] = ["kdrill-lag-max", "records-lag-max"];
+
+const LOST: &str = "records-lost-acknowledged";
+
+pub(super) struct Losses {
+    /// Acknowledged records that the operator has deleted.
+    pub(super) deleted: u64,
+    /// By group: whether the incident allows it to skip records.
+    pub(super) may_skip: Vec<bool>,
+}
 
 type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
 
 /// The exemptions that apply when a rehearsal's goals are judged.
 #[derive(Clone, Debug)]
 pub(super) struct Exemptions {
-    /// Whether the reference solution skips records.
-    allows_skipping: bool,
     /// The producers that the reference solution stops.
     may_stop: Vec<ProducerIndex>,
     /// Each group's backlog when the operator was called. Records skipped by then are exempt.
@@ -40,39 +46,42 @@ pub(super) struct Exemptions {
 
 impl Exemptions {
     pub(super) fn new(playbook: &Playbook) -> Self {
-        let steps = || playbook.solution.operations.iter().flat_map(|it| &it.steps);
-        let stopped = steps().filter_map(|it| match *it {
+        let steps = playbook.solution.operations.iter().flat_map(|it| &it.steps);
+        let stopped = steps.filter_map(|it| match *it {
             Step::Command(Command::Producer(producer, ProducerFault::Crash)) => Some(producer),
             _ => None,
         });
         Self {
-            allows_skipping: steps().any(skips_records),
             may_stop: stopped.collect(),
             at_call: None,
         }
     }
 
-    /// Evaluates the goals at the current sample. `firing` has the state of each alert.
+    /// Evaluates the goals at the current sample.
     pub(super) fn sample(
         &mut self,
         goals: &mut [Watch],
-        (insight, simulation): (&Insight, &Simulation),
-        (is_called, firing): (bool, &[bool]),
+        simulation: &Simulation,
+        sample: &Sample<'_>,
+        losses: &Losses,
     ) {
+        let insight = sample.insight;
         let mut backlogs = Vec::new();
         if goals
             .iter()
             .any(|it| limited(it.predicate()).iter().any(|it| is_lag(*it)))
         {
-            backlogs = self.backlogs((insight, simulation), is_called);
+            backlogs = self.backlogs(simulation, sample, &losses.may_skip);
         }
         for goal in goals {
             let metrics = limited(goal.predicate());
             let is_limit = !metrics.is_empty();
             let is_void = is_limit && metrics.iter().all(|&it| self.is_silenced(it, insight));
-            goal.sample_with(insight, (simulation.now(), firing), &|metric, value| {
+            goal.sample_with(insight, (sample.now, sample.firing), &|metric, value| {
                 if is_limit && is_lag(metric) {
                     Some(value.max(unconsumed(metric, &backlogs, simulation.config()) as f64))
+                } else if metric.subject == Subject::Ledger && metric.definition().name == LOST {
+                    Some(value + losses.deleted as f64)
                 } else {
                     (!is_void).then_some(value)
                 }
@@ -83,12 +92,13 @@ impl Exemptions {
     /// The backlogs of all groups, without the skipped records that are exempt.
     fn backlogs(
         &mut self,
-        (insight, simulation): (&Insight, &Simulation),
-        is_called: bool,
+        simulation: &Simulation,
+        sample: &Sample<'_>,
+        may_skip: &[bool],
     ) -> Backlogs {
-        let groups = insight.groups().iter();
+        let groups = sample.insight.groups().iter();
         let mut all: Backlogs = groups.map(|it| simulation.backlogs(it)).collect();
-        if is_called && self.at_call.is_none() {
+        if sample.has_begun && self.at_call.is_none() {
             self.at_call = Some(all.clone());
         }
         for (group, backlogs) in all.iter_mut().enumerate() {
@@ -97,7 +107,7 @@ impl Exemptions {
                     .at_call
                     .as_ref()
                     .and_then(|it| it.get(group)?.get(name));
-                let exempt = if self.allows_skipping {
+                let exempt = if may_skip.get(group) == Some(&true) {
                     backlog.skipped
                 } else {
                     before.map_or(0, |it| it.skipped)
@@ -169,21 +179,5 @@ fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
         amounts.into_iter().max().unwrap_or(0)
     } else {
         amounts.into_iter().sum()
-    }
-}
-
-/// Whether a step can make a consumer group skip records.
-fn skips_records(step: &Step) -> bool {
-    let skips = |to| !matches!(to, ResetTo::Earliest | ResetTo::Current);
-    match step {
-        Step::ResetGroups(reset) => !matches!(reset.to, ResetTarget::Position(to) if !skips(to)),
-        Step::Command(Command::ResetOffsets(reset)) => skips(reset.to),
-        Step::Command(
-            Command::DeleteOffsets { .. } | Command::DeleteGroup(_) | Command::DeleteTopic(..),
-        ) => true,
-        Step::Command(Command::SetTopic { changes, .. }) => {
-            changes.iter().any(|it| it.0.starts_with("retention."))
-        }
-        _ => false,
     }
 }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::handover::Impact;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::time::SimTime;
@@ -29,8 +30,10 @@ pub(crate) struct Entry {
     pub(crate) request: Option<Request>,
     /// The whole shell input that the command came from, with secrets masked.
     pub(crate) input: Option<Arc<str>>,
-    /// The settings that it changes, with their earlier values.
-    pub(crate) replaced: Vec<(String, Option<String>)>,
+    /// Empty unless it is a change in a graded rehearsal.
+    pub(crate) impact: Impact,
+    /// The operations of other teams that this command makes needless.
+    pub(crate) takes_over: Vec<Scheduled>,
 }
 
 /// Whether a team was asked about something that it can fix.
@@ -75,7 +78,8 @@ impl Entry {
             completion: None,
             request: None,
             input: None,
-            replaced: Vec::new(),
+            impact: Impact::default(),
+            takes_over: Vec::new(),
         }
     }
 
@@ -87,6 +91,14 @@ impl Entry {
     /// The input as the operator typed it.
     pub(crate) fn quoted(&self) -> &str {
         self.input.as_deref().unwrap_or(&self.line)
+    }
+
+    /// Whether both commands come from one shell input.
+    pub(crate) fn has_input_of(&self, other: &Self) -> bool {
+        self.input
+            .as_ref()
+            .zip(other.input.as_ref())
+            .is_some_and(|(a, b)| Arc::ptr_eq(a, b))
     }
 
     /// The input that repeats this entry alone; `None` if it cannot change the result.
@@ -153,16 +165,20 @@ impl CommandLog {
 
     /// The entries, grouped by shell input or key press.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &[Entry]> {
-        self.entries.chunk_by(|a, b| {
-            a.input
-                .as_ref()
-                .zip(b.input.as_ref())
-                .is_some_and(|(a, b)| Arc::ptr_eq(a, b))
-        })
+        self.entries.chunk_by(Entry::has_input_of)
     }
 
     pub(crate) fn schedule(&self) -> &[Scheduled] {
         &self.schedule
+    }
+
+    /// Whether the operator has made a team's repair before the team did.
+    pub(crate) fn is_taken_over(&self, entry: &Entry) -> bool {
+        entry.team().is_some()
+            && entry
+                .scheduled
+                .first()
+                .is_some_and(|it| !self.schedule.contains(it))
     }
 
     /// Adds an entry after all others with the same time. A full log accepts only changes.
@@ -180,6 +196,7 @@ impl CommandLog {
         if !decides_result && self.entries.len() >= DEEDS_MAX {
             return;
         }
+        self.schedule.retain(|it| !entry.takes_over.contains(it));
         for scheduled in &entry.scheduled {
             let index = self.schedule.partition_point(|it| it.at <= scheduled.at);
             self.schedule.insert(index, scheduled.clone());

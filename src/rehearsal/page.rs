@@ -1,18 +1,111 @@
-//! Finds the producer, group, topic or broker that a rehearsal's firing alert (a page) is about.
+//! Turns a rehearsal's firing alerts into pages, and finds what each is about.
 
+use super::attempt::Attempt;
 use super::playbook::Predicate;
 use super::watch::Watch;
+use super::{AlertState, PAGES_MAX, Page, Rehearsal};
+use crate::compact::push_new;
 use crate::insight::warning::Subject;
+use crate::insight::why::Chain;
+use crate::insight::why::page::{Paged, of_page};
 use crate::insight::{Insight, names};
-use crate::sim::config::Config;
+use crate::sim::Simulation;
+use crate::sim::config::{Config, Peer};
 use crate::sim::time::SimTime;
 
+impl Rehearsal {
+    pub(super) fn explain_page(
+        &self,
+        page: &Page,
+        attempt: &Attempt,
+        insight: &Insight,
+        simulation: &Simulation,
+    ) -> Option<Chain> {
+        let (subjects, since) = describe(&self.alerts[page.alert].0, insight, &self.config);
+        let scheduled = attempt.log.entries().iter().flat_map(|it| &it.scheduled);
+        let paged = Paged {
+            alert: &self.playbook.alerts[page.alert].name,
+            subjects,
+            since,
+            begins: self.playbook.begins,
+            operated: scheduled.map(|it| it.at).collect(),
+        };
+        of_page(&paged, simulation, insight)
+    }
+
+    /// Adds the subjects of the pages from this index on, and the producers with late or failed
+    /// records.
+    pub(super) fn add_victims(&mut self, first: usize, insight: &Insight, simulation: &Simulation) {
+        let subjects = self.pages[first..]
+            .iter()
+            .flat_map(|it| describe(&self.alerts[it.alert].0, insight, &self.config).0);
+        let paged = subjects.filter_map(|it| match it {
+            Subject::Producer(it) => Some(Peer::Producer(it)),
+            Subject::Group(it) => Some(Peer::Group(it)),
+            Subject::Broker(it) => Some(Peer::Broker(it)),
+            _ => None,
+        });
+        let suffering = simulation
+            .exact_producers()
+            .filter(|&it| insight.has_been_late(it) || insight.ledger().of(it).failed() > 0);
+        for host in paged.chain(suffering.map(Peer::Producer)) {
+            push_new(&mut self.victims, host);
+        }
+    }
+
+    pub(super) fn firing(&self) -> Vec<bool> {
+        let states = self.alerts.iter();
+        states
+            .map(|(_, state)| matches!(state, AlertState::Firing { .. }))
+            .collect()
+    }
+
+    /// `previous` is the time of the sample before.
+    pub(super) fn sample_alerts(&mut self, insight: &Insight, previous: SimTime) {
+        let now = self.now;
+        let plan = &self.playbook;
+        for (index, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
+        {
+            // An alert depends on metrics and events, not on other alerts.
+            watch.sample(insight, (now, &[]));
+            let fires = watch.holds(rule.check.hold, now);
+            let starts = fires && !matches!(state, AlertState::Firing { .. });
+            let is_new = if rule.is_follow_up {
+                !self.pages.is_empty() && (starts || watch.has_new_series(insight, previous))
+            } else {
+                starts
+            };
+            // An imported rule may fire all the time, as a watchdog does.
+            let is_unrelated = watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
+            if is_new && !is_unrelated && self.pages.len() < PAGES_MAX {
+                self.pages.push(Page {
+                    alert: index,
+                    fired: now,
+                    resolved: None,
+                });
+            }
+            *state = match (*state, watch.since()) {
+                (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
+                (AlertState::Firing { .. }, _) => {
+                    for page in self.pages.iter_mut().filter(|page| page.alert == index) {
+                        page.resolved.get_or_insert(now);
+                    }
+                    AlertState::Resolved { since: now }
+                }
+                (_, Some(_)) if fires => AlertState::Firing { since: now },
+                (_, Some(since)) => AlertState::Pending { since },
+                (AlertState::Resolved { since }, None) => AlertState::Resolved { since },
+                (_, None) if self.pages.iter().any(|page| page.alert == index) => {
+                    AlertState::Resolved { since: now }
+                }
+                (_, None) => AlertState::Inactive,
+            };
+        }
+    }
+}
+
 /// The subjects of an alert that has just fired, and since when its condition has held.
-pub(super) fn describe(
-    watch: &Watch,
-    insight: &Insight,
-    config: &Config,
-) -> (Vec<Subject>, SimTime) {
+fn describe(watch: &Watch, insight: &Insight, config: &Config) -> (Vec<Subject>, SimTime) {
     let since = watch.since().unwrap_or_default();
     match *watch.predicate() {
         Predicate::Rule(rule) => {

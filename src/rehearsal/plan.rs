@@ -1,14 +1,14 @@
 //! [`Plan`]: the public summary of a rehearsal's alerts, steps and goals, for library users.
 //! Rehearsals themselves run on the private playbook.
 
+use super::playbook::{Check, Opening, Playbook, PlaybookStep, Predicate, Task};
+use super::script::ScriptLine;
 use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::Options;
 use crate::insight::metrics::metric::Metric;
 use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::time::{SimSpan, SimTime};
-
-use super::playbook::{Check, Opening, Playbook, PlaybookStep, Predicate, Task};
-use super::script::ScriptLine;
 
 /// The parts of a scenario that make it a rehearsal.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -189,9 +189,16 @@ fn step_rule(step: &PlaybookStep) -> StepRule {
         },
         say: step.say.clone(),
         require: step.require.as_ref().map(|it| match it {
-            Task::Commands { text, exact, .. } => {
-                Requirement::Commands(exact.clone(), text.clone())
-            }
+            Task::Commands {
+                text, operations, ..
+            } => Requirement::Commands(
+                operations
+                    .iter()
+                    .filter_map(Operation::command)
+                    .cloned()
+                    .collect(),
+                text.clone(),
+            ),
             Task::State(check) => Requirement::State(sustained(check)),
         }),
         before: step.before,

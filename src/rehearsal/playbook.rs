@@ -1,18 +1,16 @@
 //! The playbook: the full specification of an incident rehearsal, with its alerts, steps, goals,
 //! escalations and reference solution. [`Plan`](super::plan::Plan) is its public summary.
 
+use super::plan::{Objective, Secrecy};
+use super::script::ScriptLine;
+use super::subject::Subject;
 use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::monitor::RuleId;
-use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::command::operation::{Operation, Step, Verb};
 use crate::sim::time::{SimSpan, SimTime};
-
-use super::plan::{Objective, Secrecy};
-use super::script::ScriptLine;
-use super::subject::Subject;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Playbook {
@@ -39,6 +37,8 @@ pub(crate) struct Playbook {
     /// The author's own causes, right or wrong, with their descriptions.
     pub(crate) causes: Vec<(String, String)>,
     pub(crate) escalations: Vec<Escalation>,
+    /// The steps of the timeline that are no part of the incident.
+    pub(crate) routine: Vec<Step>,
     pub(crate) solution: Script,
     /// A common fix that does not work.
     pub(crate) trap: Script,
@@ -57,9 +57,27 @@ pub(crate) struct Twist {
 }
 
 impl Playbook {
-    /// Whether this is a game in which the right response changes nothing.
-    pub(crate) const fn needs_no_change(&self) -> bool {
-        self.twist.is_some() && self.solution.changes.is_empty()
+    /// The steps of the solution, and of the commands that the playbook requires.
+    pub(crate) fn prescribed(&self) -> impl Iterator<Item = &Step> {
+        let required = self.steps.iter().flat_map(|it| match &it.require {
+            Some(Task::Commands { operations, .. }) => &operations[..],
+            _ => &[],
+        });
+        self.solution
+            .operations
+            .iter()
+            .chain(required)
+            .flat_map(|it| &it.steps)
+    }
+
+    /// Whether the solution or a step has a command with this meaning.
+    pub(crate) fn calls_for(&self, typed: &Meaning) -> bool {
+        let required = self.steps.iter().flat_map(PlaybookStep::required);
+        self.solution
+            .meanings
+            .iter()
+            .chain(required)
+            .any(|it| it.is_met_by(typed))
     }
 
     /// The conditions of the goals and steps, which decide the verdict and the score.
@@ -83,7 +101,8 @@ pub(crate) struct Script {
     pub(crate) lines: Vec<ScriptLine>,
     pub(crate) meanings: Vec<Meaning>,
     pub(crate) operations: Vec<Operation>,
-    /// The index of each line that changes something, with the team if it is an escalation.
+    /// The index of each line of the fix, with the team if it is an escalation. An escalation that
+    /// follows a change at the same time only hands over what is left, and is not listed.
     pub(crate) changes: Vec<(usize, Option<&'static str>)>,
 }
 
@@ -119,6 +138,8 @@ pub(crate) struct Alert {
     pub(crate) name: String,
     pub(crate) check: Check,
     pub(crate) say: String,
+    /// Whether it pages only after the first page, and then for each further series that fires.
+    pub(crate) is_follow_up: bool,
 }
 
 /// A `[[victory]]` table: one goal that must be met to win.
@@ -161,7 +182,7 @@ pub(crate) enum Task {
         /// Any command that meets one of these.
         meanings: Vec<Meaning>,
         /// Or exactly one of these, even if it finds nothing to do.
-        exact: Vec<Command>,
+        operations: Vec<Operation>,
     },
     State(Check),
 }

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::insight::comparison::{Change, Measure, Summary, changes};
 use crate::insight::expect::judge::quantity;
+use crate::rehearsal::handover::Handover;
 use crate::sim::command::operation::Verb;
 use crate::text::number;
 
@@ -40,6 +41,7 @@ pub struct Review {
     pub(crate) steps: Vec<StepLine>,
     /// Anything unfinished, changed or stopped at the end.
     pub(crate) left_behind: Vec<String>,
+    pub(crate) handover: Handover,
     /// Bad records that the error budget does not count.
     pub(crate) unavoidable: u64,
     /// The command that opens the same variant.
@@ -239,10 +241,11 @@ impl Review {
         debrief: Debrief,
         rehearsal: &Rehearsal,
         attempt: &Attempt,
+        handover: Handover,
         clock: Clock,
     ) -> Self {
         let is_operator = attempt.mode == Mode::Operator && !attempt.is_unscored;
-        let mistakes = grade::findings(rehearsal, attempt).into_iter();
+        let mistakes = grade::findings(rehearsal, attempt, &handover).into_iter();
         Self {
             mode: if is_operator { "operator" } else { "practice" },
             is_scored: !attempt.is_unscored,
@@ -257,7 +260,7 @@ impl Review {
             inputs: inputs(attempt),
             failures: attempt.failures.clone().unwrap_or_default(),
             steps: step_lines(rehearsal, attempt),
-            left_behind: Vec::new(),
+            left_behind: handover.left_behind(),
             unavoidable: rehearsal.playbook.unavoidable,
             replay: None,
             twist: rehearsal.playbook.twist.clone(),
@@ -272,6 +275,7 @@ impl Review {
                 clock,
                 verdict: debrief::verdict_text(
                     rehearsal.verdict_after(attempt.log.entries()),
+                    &handover,
                     clock,
                 ),
                 faults: debrief.faults.clone(),
@@ -289,6 +293,7 @@ impl Review {
                     .collect(),
             },
             debrief,
+            handover,
         }
     }
 
@@ -297,12 +302,14 @@ impl Review {
         debrief::sorted_json(self)
     }
 
-    /// The Markdown of the basic debrief, with the inputs, faults and failures of the review.
+    /// The Markdown of the basic debrief, with the inputs, faults, handover and failures of the
+    /// review.
     pub(crate) fn basic_markdown(self) -> String {
         let mut debrief = self.debrief;
         debrief.deeds = self.inputs;
         debrief.faults = self.wording.faults;
         let mut page = debrief::page::Page::of(&debrief, None);
+        page.handover(&self.handover);
         page.failures(&self.failures);
         page.markdown()
     }

@@ -1,15 +1,14 @@
 //! Opens, completes and times out the steps of a rehearsal's playbook at each sample.
 
-use crate::insight::Insight;
-use crate::sim::command::operation::Step;
-use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::{BrokerFault, Command};
-use crate::sim::time::SimTime;
-
 use super::log::{Entry, Kind, Request};
 use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
 use super::{StepState, inspection};
+use crate::insight::Insight;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::time::SimTime;
 
 /// The running state of one step.
 #[derive(Clone, Debug)]
@@ -57,9 +56,12 @@ impl Progress {
         state.done = match &step.require {
             None => state.opened,
             Some(Task::Commands {
-                meanings, exact, ..
+                meanings,
+                operations,
+                ..
             }) => {
-                let completes = |it: &&&Entry| meets(it, meanings).is_some() || has_any(it, exact);
+                let completes =
+                    |it: &&&Entry| meets(it, meanings).is_some() || has_any(it, operations);
                 sample.entries.iter().find(completes).map(|it| it.at)
             }
             // A condition has to hold after the step has opened.
@@ -89,11 +91,12 @@ pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
     index.filter(|_| entry.request != Some(Request::Misdirected))
 }
 
-fn has_any(entry: &Entry, commands: &[Command]) -> bool {
+fn has_any(entry: &Entry, operations: &[Operation]) -> bool {
+    let commands: Vec<_> = operations.iter().filter_map(Operation::command).collect();
     let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
     steps.any(|step| match *step {
-        Step::Command(ref command) => commands.contains(command),
-        Step::Restart(broker) => commands.contains(&Command::Broker(broker, BrokerFault::Stop)),
+        Step::Command(ref command) => commands.contains(&command),
+        Step::Restart(broker) => commands.contains(&&Command::Broker(broker, BrokerFault::Stop)),
         _ => false,
     })
 }

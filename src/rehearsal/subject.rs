@@ -1,13 +1,15 @@
 //! Resolves the subject of a rehearsal's `escalate` command: a broker, rack, client or principal.
 
+use super::handover::topics_of;
 use crate::command::{self, CommandProblem, Names};
+use crate::insight::names;
 use crate::sim::config::environment::{ClientIndex, Environment};
-use crate::sim::config::{Config, Peer};
+use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::text::pattern::is_in;
 
 /// Words that are ignored around a subject.
 const FILLER: &str = "about at broker client consumer for group host node of on please pod \
-    principal producer re regarding service team the to user with";
+    principal producer re regarding service team the to topic user volume with zone";
 const EXAMPLES: &str =
     "name one broker, rack, client or principal: `broker ID`, `rack NAME`, `CLIENT` or `User:NAME`";
 
@@ -21,7 +23,11 @@ pub(crate) struct Subject {
 impl Subject {
     /// Whether both have a broker or client in common.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
-        self.hosts.iter().any(|it| other.hosts.contains(it))
+        self.includes_any(&other.hosts)
+    }
+
+    pub(crate) fn includes_any(&self, hosts: &[Peer]) -> bool {
+        self.hosts.iter().any(|it| hosts.contains(it))
     }
 }
 
@@ -76,30 +82,67 @@ impl Directory<'_> {
 
     fn find(&self, word: &str) -> Option<Subject> {
         let (name, hosts) = match word.split_once(':') {
-            Some((kind, rack)) if kind.eq_ignore_ascii_case("rack") => {
-                let mut brokers = self.names.rack(rack)?.to_vec();
-                brokers.retain(|it| matches!(it, Peer::Broker(_)));
-                (format!("rack {rack}"), brokers)
-            }
+            Some((kind, rack)) if kind.eq_ignore_ascii_case("rack") => self.rack(rack)?,
             Some((kind, user)) if kind.eq_ignore_ascii_case("user") => self.principal(user),
-            _ => self.host(word).unwrap_or_else(|| self.principal(word)),
+            _ => self
+                .host(word)
+                .or_else(|| self.rack(word))
+                .or_else(|| self.users(word))
+                .unwrap_or_else(|| self.principal(word)),
         };
         (!hosts.is_empty()).then_some(Subject { name, hosts })
     }
 
-    /// A broker or client, by its name or that of its host, pod or deployment.
+    fn rack(&self, name: &str) -> Option<(String, Vec<Peer>)> {
+        let mut brokers = self.names.rack(name)?.to_vec();
+        brokers.retain(|it| matches!(it, Peer::Broker(_)));
+        Some((format!("rack {name}"), brokers))
+    }
+
+    /// The clients that have this `client.id` or `transactional.id`, or use this topic.
+    fn users(&self, word: &str) -> Option<(String, Vec<Peer>)> {
+        let config = self.config;
+        let name = word.trim_start_matches("topic/");
+        let has_id = |client: &ClientConfig| {
+            client.client_id() == name || client.transactional_id() == Some(name)
+        };
+        let clients = config
+            .producer_indices()
+            .map(Peer::Producer)
+            .chain(config.group_indices().map(Peer::Group));
+        let hosts: Vec<_> = clients
+            .filter(|&host| {
+                matches!(host, Peer::Producer(it) if has_id(&config.producers[it.index()].client))
+                    || topics_of(host, config)
+                        .iter()
+                        .any(|&it| [name, names::service(name)].contains(&config.topic_name(it)))
+            })
+            .collect();
+        (!hosts.is_empty()).then(|| (name.to_owned(), hosts))
+    }
+
+    /// A broker or client, by its name or that of its host, pod, node, volume or deployment.
     fn host(&self, word: &str) -> Option<(String, Vec<Peer>)> {
         let bare = match word.split_once('/') {
-            Some((kind, name)) if is_in(kind, "pod pods po deploy deployment") => name,
+            Some((kind, name))
+                if is_in(
+                    kind,
+                    "pod pods po deploy deployment deployment.apps node pvc secret",
+                ) =>
+            {
+                name
+            }
             _ => word,
         };
         let short = bare.split(['.', ':']).next().unwrap_or(bare);
         let alias = self.aliases.iter().find(|it| it.0 == bare || it.0 == short);
         let name = alias.map_or(bare, |it| &it.1);
-        let id = ["broker", "kafka"].iter().find_map(|stem| {
-            let id = short.strip_prefix(stem)?.trim_start_matches('-');
-            self.names.broker(id).map(|_| id)
-        });
+        let id = ["broker", "kafka", "node", "data-kafka"]
+            .iter()
+            .find_map(|stem| {
+                let id = short.strip_prefix(stem)?.trim_start_matches('-');
+                self.names.broker(id).map(|_| id)
+            });
         // Kubernetes adds suffixes to the name of a client.
         let stems = name.rmatch_indices('-').map(|(at, _)| &name[..at]);
         let stems = stems.filter(|it| self.names.broker(it).is_none());

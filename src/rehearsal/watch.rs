@@ -166,6 +166,16 @@ impl Watch {
             .flat_map(|(metrics, _)| metrics)
     }
 
+    /// Whether a series of its Prometheus rule has started firing after this time.
+    pub(super) fn has_new_series(&self, insight: &Insight, after: SimTime) -> bool {
+        let mut recent = insight
+            .monitor()
+            .firings()
+            .rev()
+            .take_while(|it| after < it.at);
+        recent.any(|it| *self.predicate == Predicate::Rule(it.rule))
+    }
+
     /// Whether it follows a Prometheus rule.
     pub(super) fn is_rule(&self) -> bool {
         matches!(*self.predicate, Predicate::Rule(_))

@@ -12,8 +12,8 @@ use crate::text::pattern::{compiled, pattern};
 static HOLE: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
         r"(?x) <<
-        | < [A-Za-z] (?: [A-Za-z0-9_\x20.,:/|-]{0,60} [A-Za-z0-9_] )? >
-        | \{\{ \x20* [A-Za-z] [A-Za-z0-9_.-]* \x20* \}\}
+        | < [\p{L}0-9_] (?: [^<>\n;&$`\x22]{0,80} [^<>\s;&$`\x22|] )? >
+        | \{\{ \x20* [A-Za-z] [A-Za-z0-9_.-]* (?: \x20* [-+*/] \x20* \w+ )* \x20* \}\}
         | \$ [A-Za-z_] [A-Za-z0-9_]*
         | \$\{ [A-Za-z_] [A-Za-z0-9_]* (?: :?[-?=] (?: [^{}] | \{ [^{}]* \} )* )? \}",
     )
@@ -87,7 +87,9 @@ fn placeholder(hole: &str) -> Option<&str> {
     let name = hole.trim_matches(['<', '>', '{', '}', ' ']);
     // These belong to the Go templates of kubectl and docker.
     let is_template = hole.starts_with('{') && ["end", "else"].contains(&name);
-    (!name.is_empty() && !hole.starts_with('$') && !is_template).then_some(name)
+    // `sort <in 2>err` has two redirections, and `a<5 or b>7` two comparisons.
+    let is_shell = pattern!(r"[^-+*/x ] +[12]$|^[0-9.]+($| (and|or|unless) )").is_match(name);
+    (!name.is_empty() && !is_shell && !hole.starts_with('$') && !is_template).then_some(name)
 }
 
 fn variable(hole: &str) -> Option<&str> {
@@ -141,6 +143,6 @@ pub(super) fn fill(
 }
 
 /// Replaces every placeholder with `text`.
-pub(super) fn replaced(input: &str, text: &str) -> String {
+pub(crate) fn replaced(input: &str, text: &str) -> String {
     substituted(input, |_, hole| placeholder(hole).map(|_| text.to_owned()))
 }

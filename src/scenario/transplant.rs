@@ -5,6 +5,7 @@
 //! victims: the host's affected clients, topic and brokers. The caller runs it to check that it can
 //! be won.
 
+mod decoys;
 mod focus;
 mod game;
 mod generated;
@@ -60,6 +61,11 @@ pub(crate) fn changes_host(set: &str) -> bool {
     !LISTS.contains(&key)
         && !["rehearsal", "expect"].contains(&key)
         && !set.starts_with("scenario.duration")
+}
+
+/// Whether an incident has a `[portable]` table.
+pub(crate) fn is_portable(incident: &Source) -> bool {
+    document(incident).contains_key("portable")
 }
 
 /// An incident with its roles.

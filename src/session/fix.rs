@@ -14,7 +14,7 @@ mod transactions;
 
 use super::Session;
 use super::faults::{Fault, addressed};
-use crate::compact::Sort;
+use crate::compact::{Sort, push_new};
 use crate::insight::triage::{Class, Finding, Symptom, Triage};
 use crate::insight::warning::{Warning, WarningKind};
 use crate::insight::why::Mechanism;
@@ -395,11 +395,5 @@ fn fit_of(remedy: Remedy) -> Fit {
         | Remedy::StopGracefully
         | Remedy::RewindOffsets
         | Remedy::KeepPartitions => |_| {},
-    }
-}
-
-fn push_new<T: PartialEq>(items: &mut Vec<T>, item: T) {
-    if !items.contains(&item) {
-        items.push(item);
     }
 }

@@ -2,11 +2,13 @@
 //! delays, and implements the `wait` and `diagnose` commands.
 
 mod escalate;
-mod left_behind;
+mod handover;
 mod progress;
 
 use std::sync::Arc;
 
+use super::Session;
+use super::until::Stride;
 use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::show_duration;
 use crate::command::{self, CommandProblem, Problem};
@@ -16,7 +18,7 @@ use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::operator::{STOP_TIMEOUT, TEAMS};
-use crate::rehearsal::{Loss, Mode, Verdict};
+use crate::rehearsal::{Loss, Mode, Rehearsal, Verdict};
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::{BrokerFault, Command};
@@ -25,9 +27,6 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::strings::{append, escaped, listed, nearest};
-
-use super::Session;
-use super::until::Stride;
 
 /// How often to check whether a foreground tool has exited.
 const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
@@ -93,6 +92,10 @@ impl Session {
         self.spec.attempt.replies = Replies::InConsole;
     }
 
+    pub(crate) const fn attach_prompt(&mut self) {
+        self.spec.attempt.is_at_prompt = true;
+    }
+
     /// Records that the cause has been shown, so that a diagnosis is no longer accepted.
     pub(crate) const fn reveal(&mut self) {
         self.spec.attempt.is_revealed = true;
@@ -128,17 +131,38 @@ impl Session {
         let _stopped = self.advance_until("running the tool", latest, stride, &has_exited);
     }
 
-    /// Advances time by `span`, or until the rehearsal is won or lost.
+    /// Advances time by `span`, or until the verdict. A new page also wakes a person on call.
     pub(super) fn wait(&mut self, span: SimSpan) -> String {
         let from = self.now();
         let verdict = self.verdict();
         let line = format!("wait {}", show_duration(span));
         self.record_read(&line, Meaning::read(Verb::Wait));
         let target = (from + span.min(self.end().since(from))).min(self.end());
-        let is_decided = |it: &Self| it.verdict() != verdict;
+        // A longer input is saved as typed, and so must take the same time in a replay.
+        let is_woken = self.spec.attempt.is_at_prompt
+            && self.is_on_call()
+            && self
+                .command_log()
+                .input
+                .as_ref()
+                .is_some_and(|it| self.is_wait(it));
+        let pages = |it: &Self| it.rehearsal().map_or(0, |it| it.pages().len());
+        let known = pages(self);
+        let is_paged = |it: &Self| is_woken && known < pages(it);
+        let is_reminded = |it: &Self| {
+            is_woken
+                && it
+                    .rehearsal()
+                    .and_then(Rehearsal::reminder)
+                    .is_some_and(|(at, _)| from < at)
+        };
+        let is_decided = |it: &Self| it.verdict() != verdict || is_paged(it) || is_reminded(it);
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
         let mut text = format!("waited until {}", self.clock().time(self.now()));
+        if is_paged(self) {
+            text.push_str(", when a new page arrived");
+        }
         let lists = self.spec.attempt.replies == Replies::InOutput;
         for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {
             let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
@@ -153,16 +177,29 @@ impl Session {
         text
     }
 
-    /// The completion messages of delayed actions so far, with their times.
+    /// The completion messages of delayed actions so far and the reminder of a handover, with their
+    /// times.
     pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, &str)> {
-        let all = self
-            .command_log()
-            .entries()
-            .iter()
-            .filter_map(|it| it.completion.as_ref());
-        let mut due: Vec<_> = all.filter(|it| it.0 <= self.now()).collect();
+        let log = self.command_log();
+        let all = log.entries().iter().filter_map(|entry| {
+            let (at, message) = entry
+                .completion
+                .as_ref()
+                .filter(|(at, _)| *at <= self.now())?;
+            Some((
+                *at,
+                if log.is_taken_over(entry) {
+                    escalate::TAKEN_OVER
+                } else {
+                    message.as_str()
+                },
+            ))
+        });
+        let mut due: Vec<_> = all
+            .chain(self.rehearsal().and_then(Rehearsal::reminder))
+            .collect();
         due.stable_sort_by_key(|it| it.0);
-        due.into_iter().map(|(at, message)| (*at, message.as_str()))
+        due.into_iter()
     }
 
     /// The commands that have not yet taken effect.
@@ -313,7 +350,7 @@ impl Session {
         for meaning in &mut entry.meanings {
             meaning.is_disruptive |= self.interrupts(meaning);
         }
-        entry.replaced = self.settings(operation);
+        self.add_impact(&mut entry, operation);
         let is_delayed = entry.at < done;
         entry.completion = (is_delayed && self.rehearsal.is_some())
             .then(|| (done, format!("finished: {canonical}")));

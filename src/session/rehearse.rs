@@ -9,6 +9,7 @@ use crate::insight::events::release;
 use crate::insight::monitor::and_more;
 use crate::os::interrupt;
 use crate::rehearsal::debrief::{Debrief, Moment};
+use crate::rehearsal::handover::Handover;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Predicate};
 use crate::rehearsal::script::ScriptLine;
@@ -51,6 +52,8 @@ impl Session {
 
     /// Adds the input to the transcript. Of an interrupted one, only the commands that ran count.
     pub(super) fn end_input(&mut self, began: SimTime, text: &str) {
+        // The times of a script replace its waits.
+        let is_wait = self.rehearsal.is_some() && self.is_wait(text);
         let log = &mut self.spec.attempt.log;
         let Some(input) = log.input.take() else {
             return;
@@ -62,9 +65,7 @@ impl Session {
                 .is_some_and(|it| Arc::ptr_eq(it, &input))
         };
         let mut entries = log.entries().iter().rev().filter(is_of_input);
-        // The times of a script replace its waits.
-        let line = prompt::parse(text, &self.names, &[]);
-        let is_wait = matches!(line, Line::Session(SessionCommand::Wait(_)));
+
         if interrupt::check().is_err() {
             let inputs: Vec<_> = entries.rev().filter_map(Entry::as_input).collect();
             for input in inputs {
@@ -78,6 +79,14 @@ impl Session {
                 is_logged,
             });
         }
+    }
+
+    /// Whether an input is a `wait` and nothing else.
+    pub(super) fn is_wait(&self, input: &str) -> bool {
+        matches!(
+            prompt::parse(input, &self.names, &[]),
+            Line::Session(SessionCommand::Wait(_))
+        )
     }
 
     /// Sets the command with which the debrief says to replay the incident.
@@ -103,6 +112,23 @@ impl Session {
         let mut firings = self.insight.monitor().firings().rev();
         let firing = firings.find(|it| it.rule == id && it.at <= at);
         firing.map_or_else(String::new, |it| and_more(&it.alerts[0].1, it.alerts.len()))
+    }
+
+    /// The text of an alert for the series that fire now.
+    pub(crate) fn alert_text(&self, alert: usize) -> String {
+        let summaries = match self
+            .playbook()
+            .alerts
+            .get(alert)
+            .map(|it| &it.check.predicate)
+        {
+            Some(&Predicate::Rule(id)) => self.insight.monitor().firing_summaries(id),
+            _ => Vec::new(),
+        };
+        summaries.first().map_or_else(
+            || self.page_text(alert, self.now()),
+            |it| and_more(it, summaries.len()),
+        )
     }
 
     /// Whether the operator may read a step. On call, a forbidden action would give the cause away.
@@ -135,7 +161,11 @@ impl Session {
 
     /// The debrief of the rehearsal so far; `None` if the scenario is not a rehearsal.
     pub fn debrief(&self) -> Option<Debrief> {
-        self.debrief_with(&|operation| operation.line.clone())
+        self.debrief_of(&self.handover_at_verdict())
+    }
+
+    pub(super) fn debrief_of(&self, handover: &Handover) -> Option<Debrief> {
+        self.debrief_with(handover, &|operation| operation.line.clone())
     }
 
     /// The debrief's faults, with releases described in Kafka's terms.
@@ -148,16 +178,21 @@ impl Session {
                 .find_map(|it| release::words(it, config));
             release.unwrap_or_else(|| operation.line.clone())
         };
-        Some(self.debrief_with(&describe)?.faults)
+        Some(self.debrief_with(&Handover::default(), &describe)?.faults)
     }
 
-    fn debrief_with(&self, describe: &dyn Fn(&Operation) -> String) -> Option<Debrief> {
+    fn debrief_with(
+        &self,
+        handover: &Handover,
+        describe: &dyn Fn(&Operation) -> String,
+    ) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
         let mut debrief = Debrief::new(
             &self.spec.scenario.name,
             &self.spec.scenario.title,
             rehearsal,
             &self.spec.attempt,
+            handover,
             &self.insight,
             &self.simulation,
         );

@@ -182,10 +182,17 @@ impl Session {
     /// [`Session::review`] without the other runs.
     pub(crate) fn quick_review(&self) -> Option<Review> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let mut review = Review::of(self.debrief()?, rehearsal, &self.spec.attempt, self.clock());
+        let handover = self.handover_at_verdict();
+        let mut review = Review::of(
+            self.debrief_of(&handover)?,
+            rehearsal,
+            &self.spec.attempt,
+            handover,
+            self.clock(),
+        );
         review.wording.faults = self.described_faults()?;
         review.focus = self.focus_note();
-        review.left_behind = self.left_behind();
+
         review.replay.clone_from(&self.spec.attempt.replay);
         Some(review)
     }

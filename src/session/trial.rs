@@ -27,9 +27,7 @@ impl Session {
     ) -> Result<Self, Interrupted> {
         let mut trial = Self::open(scenario, Memory::ForwardsOnly);
         trial.set_mode(mode);
-        if !needs_full_analysis(trial.playbook()) {
-            trial.insight.reduce_to_trial();
-        }
+        trial.reduce_to_trial();
         let times = lines.iter().filter_map(|line| match line.when {
             Moment::At(at) => Some(at),
             Moment::AfterPage(_) => None,
@@ -41,6 +39,12 @@ impl Session {
         };
         trial.advance_until("playing", SimTime::NEVER, Stride::Every(sample), &is_due)?;
         Ok(trial)
+    }
+
+    pub(super) fn reduce_to_trial(&mut self) {
+        if !needs_full_analysis(self.playbook()) {
+            self.insight.reduce_to_trial();
+        }
     }
 
     /// Continues a trial without any command. Later pages are left out, unless they could matter.

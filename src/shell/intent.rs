@@ -2,7 +2,7 @@
 //! no meaning. Anything that is not recognized counts as a change.
 
 use super::files::base_name;
-use crate::text::pattern::is_in;
+use crate::text::pattern::{is_in, pattern};
 
 /// Programs that only read, without the suffix `.sh`.
 const READERS: &str = "logs query journalctl dmesg df du iostat vmstat free top htop uptime ps jps \
@@ -10,11 +10,17 @@ const READERS: &str = "logs query journalctl dmesg df du iostat vmstat free top 
     curl cat ls less head tail grep jq kafka-get-offsets kafka-dump-log kafka-log-dirs \
     kafka-console-consumer kafka-broker-api-versions kafka-metadata-shell kafka-jmx";
 /// Programs that read if they have one of [`READ_ACTIONS`]; so do Kafka's other tools.
-const CONTROLLERS: &str = "kubectl oc docker docker-compose podman systemctl service kcat kafkacat";
+const CONTROLLERS: &str = "kubectl oc docker docker-compose podman systemctl service kcat \
+    kafkacat helm gcloud az rpk confluent kafkactl";
 const READ_ACTIONS: &str = "get describe logs events top history status is-active ps inspect stats \
     list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q";
 const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove restart delete \
-    POST PUT PATCH DELETE";
+    POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data";
+
+/// Programs that only transform or print text, unless they edit a file in place.
+const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for";
+/// Words before a command.
+const PREFIXES: &str = "sudo watch time timeout do done if then else fi while until";
 
 /// Whether a command with these words is meant only to read.
 pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
@@ -29,4 +35,36 @@ pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
     // A remote command fails before it is dispatched if its host is unknown.
     let programs = if has("ssh exec") { words.len() } else { 1 };
     !has(CHANGE_ACTIONS) && words.iter().take(programs).any(reads)
+}
+
+/// Whether every command of a whole input is meant only to read.
+pub(crate) fn only_reads(input: &str) -> bool {
+    let joined = input.replace("\\\n", " ");
+    // Quoted text is an argument, unless another shell runs it.
+    let is_nested =
+        pattern!(r"\b(ssh|sh|bash|watch)\s|\$\(|`").is_match(&joined.replace(".sh ", " "));
+    let unquoted =
+        pattern!(r#"'[^']*'|"[^"]*""#).replace_all(&joined, |quoted: &regex::Captures<'_>| {
+            if is_nested {
+                quoted[0].replace(['"', '\''], " ")
+            } else {
+                String::new()
+            }
+        });
+    let code = pattern!(r"\d?>&\d|\d?> */dev/null|(?m)(^|\s)#.*").replace_all(&unquoted, "");
+    // A file that it writes may be the input of a change.
+    !code.contains('>')
+        && code
+            .split(['|', ';', '&', '\n', '(', ')', '`'])
+            .all(|command| {
+                let is_prefix = |word: &&str| {
+                    is_in(word, PREFIXES)
+                        || word.starts_with(|c: char| c == '-' || c.is_ascii_digit())
+                };
+                let words: Vec<_> = command.split_whitespace().skip_while(is_prefix).collect();
+                words
+                    .first()
+                    .is_none_or(|it| is_in(it, FILTERS) && !words.contains(&"-i"))
+                    || is_inspection(&words)
+            })
 }

@@ -302,6 +302,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
+            run.session.attach_prompt();
             let commands = run.session.command_log().schedule().to_vec();
             if run.model.is_at_console() {
                 run.enter(&line, load);

@@ -3,14 +3,14 @@
 
 use serde::Serialize;
 
+use super::attempts::{self, Played};
+use super::{Format, picker};
 use crate::app::print;
 use crate::compact::Sort;
 use crate::os::Exit;
 use crate::scenario::transplant::twist::Twist;
 use crate::text::columns::Columns;
-
-use super::attempts::{self, Played};
-use super::{Format, picker};
+use crate::text::strings::escaped;
 
 /// The stored attempts, oldest first.
 #[derive(Default)]
@@ -83,11 +83,19 @@ impl Record {
                 incident,
             }
         };
-        picker::all(level).map(row).collect()
+        let mut all: Vec<_> = picker::all(level).collect();
+        // A team's own incidents, and those on its cluster, have no level here.
+        for played in self.0.iter().filter(|_| level.is_none()) {
+            if all.iter().all(|(name, _)| *name != played.incident) {
+                all.push((played.incident.clone(), None));
+            }
+        }
+        all.into_iter().map(row).collect()
     }
 }
 
-/// Prints the record of each library incident of `level`.
+/// Prints the record of each library incident of `level`; without one, also of all others that were
+/// played.
 pub(crate) fn list(level: Option<u8>, format: Format) -> Exit {
     let rows = Record::read().rows(level);
     let text = match format {
@@ -102,7 +110,7 @@ fn table(rows: &[Row]) -> String {
     let header = ["INCIDENT", "LEVEL", "PLAYED", "WON", "BEST", "TWISTS WON"];
     let cells = rows.iter().map(|row| {
         [
-            row.incident.clone(),
+            escaped(&row.incident),
             or_dash(row.level.map(u32::from)),
             row.played.to_string(),
             row.won.to_string(),

@@ -216,8 +216,21 @@ impl<'a> Trial<'a> {
     }
 
     fn load(&self, source: &Source) -> Result<Loaded, String> {
-        open_rehearsal_with(source, self.setting.seed, self.setting.set)
-            .map_err(|problems| format!("the combined scenario is invalid\n\n{problems}"))
+        let Setting { seed, set, .. } = self.setting;
+        open_rehearsal_with(source, seed, set).map_err(|rendered| {
+            // The lines of the combined text are in no file of the user's.
+            let overrides = Overrides {
+                seed,
+                set: set.to_vec(),
+                ..Overrides::default()
+            };
+            let problems = scenario::open(source.clone(), &overrides).err();
+            let first = problems
+                .as_ref()
+                .and_then(|it| it.iter().next())
+                .map_or(rendered.as_str(), Problem::title);
+            format!("the combined scenario is invalid: {}", escaped(first))
+        })
     }
 }
 

@@ -1,6 +1,8 @@
 //! `kdrill rehearse --verify`: plays incidents in several settings, in parallel, and reports what
 //! is wrong with them.
 
+mod notes;
+mod reckless;
 mod rows;
 pub(crate) mod twists;
 
@@ -8,16 +10,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::Serialize;
 
+use super::own_cluster::try_arrange;
+use super::{Format, Setting, open_rehearsal_with};
 use crate::app::batch::pool::{self, Pool};
 use crate::app::{print, refuse};
+use crate::compact::SortedSet;
 use crate::os::{Exit, progress};
 use crate::rehearsal::Mode;
 use crate::scenario::Source;
+use crate::scenario::transplant::is_portable;
 use crate::text::strings::{append, escaped, escaped_json};
 use crate::text::wrap::wrapped;
 
-use super::own_cluster::try_arrange;
-use super::{Format, Setting, open_rehearsal_with};
 use rows::Row;
 
 /// The seeds and variants that are played unless the command line chooses one.
@@ -33,6 +37,8 @@ pub(crate) struct Job<'a> {
     pub(crate) setting: Setting<'a>,
     /// Whether runs without a problem get a line each, instead of sharing one.
     pub(crate) is_detailed: bool,
+    /// Whether the command line chose the setting.
+    pub(crate) is_chosen: bool,
 }
 
 /// The result of a [`Job`].
@@ -66,6 +72,7 @@ pub(crate) fn jobs<'a>(
                 name,
                 incident,
                 setting,
+                is_chosen: index == 0,
                 is_detailed: index == 0 && incidents.len() == 1,
             })
     });
@@ -75,11 +82,23 @@ pub(crate) fn jobs<'a>(
 /// Plays the jobs, and prints their results in order.
 pub(crate) fn run(jobs: &[Job<'_>], mode: Mode, format: Format) -> Result<Exit, Exit> {
     let mut helped = Vec::new();
-    let show = |job: &Job<'_>, game: &Game| lines(game, job.is_detailed, &mut helped);
+    let mut noted = SortedSet::new();
+    let show = |job: &Job<'_>, game: &Game| lines(game, job.is_detailed, &mut helped, &mut noted);
     let (games, exit) = play_all(jobs, format, |job| play(job, mode), show)?;
     let sound = games.iter().filter(|it| it.is_sound).count();
     let all = jobs.len();
-    let summary = format!("{sound} of {all} verified.");
+    let skipped = games
+        .iter()
+        .filter(|it| it.is_sound && it.runs.iter().all(Row::is_unfit))
+        .count();
+    let summary = match skipped {
+        0 => format!("{sound} of {all} verified."),
+        _ => format!(
+            "{} of {} verified, and {skipped} skipped.",
+            sound - skipped,
+            all - skipped
+        ),
+    };
     Ok(exit.merge(conclude(sound == all, &summary, ("games", &games), format)))
 }
 
@@ -148,10 +167,13 @@ fn play(job: &Job<'_>, mode: Mode) -> Result<Game, String> {
     let (arranged, runs) = match try_arrange(job.incident, job.setting)? {
         Ok(arranged) => {
             let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
-            let runs = rows::of(&scenario, mode, arranged.trials.is_some());
+            let runs = rows::of(&scenario, mode, arranged.trials.is_some(), job);
             (arranged, runs.map_err(|it| it.to_string())?)
         }
-        Err(why) => (job.incident.clone().into(), vec![Row::unfit(&why)]),
+        Err(why) => (
+            job.incident.clone().into(),
+            vec![Row::unfit(&why, job.is_chosen || is_portable(job.incident))],
+        ),
     };
     let mut arguments = job.setting.arguments(job.name, &arranged);
     if job.setting.is_as_written() && seed.is_none() && set.is_empty() {
@@ -166,18 +188,40 @@ fn play(job: &Job<'_>, mode: Mode) -> Result<Game, String> {
     })
 }
 
-/// `helped` has the advice that is printed already.
-fn lines(game: &Game, is_detailed: bool, helped: &mut Vec<&'static str>) -> String {
+/// `helped` and `noted` have the advice and the notes that are printed already.
+fn lines(
+    game: &Game,
+    is_detailed: bool,
+    helped: &mut Vec<&'static str>,
+    noted: &mut SortedSet<String>,
+) -> String {
     let word = |is_sound| if is_sound { "ok" } else { "FAILED" };
     let arguments = escaped(&game.arguments);
+    let mut notes = |row: &Row| {
+        let mut text = String::new();
+        for note in row.notes.iter().filter(|it| noted.insert((*it).clone())) {
+            append(
+                &mut text,
+                format_args!("          note: {}\n", escaped(note)),
+            );
+        }
+        text
+    };
     if game.is_sound && !is_detailed {
         let results: Vec<_> = game.runs.iter().map(|it| it.result.as_str()).collect();
-        return format!("ok      {arguments}: {}\n", results.join("; "));
+        let word = if game.runs.iter().all(Row::is_unfit) {
+            "skipped"
+        } else {
+            "ok"
+        };
+        let notes: String = game.runs.iter().map(notes).collect();
+        return format!("{word:8}{arguments}: {}\n{notes}", results.join("; "));
     }
     let mut text = format!("{:6}  {arguments}\n", word(game.is_sound));
     for row in &game.runs {
         let word = word(row.problems.is_empty());
         append(&mut text, format_args!("  {word:6}  {}\n", row.result));
+        text += &notes(row);
         for problem in &row.problems {
             append(
                 &mut text,

@@ -10,14 +10,14 @@ use crate::app::refuse;
 use crate::command::{self, Problem, Resembles};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-use crate::rehearsal::Rehearsal;
-use crate::rehearsal::Verdict;
-use crate::rehearsal::grade::needless_disruptions;
-use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment};
+use crate::rehearsal::handover::{Handover, Standing};
+use crate::rehearsal::{Rehearsal, Verdict};
+use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment, with_placeholders};
 use crate::scenario::Loaded;
 use crate::secrets::TooMany;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
+use crate::shell::intent::only_reads;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Time between the commands of one step, unless the pause is shorter.
@@ -46,6 +46,8 @@ pub(super) struct Report {
     pub(super) lines: Vec<Played>,
     /// `None` if the scenario has no victory conditions.
     pub(super) incident: Option<Incident>,
+    /// Empty if the incident is not judged.
+    pub(super) handover: Handover,
     exit_code: u8,
 }
 
@@ -60,6 +62,11 @@ pub(super) struct Played {
     pub(super) message: Option<String>,
     pub(super) output: String,
     pub(super) is_needless_disruption: bool,
+    /// The worst row of the handover that costs this line points.
+    pub(super) mistake: Option<Standing>,
+    /// Whether it is meant to change nothing.
+    #[serde(skip)]
+    only_reads: bool,
     /// For a refused command: an earlier line that was not played, and may be the cause.
     depends_on: Option<usize>,
     /// The command's indices in the command log.
@@ -97,7 +104,8 @@ pub(super) struct Incident {
 impl Report {
     pub(super) fn is_failure(&self, line: &Played) -> bool {
         matches!(line.status, Status::Failed | Status::Outdated)
-            || self.is_strict && (line.status == Status::Unsupported || line.is_needless_disruption)
+            || line.mistake == Some(Standing::LostRecords)
+            || self.is_strict && (line.status == Status::Unsupported || line.mistake.is_some())
     }
 
     pub(super) fn exit(&self) -> Exit {
@@ -151,21 +159,33 @@ pub(super) fn play(
     let start = player.session.now();
     let page = page(&player.session);
     let mut lines = player.play_all(&runbook, options.pause)?;
-    let incident = player
-        .is_judged()
-        .then(|| player.judge(&lines))
-        .transpose()?;
-    let rehearsal = player.session.rehearsal().filter(|_| incident.is_some());
-    let needless = rehearsal.map(|it| needless_disruptions(it, player.session.attempt()));
-    let needless = needless.unwrap_or_default();
-    let secrets = player.session.secrets();
+    if player.is_judged() {
+        player.await_verdict()?;
+    }
+    let handover = player
+        .session
+        .survey()
+        .map(|it| player.session.handover(&it))
+        .unwrap_or_default();
+    interrupt::check()?;
+    let incident = player.is_judged().then(|| player.judge(&lines, &handover));
+    let secrets = player.session.secrets().clone();
     for line in &mut lines {
         // A later command may have shown that an earlier value is a credential.
         let texts = [&mut line.command, &mut line.output].into_iter();
         for text in texts.chain(&mut line.message).chain(&mut line.section) {
             *text = secrets.mask(text);
         }
-        line.is_needless_disruption = needless.iter().any(|it| line.actions.contains(it));
+        let mut rows = handover.rows().iter().filter(|row| {
+            row.standing.points() > 0 && row.entries.iter().any(|it| line.actions.contains(it))
+        });
+        line.mistake = rows.next().map(|it| it.standing);
+        let entries = &player.session.command_log().entries()[line.actions.clone()];
+        line.is_needless_disruption = line.mistake.is_some()
+            && entries
+                .iter()
+                .flat_map(|it| &it.meanings)
+                .any(|it| it.is_disruptive);
     }
     let scenario = player.session.scenario();
     let mut report = Report {
@@ -180,6 +200,7 @@ pub(super) fn play(
         page,
         lines,
         incident,
+        handover,
         exit_code: 0,
     };
     report.exit_code = report.exit().code();
@@ -289,7 +310,7 @@ impl Player {
     }
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
-    fn judge(&mut self, lines: &[Played]) -> Result<Incident, Interrupted> {
+    fn await_verdict(&mut self) -> Result<(), Interrupted> {
         if matches!(self.session.verdict(), Verdict::Won { .. }) {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {
@@ -299,6 +320,11 @@ impl Player {
         }
         self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
         self.session.finish();
+        Ok(())
+    }
+
+    fn judge(&self, lines: &[Played], handover: &Handover) -> Incident {
+        let loss = handover.loss();
         let session = &self.session;
         let deadline = session
             .rehearsal()
@@ -309,6 +335,10 @@ impl Player {
             .flat_map(Rehearsal::unmet_goals);
         let unmet_goals: Vec<_> = unmet.map(str::to_owned).collect();
         let (since, text) = match session.verdict() {
+            _ if loss.is_some() => (
+                None,
+                format!("not resolved: {}", loss.as_deref().unwrap_or_default()),
+            ),
             Verdict::Won { since, .. } if unmet_goals.is_empty() => (
                 Some(since),
                 format!("resolved at {since}; the deadline was {deadline}"),
@@ -323,18 +353,20 @@ impl Player {
             ),
             _ => (None, format!("not resolved by the deadline of {deadline}")),
         };
-        let unsupported = lines.iter().find(|line| line.status == Status::Unsupported);
+        let unsupported = lines
+            .iter()
+            .find(|line| line.status == Status::Unsupported && !line.only_reads);
         let undecided = unsupported
-            .filter(|_| since.is_none())
+            .filter(|_| since.is_none() && loss.is_none())
             .map(|line| format!("line {} is unsupported, and might resolve it", line.line));
-        Ok(Incident {
+        Incident {
             undecided,
             is_resolved: since.is_some(),
             text,
             resolved_seconds: since.map(SimTime::as_seconds),
             deadline_seconds: deadline.as_seconds(),
             unmet_goals,
-        })
+        }
     }
 }
 
@@ -357,29 +389,32 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         message: Some(message),
         output: String::new(),
         is_needless_disruption: false,
+        mistake: None,
+        only_reads: only_reads(&with_placeholders(&command.input, "x")),
         depends_on: None,
         actions: 0..0,
     }
 }
 
 /// Why a command is unsupported whatever its placeholders stand for. It is tried on copies of the
-/// run with two values, each of which also names a broker's host.
+/// run with the names of a broker, a producer and a group.
 fn unsupported(session: &Session, command: &Command) -> Option<String> {
-    let broker = session.names().brokers().next()?;
-    let problem_with = |word: &str| {
-        let mut input = command.input.clone();
-        let value = format!("{word}-{broker}");
-        for name in &command.missing {
-            for (open, close) in [("<", ">"), ("{{", "}}"), ("{{ ", " }}")] {
-                input = input.replace(&format!("{open}{name}{close}"), &value);
-            }
-        }
-        session.clone().run_input(&input).err()
+    let names = session.names();
+    let broker = names.brokers().next()?;
+    let problem_with = |value: &str| {
+        let problem = session
+            .clone()
+            .run_input(&with_placeholders(&command.input, value))
+            .err()?;
+        Some(explained(&problem))
     };
-    let problem = problem_with("placeholder")?;
-    let (status, message) = explained(&problem);
-    message
-        .filter(|_| status == Status::Unsupported && problem_with("replacement") == Some(problem))
+    let problem = problem_with(&format!("placeholder-{broker}"))?;
+    let other = format!("replacement-{broker}");
+    let mut clients = names.producers().take(1).chain(names.groups().take(1));
+    let is_general = problem_with(&other).as_ref() == Some(&problem)
+        && clients.all(|it| problem_with(it).as_ref() == Some(&problem));
+    let (status, message) = problem;
+    message.filter(|_| status == Status::Unsupported && is_general)
 }
 
 /// The latest unsupported line that might have prevented a failure: any, if the cluster's state is
@@ -394,8 +429,9 @@ fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<us
         command::Kind::Failed => is_name && line.command.split(is_gap).any(|word| word == name),
         _ => false,
     };
-    let is_unplayed =
-        |line: &&Played| line.status == Status::Unsupported && line.depends_on.is_none();
+    let is_unplayed = |line: &&Played| {
+        line.status == Status::Unsupported && line.depends_on.is_none() && !line.only_reads
+    };
     let mut unplayed = earlier.iter().filter(is_unplayed);
     Some(unplayed.rfind(might_prevent)?.line)
 }

@@ -4,6 +4,7 @@ use quick_junit::{TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
 use super::play::{Incident, Played, Report, Status};
+use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
@@ -11,7 +12,6 @@ use crate::text::wrap;
 const COLUMNS: usize = 80;
 /// Columns before a command: its line number and its status.
 const MARGIN: usize = 20;
-const NEEDLESS: &str = "needless disruption: resolving the incident does not require it";
 
 pub(super) fn text(report: &Report, shows_output: bool) -> String {
     let start = match &report.page {
@@ -51,6 +51,9 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         for part in line.output.lines().filter(|_| shows_output) {
             append(&mut text, format_args!("      | {}\n", shown(part)));
         }
+    }
+    if report.incident.is_some() {
+        text.extend(["\n", &handover(&report.handover)]);
     }
     let counts = Status::VARIANTS.iter().filter_map(|&status| {
         let count = report.lines.iter().filter(|it| it.status == status).count();
@@ -103,18 +106,36 @@ pub(super) fn junit(report: &Report) -> String {
         } else {
             failure(&one_line(&verdict(incident)))
         };
-        test_case(&name, "the incident is resolved", status)
+        let mut case = test_case(&name, "the incident is resolved", status);
+        case.set_system_out(handover(&report.handover));
+        case
     }));
     document("kdrill runbook", vec![suite])
 }
 
-fn notes(line: &Played) -> Vec<&str> {
-    let needless = line.is_needless_disruption.then_some(NEEDLESS);
-    line.message
-        .as_deref()
-        .into_iter()
-        .chain(needless)
-        .collect()
+fn notes(line: &Played) -> Vec<String> {
+    let mistake = line.mistake.map(|it| {
+        if it.is_needless() {
+            format!("{it}: resolving the incident does not require it")
+        } else {
+            format!("{it}: see the handover")
+        }
+    });
+    line.message.clone().into_iter().chain(mistake).collect()
+}
+
+fn handover(handover: &Handover) -> String {
+    let mut text = "Handover\n".to_owned();
+    if handover.rows().is_empty() {
+        paragraph(&mut text, 2, Handover::EMPTY);
+    }
+    for row in handover.rows() {
+        wrap::labelled(&mut text, "- ", 2..COLUMNS, &shown(&row.cells()[0]));
+        // A command stays on one line, so that it can be copied.
+        row.details()
+            .for_each(|it| append(&mut text, format_args!("    {}\n", shown(&it))));
+    }
+    text
 }
 
 fn verdict(incident: &Incident) -> String {

@@ -45,9 +45,9 @@ impl<'a> Recorder<'a> {
 
     /// Saves the script again, because later input can show that a value is secret, and prints the
     /// messages.
-    pub(super) fn finish(mut self, run: &Run, review: &Review, is_decided: bool) {
+    pub(super) fn finish(mut self, run: &Run, review: &Review) {
         let saved = recording::attempt::save(&run.session, review, self.arguments);
-        if is_decided && !self.is_stored {
+        if !self.is_stored {
             self.add_to_history(review);
         }
         for message in saved.iter().chain(&self.messages) {

@@ -3,22 +3,21 @@
 //! Simplifications: `ClusterId` is derived from the seed; there are three dedicated controllers, if
 //! any, with ids that follow those of the brokers.
 
-use crate::compact::Sort;
-use crate::kafka::transactions_command::pretty_print_table;
-use crate::sim::Simulation;
-use crate::sim::ids::BrokerIndex;
-use crate::sim::view::quorum::{QuorumNode, QuorumView};
-
 use super::common::uuid;
+use super::properties::CONTROLLER_PORT;
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
+use crate::compact::Sort;
+use crate::kafka::transactions_command::pretty_print_table;
+use crate::sim::Simulation;
 use crate::sim::command::Inspection;
+use crate::sim::config::Config;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::view::quorum::{QuorumNode, QuorumView};
 
-/// A controller's port is this number plus its node id.
-const PORT_BASE: u64 = 49_090;
 /// The directory id of a voter in a static quorum.
 const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 
@@ -170,21 +169,26 @@ fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
         ("HighWatermark:", quorum.high_watermark.to_string()),
         ("MaxFollowerLag:", lag.to_string()),
         ("MaxFollowerLagTimeMs:", lag_ms.to_string()),
-        ("CurrentVoters:", listed(&voters)),
-        ("CurrentObservers:", listed(&observers)),
+        ("CurrentVoters:", listed(&voters, simulation.config())),
+        ("CurrentObservers:", listed(&observers, simulation.config())),
     ];
     lines
         .map(|(name, value)| format!("{name:24}{value}\n"))
         .concat()
 }
 
-fn listed(nodes: &[&Node]) -> String {
+fn listed(nodes: &[&Node], config: &Config) -> String {
+    let host = if config.controllers.is_empty() {
+        "controller"
+    } else {
+        "broker"
+    };
     let entries = nodes.iter().map(|node| {
         let id = node.id;
-        let port = PORT_BASE + node.id;
+        let address = format!("{host}-{id}:{CONTROLLER_PORT}");
         match node.status {
             Status::Observer => format!(r#"{{"id": {id}, "directoryId": "{}"}}"#, node.directory),
-            _ => format!(r#"{{"id": {id}, "endpoints": ["CONTROLLER://127.0.0.1:{port}"]}}"#),
+            _ => format!(r#"{{"id": {id}, "endpoints": ["CONTROLLER://{address}"]}}"#),
         }
     });
     format!("[{}]", entries.collect::<Vec<_>>().join(", "))

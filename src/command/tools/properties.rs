@@ -16,7 +16,7 @@ pub(crate) const CLIENT_IP: &str = "10.0.1.1";
 pub(crate) const CLIENT_PORT: u16 = 9092;
 const REPLICATION_PORT: u16 = 9091;
 /// Listeners for further protocols follow the controller's port.
-const CONTROLLER_PORT: u16 = 9093;
+pub(super) const CONTROLLER_PORT: u16 = 9093;
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const INTER_BROKER: &str = "inter.broker.listener.name";
 const ADVERTISED: &str = "advertised.listeners";

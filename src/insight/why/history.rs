@@ -43,6 +43,11 @@ pub(super) struct Applied {
 }
 
 impl Insight {
+    /// The latest applied steps with their times, oldest first.
+    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Step)> {
+        self.history.steps().map(|it| (it.at, &it.step))
+    }
+
     /// The steps that were applied at this time, if they are among the latest.
     pub(crate) fn steps_at(&self, at: SimTime) -> impl Iterator<Item = &Step> {
         self.history

@@ -1,6 +1,7 @@
 //! A rehearsal's debrief as a list of typed lines, which is rendered as Markdown or as plain text
 //! for a terminal.
 
+use crate::rehearsal::handover::Handover;
 use crate::text::columns::Columns;
 use crate::text::strings::{append, escaped};
 
@@ -18,13 +19,17 @@ pub(crate) enum Role {
     Row,
     /// Syntax that only Markdown needs.
     Markup,
+    /// On a terminal, the first cell of a row that is too wide for it, and a further cell.
+    FirstCell,
+    Cell,
 }
 
 impl Role {
     /// The prefix of a line's text in every format.
     pub(crate) const fn mark(self) -> &'static str {
         match self {
-            Self::Item => "- ",
+            Self::Item | Self::FirstCell => "- ",
+            Self::Cell => "    ",
             Self::Link => "  ← ",
             _ => "",
         }
@@ -78,6 +83,31 @@ impl Page {
         }
     }
 
+    /// A table in Markdown, and a list on a terminal.
+    pub(crate) fn handover(&mut self, handover: &Handover) {
+        self.heading("Handover");
+        if handover.rows().is_empty() {
+            return self.paragraph(Handover::EMPTY);
+        }
+        self.push(Role::Markup, format!("|{}|", Handover::COLUMNS.join("|")));
+        self.push(Role::Markup, "|---|---|---|---|");
+        for row in handover.rows() {
+            let cells = row.cells();
+            // In a table, a pipe needs an escape inside code too.
+            let literals = cells.iter().map(|it| {
+                literal(&escaped(it))
+                    .replace("\\|", "|")
+                    .replace('|', "\\|")
+            });
+            self.push(
+                Role::Markup,
+                format!("|{}|", literals.collect::<Vec<_>>().join("|")),
+            );
+            self.push(Role::FirstCell, &cells[0]);
+            row.details().for_each(|it| self.push(Role::Cell, it));
+        }
+    }
+
     /// The lines for a terminal, without their marks.
     pub(crate) fn lines(&self) -> impl Iterator<Item = (Role, String)> {
         self.0.iter().filter_map(|(role, text)| match role {
@@ -103,6 +133,7 @@ impl Page {
                 Role::Text | Role::Item | Role::Link => literal(text),
                 Role::Row => format!("|{text}|"),
                 Role::Code | Role::Markup => text.clone(),
+                Role::FirstCell | Role::Cell => continue,
             };
             append(&mut markdown, format_args!("{}{line}\n", role.mark()));
         }

@@ -84,14 +84,13 @@ impl Page {
 fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     let clock = review.map_or(Clock(None), |it| it.wording.clock);
     if let Some(review) = review {
+        page.handover(&review.handover);
         comparison(review, page);
         review.focus.iter().for_each(|it| page.paragraph(it));
     }
     times(debrief, clock, page);
     goals(debrief, review, clock, page);
-    if let Some(review) = review {
-        list("Left behind", &review.left_behind, page);
-    }
+
     damage(debrief, review.map_or(0, |it| it.unavoidable), page);
     let actions = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
     let actions =

@@ -197,6 +197,12 @@ pub(crate) static ALERT: TableSpec = TableSpec {
            it is inactive, pending, firing or resolved",
     fields: &[
         required("name", Kind::Text, "alert name"),
+        default(
+            "follow-up",
+            Kind::Flag,
+            "false",
+            "the alert pages only after another has, and then for each series that starts firing",
+        ),
         optional(
             "expr",
             Kind::Text,

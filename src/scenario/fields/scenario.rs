@@ -400,5 +400,11 @@ pub(super) static TIMELINE: TableSpec = TableSpec {
             Kind::Command,
             "command to run, as typed at the `:` prompt",
         ),
+        default(
+            "routine",
+            Kind::Flag,
+            "false",
+            "in a rehearsal, the change is harmless and no part of the incident",
+        ),
     ],
 };

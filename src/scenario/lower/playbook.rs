@@ -1,22 +1,20 @@
 //! Parses and validates a rehearsal's playbook from its scenario file: steps, escalations, the
 //! solution and the trap (a tempting but ineffective fix).
 
+use super::rehearsal::check;
+use super::timeline::pointed_at;
+use super::{World, environment};
 use crate::command::{self, CommandProblem, Names, Parsed};
 use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
-use crate::rehearsal::script;
 use crate::rehearsal::subject::{Directory, Subject};
-use crate::rehearsal::{inspection, operator};
+use crate::rehearsal::{inspection, operator, script};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
 use crate::sim::command::operation::meaning::{Meaning, Target};
-use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::command::operation::{Operation, Step, Verb};
 use crate::sim::config::Config;
 use crate::text::strings::nearest;
-
-use super::rehearsal::check;
-use super::timeline::pointed_at;
-use super::{World, environment};
 
 /// The lines of `solution` or `trap`.
 pub(super) fn script(
@@ -43,6 +41,11 @@ pub(super) fn script(
             parse_into(&mut script, it, &names, config)
         });
         let change = script.meanings[known..].iter().find(|it| it.is_change());
+        let follows_change = script
+            .changes
+            .last()
+            .is_some_and(|&(index, team)| team.is_none() && script.lines[index].when == line.when);
+        let change = change.filter(|it| it.team().is_none() || !follows_change);
         script
             .changes
             .extend(change.map(|it| (script.lines.len(), it.team())));
@@ -124,14 +127,14 @@ pub(super) fn steps(
             let mut parsed = commands(world, nodes, &names, context.0);
             let lines = nodes.iter().filter_map(Node::as_text);
             parsed.meanings.extend(lines.flat_map(inspection::of_query));
-            let exact = parsed.operations.iter().filter_map(Operation::command);
+
             nodes
                 .iter()
                 .find_map(Node::as_text)
                 .map(|line| Task::Commands {
                     text: crate::secrets::masked(line),
                     meanings: parsed.meanings,
-                    exact: exact.cloned().collect(),
+                    operations: parsed.operations,
                 })
         };
         check_step(world, &fields, &step_names);
@@ -297,4 +300,17 @@ fn reported<T>(
         world.problem(problem);
     };
     parse(line).map_err(report).ok()
+}
+
+/// The steps of the timeline entries with `routine = true`. Their errors are reported elsewhere.
+pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Step> {
+    let names = Names::planned(config);
+    let marked = root
+        .tables("timeline")
+        .into_iter()
+        .filter(|it| it.flag("routine"));
+    marked
+        .filter_map(|it| command::parse_action(it.text("do")?, &names).ok())
+        .flat_map(|it| it.steps)
+        .collect()
 }

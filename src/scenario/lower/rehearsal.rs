@@ -34,7 +34,7 @@ const FORMS: [(&str, &[&str]); 5] = [
     ("alert", &[]),
 ];
 /// Keys that are allowed with every form of condition.
-const BESIDE: [&str; 3] = ["name", "say", "for"];
+const BESIDE: [&str; 4] = ["name", "say", "for", "follow-up"];
 
 /// The rehearsal's playbook; `None` if the scenario is not a rehearsal. `first` is the time of the
 /// first timeline entry.
@@ -58,6 +58,7 @@ pub(super) fn playbook(
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
         begins: first,
+        routine: playbook::routine(root, config),
         ..Playbook::default()
     };
     if root
@@ -122,6 +123,7 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
             list.push(Alert {
                 name: name.to_owned(),
                 check,
+                is_follow_up: fields.flag("follow-up"),
                 say: fields.text("say").unwrap_or_default().trim().to_owned(),
             });
         }
@@ -135,6 +137,7 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
                 text: rule.expr.split_whitespace().collect::<Vec<_>>().join(" "),
             },
             say: String::new(),
+            is_follow_up: false,
         });
     }
     list

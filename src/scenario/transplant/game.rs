@@ -9,6 +9,9 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 use toml::{Table, Value};
 
+use super::roles::texts;
+use super::twist::{Effect, Twist};
+use super::{Host, Incident, Victims, extend, items, table, tables_mut};
 use crate::command::units::{self, show_duration};
 use crate::compact::Sort;
 use crate::rehearsal::playbook::Playbook;
@@ -17,10 +20,6 @@ use crate::scenario::merged::document;
 use crate::scenario::vary::Draws;
 use crate::scenario::{Loaded, Source};
 use crate::sim::time::{SimSpan, SimTime};
-
-use super::roles::{column, texts};
-use super::twist::{Effect, Twist};
-use super::{Host, Incident, Victims, extend, items, table, tables_mut};
 
 /// The time from the first page to the deadline. In ten minutes, a stalled transaction would end.
 const TIME_LIMIT: SimSpan = SimSpan::from_seconds(540);
@@ -34,8 +33,8 @@ static RULES: LazyLock<Rules> =
 struct Rules {
     /// Every game has this many hints. These come first if an incident has too few.
     general_hints: Vec<String>,
-    /// Topic settings that no game calls for.
-    unsafe_settings: Vec<String>,
+    /// The alerts that every game has, each for all brokers or clients. None gives the first page.
+    alert: Vec<Value>,
     /// Alerts that only one library incident has, with that incident. Each joins half of all games.
     borrowed_alerts: Vec<(String, String)>,
     /// An incident with one of these shares its page already, and borrows no alert.
@@ -72,6 +71,11 @@ impl Incident {
             if draws.below(2) == 0 && !alerts.iter().any(|it| is_lent(&it)) {
                 let owner = document(&Source::Embedded(owner.clone()));
                 alerts.extend(items(&owner, "alert").iter().filter(is_lent).cloned());
+            }
+        }
+        for alert in &RULES.alert {
+            if !alerts.is_empty() && alerts.iter().all(|it| it.get("name") != alert.get("name")) {
+                alerts.push(alert.clone());
             }
         }
         self.document.insert("alert".to_owned(), alerts.into());
@@ -133,10 +137,6 @@ impl Game {
     pub(crate) fn twist_solution(&self) -> Vec<ScriptLine> {
         let lines = self.twist.solution.iter();
         lines.filter_map(|it| parse_line(it, 0).ok()).collect()
-    }
-
-    pub(crate) fn is_twist_alert(&self, name: &str) -> bool {
-        column(&self.twist.adds, "alert", "name").any(|it| it == name)
     }
 
     /// Whether [`Playbook::trap`] is the twist's.
@@ -274,7 +274,9 @@ impl Game {
             moved.push(fix.into());
             let reply =
                 format!("We have nobody available. Ask the {deputy} team, which covers for us.");
-            replace_fix(escalation, &reply);
+            escalation.remove("do");
+            escalation.insert("delay".to_owned(), show_duration(HANDOVER).into());
+            escalation.insert("reply".to_owned(), reply.into());
             let subject = texts(escalation, "about").into_iter().next();
             let request = format!("escalate {deputy} {}", subject.unwrap_or_default());
             lines.push(timed_line(solution.lines[index].when, wait, &request));
@@ -296,10 +298,9 @@ impl Game {
         };
         let commands: Vec<_> = solution.changes.iter().flat_map(commands).collect();
         let at = earlier(page, SimSpan::from_seconds(1));
-        extend(root, "timeline", commands.iter().map(|it| entry(at, it)));
-        for escalation in tables_mut(root, "escalation") {
-            replace_fix(escalation, "That was repaired just before you were paged.");
-        }
+        extend(root, "timeline", commands.iter().map(|it| routine(at, it)));
+        // Without a written reply, each team answers from the state of the cluster.
+        root.insert("escalation".to_owned(), Value::Array(Vec::new()));
         let lines = self.usual_lines(|_| SimSpan::ZERO).into_iter().enumerate();
         let rest = lines.filter(|(index, _)| solution.changes.iter().all(|it| it.0 != *index));
         rest.map(|it| it.1).collect()
@@ -314,21 +315,22 @@ impl Game {
         let mut forbidding = Vec::new();
         let written = items(&self.root, "step").iter().filter_map(Value::as_table);
         for (table, step) in written.zip(&self.playbook().steps) {
+            if step.requires_change() && self.twist.effect == Some(Effect::Repair) {
+                continue;
+            }
             if step.requires_change() {
                 fixes.extend(commands(table, "require"));
             } else if step.needs_command() {
                 inspections.extend(commands(table, "require"));
             }
-            if !step.requires_change() || self.twist.effect != Some(Effect::Repair) {
-                hints.extend_from_slice(&step.hints);
-            }
+            hints.extend_from_slice(&step.hints);
             if !step.forbidden.is_empty() {
                 let mut table = table.clone();
                 table.retain(|key, _| ["say", "forbid"].contains(&key));
                 forbidding.push(table);
             }
         }
-        forbidding.push(self.durability_step(&forbidding));
+
         hints.extend(self.twist.hint.clone());
         // The last hints are the most specific.
         let general = &RULES.general_hints;
@@ -364,36 +366,10 @@ impl Game {
         ];
         steps.into_iter().chain(forbidding).collect()
     }
-
-    /// Forbids the settings that give up durability, unless one of the `own` steps does.
-    fn durability_step(&self, own: &[Table]) -> Table {
-        let own: Vec<_> = own.iter().flat_map(|it| commands(it, "forbid")).collect();
-        let topics = self.variant.config.topics.iter();
-        let topics = topics.filter(|it| it.existing.is_some());
-        let changes = topics.flat_map(|topic| {
-            RULES
-                .unsafe_settings
-                .iter()
-                .map(|it| format!("topic config {} {it}", topic.name))
-        });
-        let changes: Vec<_> = changes.filter(|it| !own.contains(it)).collect();
-        let say = "Do not trade durability for availability.";
-        Table::from_iter([
-            ("say".to_owned(), say.into()),
-            ("forbid".to_owned(), changes.into()),
-        ])
-    }
 }
 
 fn is_team(escalation: &Table, team: &str) -> bool {
     escalation.get("team").and_then(Value::as_str) == Some(team)
-}
-
-/// Makes a team reply soon, and do nothing.
-fn replace_fix(escalation: &mut Table, reply: &str) {
-    escalation.remove("do");
-    escalation.insert("delay".to_owned(), show_duration(HANDOVER).into());
-    escalation.insert("reply".to_owned(), reply.into());
 }
 
 /// The value of a key that takes one command or a list.
@@ -405,9 +381,18 @@ fn commands(table: &Table, key: &str) -> Vec<String> {
 }
 
 /// An entry of `[[timeline]]`.
-pub(super) fn entry(at: SimTime, command: &str) -> Value {
+fn entry(at: SimTime, command: &str) -> Value {
     let values = [("at", shown(at)), ("do", command.to_owned())];
     Table::from_iter(values.map(|(key, it)| (key.to_owned(), it.into()))).into()
+}
+
+/// An entry of `[[timeline]]` that is no fault.
+pub(super) fn routine(at: SimTime, command: &str) -> Value {
+    let mut entry = entry(at, command);
+    if let Value::Table(table) = &mut entry {
+        table.insert("routine".to_owned(), true.into());
+    }
+    entry
 }
 
 fn timed_line(when: Moment, delay: SimSpan, command: &str) -> String {

@@ -36,6 +36,8 @@ pub(crate) struct Twist {
     pub(super) description: String,
     pub(super) hint: Option<String>,
     pub(crate) evidence: Option<Evidence>,
+    /// The alert that pages, if that is the evidence.
+    pub(crate) alert: String,
     /// Whether it applies only where the incident's usual solution fails.
     pub(crate) is_decisive: bool,
     pub(crate) effect: Option<Effect>,
@@ -61,7 +63,7 @@ pub(crate) struct Twist {
 pub(crate) enum Evidence {
     /// Its alert pages.
     Alert,
-    /// `kubectl get events` lists its change by the time of the page.
+    /// `kubectl get events` lists its change.
     Event,
     /// A team replies to the usual request.
     Reply,

@@ -1,15 +1,15 @@
 //! Randomizes a rehearsal for `--variant`: delays the incident, renames added producers, replaces
 //! the briefing, and adds harmless decoy changes.
 
-use toml::{Table, Value, toml};
+use toml::{Table, Value};
 
+use super::decoys::Decoys;
+use super::phrases::{each_text, replaced};
+use super::victims::{Host, Victims};
+use super::{Incident, description, generated, items, table};
 use crate::command::units::{self, show_duration};
 use crate::scenario::vary::Draws;
 use crate::sim::time::{SimSpan, SimTime};
-
-use super::phrases::{each_text, replaced};
-use super::victims::{Host, Victims};
-use super::{Incident, description, extend, game, generated, items, table};
 
 /// The keys whose values are times from the start of the run.
 const TIMES: [&str; 4] = ["at", "start", "when", "duration"];
@@ -17,34 +17,13 @@ const TIMES: [&str; 4] = ["at", "start", "when", "duration"];
 const DELAY_SECONDS: u64 = 60;
 /// The time from which a game is postponed, so that its history does not identify the incident.
 const GAME_BEGINS: SimTime = SimTime::from_seconds(120);
-/// The last harmless change is at most this many seconds before the incident.
-const COINCIDENCE_SECONDS: u64 = 30;
 
 /// The same in every incident, so that it reveals nothing.
 const BRIEFING: &str = "Several teams share and change this cluster. Restore service, and name the \
     cause. Producers need acknowledgements within a second at their usual rate, and groups must \
-    keep up; only a client that causes the incident may be throttled or stopped. Do nothing that \
-    loses or duplicates records, or moves keys. Aim to leave every broker running, in sync and \
-    leading its partitions.";
-
-/// Settings whose change has no noticeable effect, on either client library.
-const PRODUCER_CHANGES: [&str; 3] = [
-    "metadata.max.age.ms=240000",
-    "retry.backoff.ms=150",
-    "reconnect.backoff.ms=80",
-];
-const GROUP_CHANGES: [&str; 3] = [
-    "max.poll.records=400",
-    "fetch.max.wait.ms=400",
-    "max.partition.fetch.bytes=2097152",
-];
-const TOPIC_CHANGES: [&str; 3] = [
-    "segment.bytes=536870912",
-    "segment.ms=86400000",
-    "delete.retention.ms=43200000",
-];
-/// Client ids that get a decoy quota, but never run.
-const ABSENT_CLIENTS: [&str; 4] = ["nightly-export", "reindex", "load-test", "migration"];
+    keep up. A client that causes the incident may be throttled or stopped, unless it is its \
+    topic's only producer. Do not lose or duplicate records, or move keys. Leave every broker in \
+    sync and leading its partitions, or escalate what you cannot repair.";
 
 /// Changes `root`, which has the incident's part of the scenario in the victims' names.
 pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Victims) -> Table {
@@ -71,16 +50,7 @@ pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Vic
     let mut root = root.as_table().cloned().unwrap_or_default();
 
     let begins = incident.loaded.playbook.begins + delay;
-    let mut timeline = items(&root, "timeline").to_vec();
-    timeline.extend(harmless_changes(
-        host,
-        begins.as_seconds() as u64,
-        &mut draws,
-    ));
-    root.insert("timeline".to_owned(), timeline.into());
-    if incident.is_game && host.is_generated() {
-        add_game_decoys(&mut root, incident, (host, victims), begins);
-    }
+    Decoys::new(incident, host, victims, begins).add_to(&mut root, &mut draws);
 
     let mut rehearsal = table(&root, "rehearsal");
     let objective = [("share", "90%"), ("within", "2s")];
@@ -134,83 +104,4 @@ fn postponed_line(line: &str, delay: SimSpan) -> String {
         ["at", time, command] => format!("at {} {command}", postponed(time, delay)),
         _ => line.to_owned(),
     }
-}
-
-/// Adds harmless counterparts of two more faults, each to half of all games: a retired user loses
-/// an ACL, and a small service is deployed. Both happen shortly before `begins`.
-fn add_game_decoys(
-    root: &mut Table,
-    incident: &Incident,
-    (host, victims): (&Host, &Victims),
-    begins: SimTime,
-) {
-    let mut draws = Draws::new(incident.variant, "decoys");
-    let mut time = || {
-        let at = begins.as_seconds() as u64 - 5 - draws.below(COINCIDENCE_SECONDS);
-        (draws.below(2) == 0).then_some(at)
-    };
-    let mut names = generated::spare_names(incident.variant).skip(incident.roles.brings.len());
-    let topics = &host.loaded.config.topics;
-    if let (Some(at), Some(user)) = (time(), names.next()) {
-        let topic = &topics[victims.topic.index()].name;
-        let command = format!(
-            "kafka-acls.sh --remove --force --allow-principal User:{user} --operation Write \
-             --topic {topic}"
-        );
-        let at = SimTime::ZERO + SimSpan::from_seconds(at);
-        extend(root, "timeline", [game::entry(at, &command)]);
-    }
-    if let (Some(at), Some(name)) = (time(), names.next()) {
-        let at = format!("{at}s");
-        let topic = topics[(victims.topic.index() + 1) % topics.len()]
-            .name
-            .as_str();
-        let producer = toml! {
-            name = name
-            start = at
-            load = [{ topic = topic, rate = 3, key = { cycle = 600 }, value = { bytes = 300 } }]
-        };
-        extend(root, "producer", [producer.into()]);
-    }
-}
-
-/// Decoy timeline entries before `begins` (seconds). One is timed to look like the cause.
-fn harmless_changes(host: &Host, begins: u64, draws: &mut Draws) -> Vec<Value> {
-    let config = &host.loaded.config;
-    let mut one_of = |all: &[&str]| {
-        let index = draws.below(all.len() as u64) as usize;
-        all.get(index).map(|it| (*it).to_owned())
-    };
-    let mut change = |command: &str, names: Vec<&str>, settings: &[&str]| {
-        Some(format!(
-            "{command} {} {}",
-            one_of(&names)?,
-            one_of(settings)?
-        ))
-    };
-    let producers = config.producers.iter().map(|it| it.name.as_str());
-    let groups = config.groups.iter().map(|it| it.name.as_str());
-    let topics = config.topics.iter().map(|it| it.name.as_str());
-    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name";
-    let rates = [
-        "--add-config producer_byte_rate=1048576",
-        "--add-config producer_byte_rate=200000",
-    ];
-    let changes = [
-        change("deploy", producers.collect(), &PRODUCER_CHANGES),
-        change("deploy", groups.collect(), &GROUP_CHANGES),
-        change("topic config", topics.collect(), &TOPIC_CHANGES),
-        change(quota, ABSENT_CLIENTS.to_vec(), &rates),
-    ];
-    let mut changes: Vec<String> = changes.into_iter().flatten().collect();
-    let first = draws.below(changes.len() as u64) as usize;
-    changes.rotate_left(first);
-    changes.truncate(3);
-    let entry = |(index, command): (usize, String)| {
-        let range = [COINCIDENCE_SECONDS, begins - 15][usize::from(index > 0)];
-        let at = format!("{}s", begins - 5 - draws.below(range));
-        let values = [("at", at), ("do", command)].map(|(key, it)| (key.to_owned(), it.into()));
-        Table::from_iter(values).into()
-    };
-    changes.into_iter().enumerate().map(entry).collect()
 }

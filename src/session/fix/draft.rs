@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::fmt::Display;
 
-use super::{Fix, Shown, fit_of, push_new};
-use crate::compact::Sort;
+use super::{Fix, Shown, fit_of};
+use crate::compact::{Sort, push_new};
 use crate::insight::triage::Part;
 use crate::insight::warning::Subject;
 use crate::insight::why::{Demand, Mechanism};

@@ -1,14 +1,42 @@
 //! The `escalate` command of a rehearsal: asks another team to fix something, which takes time. In
 //! an incident variant, the request must name the affected host, client or principal.
 
-use crate::command::CommandProblem;
+use crate::command::{self, CommandProblem};
+use crate::rehearsal::handover::{Impact, Property, Survey};
 use crate::rehearsal::log::{Entry, Kind, Request};
 use crate::rehearsal::operator::{self, ESCALATION, TEAMS};
+use crate::rehearsal::playbook::Escalation;
 use crate::rehearsal::subject::{Directory, Subject};
 use crate::session::Session;
-use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::{Meaning, Target};
-use crate::text::strings::{append, escaped};
+use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::time::SimSpan;
+use crate::text::strings::{abridged, append, escaped};
+
+pub(super) const TAKEN_OVER: &str =
+    "the team found the fault repaired already, and changed nothing";
+
+const REPAIRED: &str = "There was a fault, but it has been repaired.";
+
+/// What a team says and does.
+struct Response {
+    delay: SimSpan,
+    reply: String,
+    operations: Vec<Operation>,
+    /// Whether the team had reason to be asked.
+    is_concerned: bool,
+}
+
+impl Response {
+    const fn words(reply: String) -> Self {
+        Self {
+            delay: ESCALATION,
+            reply,
+            operations: Vec::new(),
+            is_concerned: true,
+        }
+    }
+}
 
 impl Session {
     pub(in crate::session) fn escalations(&self) -> String {
@@ -56,36 +84,155 @@ impl Session {
         let about = subject.as_ref().map(|it| format!(" {}", it.name));
         let about = about.unwrap_or_default();
         line.push_str(&about);
-        let past = self.command_log().until(self.now()).iter();
-        let asked = past.filter(|it| it.team() == Some(team));
-        let answered = asked.filter(|it| it.request != Some(Request::Misdirected));
-        let escalations = self.spec.scenario.playbook.escalations.iter();
-        let mut own = escalations.filter(|it| it.team == team);
-        let is_repeated = answered.clone().any(|it| it.line == line);
-        if is_repeated || answered.count() >= own.clone().count().max(1) {
+        // Outside a variant a subject is optional, and any other text is a remark.
+        let named = subject
+            .clone()
+            .or_else(|| self.directory().subject(words, typed).ok()?);
+        let survey = self.survey();
+        let written = self
+            .playbook()
+            .escalations
+            .iter()
+            .find(|it| it.team == team && it.covers(subject.as_ref()));
+        let response = match written {
+            Some(it) => written_response(it, survey.as_ref()),
+            None => self.derived_response(team, named.as_ref(), survey.as_ref()),
+        };
+        let reply = format!("{team} team: {}", response.reply);
+        let mut asked = self
+            .command_log()
+            .until(self.now())
+            .iter()
+            .filter(|it| it.team() == Some(team) && it.request != Some(Request::Misdirected));
+        if asked.any(|it| {
+            it.is_in_progress(self.now())
+                || (it.line == line && written.is_some())
+                || it
+                    .completion
+                    .as_ref()
+                    .is_some_and(|(_, earlier)| *earlier == reply)
+        }) {
             return Ok(format!("the {team} team has already been asked"));
         }
-        let found = own.find(|it| it.covers(subject.as_ref()));
-        let delay = found.map_or(ESCALATION, |it| it.delay);
-        let reply = match (found, &subject) {
-            (Some(found), _) => found.reply.clone(),
-            (None, Some(subject)) => format!("We found nothing wrong with {}.", subject.name),
-            (None, None) => "We found nothing wrong on our side.".to_owned(),
-        };
-        let operations = found.iter().flat_map(|it| &it.operations);
         let mut meaning = Meaning::change(Verb::Escalate).target(Target::Team(team));
-        meaning.is_disruptive = found.is_none();
-        self.submit(Entry {
+        meaning.is_disruptive = !response.is_concerned;
+        let entry = Entry {
+            impact: survey
+                .map(|it| self.team_impact(team, named.as_ref(), &response, &it))
+                .unwrap_or_default(),
             meanings: vec![meaning],
-            request: subject.map(|_| found.map_or(Request::Misdirected, |_| Request::Correct)),
-            scheduled: operations.map(|it| self.after(delay, it.clone())).collect(),
-            completion: Some((self.now() + delay, format!("{team} team: {reply}"))),
+            request: subject.map(|_| {
+                if response.is_concerned {
+                    Request::Correct
+                } else {
+                    Request::Misdirected
+                }
+            }),
+            scheduled: response
+                .operations
+                .iter()
+                .map(|it| self.after(response.delay, it.clone()))
+                .collect(),
+            completion: Some((self.now() + response.delay, reply)),
             ..Entry::new(self.now(), &line, Kind::Change)
-        })?;
+        };
+
+        self.submit(entry)?;
         let about = escaped(&about);
         Ok(format!(
             "the {team} team is investigating{about} and will reply"
         ))
+    }
+
+    /// A team takes over the faults that it repairs, and those that it owns.
+    fn team_impact(
+        &self,
+        team: &str,
+        subject: Option<&Subject>,
+        response: &Response,
+        survey: &Survey<'_>,
+    ) -> Impact {
+        let mut impact = survey.impact(response.operations.iter().flat_map(|it| &it.steps));
+        let mut faults = survey.faults();
+        faults.retain(|fault| {
+            impact.changes().any(|it| it.property == *fault) || self.owns(team, subject, fault)
+        });
+        impact.reported = faults;
+        impact
+    }
+
+    /// Whether a property is the team's, and applies to the subject if there is one.
+    fn owns(&self, team: &str, subject: Option<&Subject>, property: &Property) -> bool {
+        property.owner() == team
+            && subject.is_none_or(|it| it.includes_any(&property.hosts(&self.simulation)))
+    }
+
+    /// The response of a team for which the incident has no `[[escalation]]`.
+    fn derived_response(
+        &self,
+        team: &str,
+        subject: Option<&Subject>,
+        survey: Option<&Survey<'_>>,
+    ) -> Response {
+        let found = survey.and_then(|it| self.findings(team, subject, it));
+        found.unwrap_or_else(|| Response {
+            is_concerned: false,
+            ..Response::words(match subject {
+                Some(it) => format!("We found nothing wrong with {}.", it.name),
+                None => "We found nothing wrong on our side.".to_owned(),
+            })
+        })
+    }
+
+    /// An owner repairs its open faults if it can, and otherwise confirms its part in the incident.
+    fn findings(
+        &self,
+        team: &str,
+        subject: Option<&Subject>,
+        survey: &Survey<'_>,
+    ) -> Option<Response> {
+        let [faults, involved] = [survey.faults(), survey.involved()].map(|mut all| {
+            all.retain(|it| self.owns(team, subject, it));
+            all
+        });
+        if !faults.is_empty() {
+            let repairs = faults
+                .iter()
+                .filter_map(|it| command::parse_action(&survey.repair(it)?, &self.names).ok());
+            let operations: Vec<_> = repairs.collect();
+            let found: Vec<_> = faults.iter().map(|it| survey.describe(it)).collect();
+            let result = match operations.len() {
+                0 => "We cannot repair that from here",
+                repaired if repaired < faults.len() => "We could repair only a part of that",
+                _ => "We have repaired that",
+            };
+            return Some(Response {
+                operations,
+                ..Response::words(format!("Confirmed: {}. {result}.", abridged(&found)))
+            });
+        }
+        if involved.iter().any(|it| survey.is_repaired(it)) {
+            return Some(Response::words(REPAIRED.to_owned()));
+        }
+        let mut affected = survey.affected_hosts();
+        affected.retain(|&it| Property::Process(it).owner() == team);
+        let is_affected =
+            !involved.is_empty() || subject.is_some_and(|it| it.includes_any(&affected));
+        let name = subject.map_or("our side", |it| &it.name);
+        is_affected.then(|| {
+            Response::words(format!(
+                "We can see that {name} is involved, but have no repair to offer."
+            ))
+        })
+    }
+
+    fn directory(&self) -> Directory<'_> {
+        Directory {
+            names: &self.names,
+            config: self.simulation.config(),
+            environment: self.simulation.environment(),
+            aliases: &self.spec.scenario.shell.hosts,
+        }
     }
 
     /// The subject of a request, or the team's reason for refusing it. `None` outside a variant.
@@ -105,17 +252,24 @@ impl Session {
             let text = format!("the {team} team is still investigating; wait for its reply");
             return Err(CommandProblem::on_line(&text, typed));
         }
-        let directory = Directory {
-            names: &self.names,
-            config: self.simulation.config(),
-            environment: self.simulation.environment(),
-            aliases: &self.spec.scenario.shell.hosts,
-        };
+
         let question = || {
             let text = format!("the {team} team asks: which host, client or principal?");
             CommandProblem::on_line(&text, typed).hint(format!("usage: escalate {team} SUBJECT"))
         };
-        let subject = directory.subject(words, typed)?;
+        let subject = self.directory().subject(words, typed)?;
         subject.ok_or_else(question).map(Some)
+    }
+}
+
+/// The response of an `[[escalation]]`, unless its repair has been made already.
+fn written_response(escalation: &Escalation, survey: Option<&Survey<'_>>) -> Response {
+    if survey.is_some_and(|it| it.has_repaired(&escalation.operations)) {
+        return Response::words(REPAIRED.to_owned());
+    }
+    Response {
+        delay: escalation.delay,
+        operations: escalation.operations.clone(),
+        ..Response::words(escalation.reply.clone())
     }
 }

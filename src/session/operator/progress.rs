@@ -16,6 +16,7 @@ impl Session {
         if !is_quiet
             || !self.is_on_call()
             || goals.is_empty()
+            || rehearsal.recovery().is_some()
             || self.verdict() != Verdict::UnderWay
         {
             return None;

@@ -206,7 +206,7 @@ pub(crate) enum AddressFault {
 }
 
 /// Something that authentication checks. A principal of `None` means all of them.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Credential {
     Sasl(Option<String>),
     ClientCertificate(Option<String>),

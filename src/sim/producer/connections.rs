@@ -29,6 +29,8 @@ pub struct Connections {
     pub(super) rank: Rank,
     pub(super) transport: ClientTransport,
     pub(super) logins: Logins,
+    /// The correlation id of the latest request.
+    pub(super) correlation_id: u32,
     list: Vec<Connection>,
     /// Slots that may have changed since `busy` and `idlest` were brought up to date.
     touched: SmallVec<[Slot; 8]>,
@@ -89,6 +91,8 @@ pub struct InFlight {
     pub request: RequestId,
     /// The request's API key.
     pub api: ApiKey,
+    /// Its number among all requests of its client.
+    pub correlation_id: u32,
     /// The offset in the connection's byte stream at which the request ends.
     pub stream_end: u64,
     /// When it was sent.
@@ -145,6 +149,7 @@ impl Connections {
             rank,
             transport,
             logins: Logins::default(),
+            correlation_id: 0,
             list: vec![none; brokers * 2],
             touched: SmallVec::new(),
             busy: SmallVec::new(),

@@ -141,6 +141,8 @@ impl Connections {
             self.rank,
             Event::Deliver(Message::Request(id)),
         );
+        self.correlation_id = self.correlation_id.wrapping_add(1);
+        let correlation_id = self.correlation_id;
         let connection = self.get_mut(request.channel.slot);
         connection.written += u64::from(bytes);
         connection.writable_at = transit.written;
@@ -151,6 +153,7 @@ impl Connections {
         connection.in_flight.push_back(InFlight {
             request: id,
             api: request.api,
+            correlation_id,
             stream_end: connection.written,
             sent: ctx.now,
             throttled_ms: 0,

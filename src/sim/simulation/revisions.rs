@@ -7,8 +7,8 @@ use std::sync::Arc;
 use crate::kafka::config::shown;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
 use crate::sim::command::operation::{Operation, Step};
-use crate::sim::config::environment::{ClientHost, ClientIndex, Environment};
-use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig};
+use crate::sim::config::environment::{ClientHost, ClientIndex, Environment, LoadWork};
+use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig, Rate};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
@@ -79,6 +79,28 @@ impl Template {
             .map(|it| (INSTANCE_ID.to_owned(), it.to_string()));
         let given = given.map(|(key, value)| (key.clone(), shown(key, value).to_owned()));
         given.chain(instance).collect()
+    }
+
+    /// The millionths of records per second that it sends or processes; `None` without a limit.
+    pub(crate) fn rate_at(&self, now: SimTime) -> Option<u64> {
+        let (None, Client::Producer(producer)) = (self.rate, &self.client) else {
+            return self.rate;
+        };
+        let rates = producer.loads.iter().map(|load| match &load.rate {
+            Rate::Steps(steps) => Some(
+                steps
+                    .iter()
+                    .rfind(|it| it.from <= now)
+                    .map_or(0, |it| it.micro_records_per_second),
+            ),
+            Rate::Max => None,
+        });
+        rates.sum()
+    }
+
+    /// What the application does for its first load.
+    pub(crate) fn work(&self) -> Option<&LoadWork> {
+        self.host.loads.values().next()
     }
 
     /// The client library and its version.

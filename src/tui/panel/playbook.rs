@@ -188,7 +188,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
-            text = format!("{text}: {}", scene.session.page_text(index, scene.now()));
+            text = format!("{text}: {}", scene.session.alert_text(index));
         }
         lines.extend(text::marked(mark, &text, plain, width));
     }
@@ -253,7 +253,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         spans.push(Span::styled(more, tone));
     }
     let since = scene.session.clock().short_time(*since);
-    let summary = scene.session.page_text(*alert, scene.now());
+    let summary = scene.session.alert_text(*alert);
     let parts = [
         format!(", since {since}"),
         format!(": {}", text::visible(&summary)),

@@ -10,9 +10,8 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::preset::Preset;
-use crate::tui::style::clock;
-use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+use crate::tui::style::{clock, text};
 
 /// The briefing: the situation, the objective, the time limit and the main keys.
 pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
@@ -50,7 +49,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         push_text(&format!(
             "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
              query, deploy and wait. `{escalate}` asks another team. Restarts and deploys take \
-             time, and needless ones cost points. Name the cause with diagnose. '{help}' lists \
+             time, and needless changes cost points. Name the cause with diagnose. '{help}' lists \
              all commands and '{hint}' shows a hint. Rewinding makes the attempt unscored."
         ));
     } else {

@@ -126,6 +126,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         Line::Session(SessionCommand::Wait(span))
             if run.patience == Patience::Frame
                 && !run.model.is_at_console()
+                && !run.session.is_on_call()
                 && run.session.replay_time(span) > WAIT_AT_ONCE =>
         {
             seek_target(run, Target::Moment(Moment::Later(span)))

@@ -83,6 +83,10 @@ fn quorum_and_features_are_as_recorded_but_for_ids_epochs_and_offsets() {
             .collect()
     };
     for (line, real) in ["101-quorum-status", "102-features"].map(recorded) {
+        // The recorded cluster ran on one host, with the port 49090 plus each node's id.
+        let real = (1..=3).fold(real, |text, id| {
+            text.replace(&format!("127.0.0.1:4909{id}"), &format!("broker-{id}:9093"))
+        });
         assert_eq!(shared(&brokers_control().reads(&line)), shared(&real));
     }
 }

@@ -169,12 +169,12 @@ fn check_evidence(runs: &Runs, game: &Game, twist: &Twist, page: SimTime) -> Res
         None => true,
         Some(Evidence::Alert) => {
             let alerts = &runs.solved.playbook().alerts;
-            let is_own = |it: &Page| game.is_twist_alert(&alerts[it.alert].name);
+            let is_own = |it: &Page| twist.alert == alerts[it.alert].name;
             pages(&runs.solved).iter().any(is_own)
         }
         Some(Evidence::Event) => {
             let mut times = game.twist_times(page);
-            times.all(|at| at <= page && runs.solved.has_audited(at))
+            times.all(|at| runs.solved.has_audited(at))
         }
         Some(Evidence::Reply) => runs.usual.as_ref().is_some_and(|usual| {
             let mut entries = usual.command_log().entries().iter();

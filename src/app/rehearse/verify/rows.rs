@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::{Job, notes, reckless};
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::playbook::Predicate;
@@ -27,6 +28,8 @@ pub(super) enum Run {
     /// The trials that choose the victims of `--on` or a variant.
     #[strum(to_string = "the incident")]
     Fit,
+    #[strum(to_string = "reckless attempts")]
+    Reckless,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -109,15 +112,29 @@ pub(super) struct Row {
     /// As a sentence.
     pub(super) result: String,
     pub(super) problems: Vec<Problem>,
+    /// Observations that fail nothing.
+    pub(super) notes: Vec<String>,
 }
 
 impl Row {
-    pub(super) fn unfit(why: &str) -> Self {
-        Self::unplayed(
+    /// A setting that does not apply is a problem only if the author or the command line asks for
+    /// it.
+    pub(super) fn unfit(why: &str, is_required: bool) -> Self {
+        let mut row = Self::unplayed(
             Run::Fit,
             "does not apply",
             Flaw::DoesNotApply.with(why.to_owned()),
-        )
+        );
+        if !is_required {
+            row.problems.clear();
+            row.notes
+                .push(format!("{why}; a [portable] table can adapt it"));
+        }
+        row
+    }
+
+    pub(super) fn is_unfit(&self) -> bool {
+        self.run == Run::Fit
     }
 
     fn unplayed(run: Run, result: &str, problem: Problem) -> Self {
@@ -126,6 +143,7 @@ impl Row {
             score: None,
             result: format!("{run} {result}"),
             problems: vec![problem],
+            notes: Vec::new(),
         }
     }
 
@@ -142,12 +160,18 @@ impl Row {
             score,
             result: format!("{run}{page} {result}"),
             problems,
+            notes: Vec::new(),
         }
     }
 }
 
 /// The rows of a scenario. If it `is_fitted`, the trials have checked doing nothing already.
-pub(super) fn of(scenario: &Loaded, mode: Mode, is_fitted: bool) -> Result<Vec<Row>, Interrupted> {
+pub(super) fn of(
+    scenario: &Loaded,
+    mode: Mode,
+    is_fitted: bool,
+    job: &Job<'_>,
+) -> Result<Vec<Row>, Interrupted> {
     let solution = &scenario.playbook.solution.lines;
     let trap = &scenario.playbook.trap.lines;
     let paged = Session::trial(scenario.clone(), mode, &[&solution[..], trap].concat())?;
@@ -170,7 +194,10 @@ pub(super) fn of(scenario: &Loaded, mode: Mode, is_fitted: bool) -> Result<Vec<R
         let problem = Flaw::NoSolution.with("nothing shows that it can be won".to_owned());
         Row::unplayed(Run::Solution, "is missing", problem)
     } else {
-        Row::of(Run::Solution, &solved, problems)
+        Row {
+            notes: notes::of_solution(scenario, &solved)?,
+            ..Row::of(Run::Solution, &solved, problems)
+        }
     });
     if !trap.is_empty() {
         let (trapped, problems) = played(&paged, trap);
@@ -186,7 +213,46 @@ pub(super) fn of(scenario: &Loaded, mode: Mode, is_fitted: bool) -> Result<Vec<R
         }
         rows.push(row);
     }
+    if job.is_detailed
+        && let Some(reference) = score(&solved)
+    {
+        rows.push(reckless(&paged, &solved, reference));
+    }
     Ok(rows)
+}
+
+/// Plays each reckless attempt with the solution's inspections and diagnosis.
+fn reckless(paged: &Session, solved: &Session, reference: u32) -> Row {
+    let attempts = reckless::attempts(paged);
+    let mut wins = Vec::new();
+    let mut notes = Vec::new();
+    for attempt in &attempts {
+        let mut session = paged.clone();
+        session.expect_saved_attempt();
+        let _interrupted = session.play(&[&reads(solved)[..], &attempt.lines].concat());
+        let Some(score) = score(&session) else {
+            continue;
+        };
+        let advice = if score + TRAP_PENALTY_MIN > reference {
+            "; if that is no fix, add a [[victory]] that it breaks"
+        } else {
+            ""
+        };
+        notes.push(format!("{} wins with {score} points{advice}", attempt.name));
+        wins.push(score);
+    }
+    Row {
+        run: Run::Reckless,
+        result: format!(
+            "{} of {} {} lose",
+            attempts.len() - wins.len(),
+            attempts.len(),
+            Run::Reckless
+        ),
+        score: wins.into_iter().max(),
+        problems: Vec::new(),
+        notes,
+    }
 }
 
 /// The inspections and the diagnosis of a run, as lines for the time of the page.
@@ -277,7 +343,10 @@ fn solution_problems(solved: &Session) -> Vec<Problem> {
         problems.push(Flaw::UnmetGoal.with(text));
     }
     let rehearsal = solved.rehearsal().into_iter();
-    let forbidden = rehearsal.flat_map(|it| grade::forbidden_inputs(it, solved.attempt()));
+    let entries = solved.command_log().entries();
+    let forbidden = rehearsal
+        .flat_map(|it| grade::forbidden(it, entries))
+        .map(|it| entries[it].quoted());
     problems.extend(forbidden.map(|it| Flaw::ForbiddenLine.with(format!("a step forbids `{it}`"))));
     let playbook = solved.playbook();
     let mut offered = playbook.offered_causes().into_iter();

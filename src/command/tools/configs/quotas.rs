@@ -127,7 +127,7 @@ pub(crate) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simu
             format_args!("Quota configs for {who} are {limits}\n"),
         );
     }
-    text
+    text + &super::scram::describe(selects, simulation)
 }
 
 /// `Double.toString` of a positive number.

@@ -1,13 +1,15 @@
-//! Setting a SCRAM password with `kafka-configs.sh`, which renews the user's credential.
+//! SCRAM users in `kafka-configs.sh`: describing them, and setting a password, which renews it.
 
 use super::KafkaConfigs;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
+use crate::compact::SortedSet;
 use crate::kafka::acl;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::kafka::transport::Mechanism;
 use crate::sim::Simulation;
 use crate::sim::command::operation::{Credential, Operation, Step, Validity};
+use crate::sim::config::environment::ClientIndex;
 use crate::text::strings::escaped;
 
 fn mechanism(key: &str) -> Option<Mechanism> {
@@ -58,4 +60,31 @@ impl Resolver<'_> {
         };
         Ok(Some(Parsed::Operation(operation, Some(Box::new(output)))))
     }
+}
+
+/// The lines of `--describe` for the selected users whose clients log in with SCRAM.
+pub(super) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simulation) -> String {
+    let principals: SortedSet<_> = ClientIndex::all(simulation.config())
+        .filter_map(|it| simulation.principal_of(it))
+        .collect();
+    let lines = principals.into_iter().filter_map(|principal| {
+        let user = principal.strip_prefix("User:")?;
+        let used = [Mechanism::ScramSha256, Mechanism::ScramSha512]
+            .into_iter()
+            .filter(|&it| simulation.has_login(principal, it));
+        // Kafka's default number of iterations.
+        let credentials: Vec<_> = used.map(|it| format!("{it}=iterations=4096")).collect();
+        let entity = QuotaEntity {
+            user: Some(QuotaName::Of(user.to_owned())),
+            client_id: None,
+        };
+        (!credentials.is_empty() && selects(&entity)).then(|| {
+            format!(
+                "SCRAM credential configs for user-principal '{}' are {}\n",
+                escaped(user),
+                credentials.join(", ")
+            )
+        })
+    });
+    lines.collect()
 }

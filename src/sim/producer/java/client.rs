@@ -85,6 +85,8 @@ pub struct Client {
     /// By partition: the ordinal of this client's first record, after those of earlier clients.
     pub(crate) first_ordinals: SortedMap<PartitionIndex, u64>,
     pub(crate) metrics: ClientMetrics,
+    /// The correlation id of the request whose response or loss is being handled.
+    pub(super) correlation_id: u32,
 }
 
 /// Whether the last sender pass left batches that were due, or that a response may unblock.
@@ -170,6 +172,7 @@ impl Client {
             idempotence: Idempotence::new(settings.idempotence),
             transaction: TransactionManager::new(&settings, config.transactions.version),
             metrics: ClientMetrics::new(&settings, brokers),
+            correlation_id: 0,
             sticky: Sparse::default(),
             class_partitioners: Sparse::default(),
             led_by: vec![Led::default(); brokers],

@@ -52,7 +52,7 @@ impl Client {
     ) {
         self.log_network(
             ctx,
-            NetworkEvent::TopicError(topic, error, self.metrics.requests_sent()),
+            NetworkEvent::TopicError(topic, error, self.correlation_id.into()),
         );
     }
 
@@ -73,15 +73,11 @@ impl Client {
             NetworkEvent::Disconnected(Endpoint::Node(node), why, took_ms)
         };
         self.log_network(ctx, event);
-        let newest_id = self.metrics.requests_sent();
-        for (later, sent) in (0..connection.in_flight.len())
-            .rev()
-            .zip(&connection.in_flight)
-        {
+        for sent in &connection.in_flight {
             if sent.api == ApiKey::Produce {
                 let event = ProducerEvent::Cancelled {
                     node,
-                    correlation_id: newest_id.saturating_sub(later as u64),
+                    correlation_id: sent.correlation_id.into(),
                     elapsed_ms: ctx.now.since(sent.sent).as_millis(),
                     timeout_ms: self.settings.request_timeout_ms,
                 };
@@ -104,7 +100,7 @@ impl Client {
         let attempts = batch.attempts + u32::from(!is_split);
         let retry = Retry {
             partition: self.accumulator.queues[batch.queue as usize].partition,
-            correlation_id: self.metrics.requests_sent(),
+            correlation_id: self.correlation_id.into(),
             attempts_left: self.settings.retries.saturating_sub(attempts),
             error,
             lost: is_lost.then(|| self.connections.node_of(slot)),

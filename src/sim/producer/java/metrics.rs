@@ -304,11 +304,6 @@ impl ClientMetrics {
         node.wire.sent.record(f64::from(bytes), now_ms);
     }
 
-    /// The number of requests sent, which stands in for the latest correlation id.
-    pub fn requests_sent(&self) -> u64 {
-        self.wire.sent.event_total().unwrap_or_default() as u64
-    }
-
     /// A response came from a node, with the throttle time that it carries.
     #[inline]
     pub fn response_received(

@@ -110,6 +110,7 @@ impl Client {
             _ => ErrorCode::NetworkException,
         };
         for sent in in_flight {
+            self.correlation_id = sent.correlation_id;
             self.give_up_request(ctx, sent, error);
         }
         // A disconnect while an update is due counts as a failed update: it backs off, which

@@ -43,6 +43,7 @@ impl Client {
         }
         connection.used_ms = now_ms;
         let sent = connection.in_flight.pop_front();
+        self.correlation_id = sent.as_ref().map_or(0, |it| it.correlation_id);
         assert!(
             sent.is_some_and(|sent| sent.request == id),
             "responses come in order of requests"

@@ -1,0 +1,52 @@
+//! What `--verify` points out about a solution, without failing it.
+
+use crate::command::units::show_duration;
+use crate::os::interrupt::Interrupted;
+use crate::rehearsal::log::Entry;
+use crate::rehearsal::{Mode, Verdict};
+use crate::scenario::Loaded;
+use crate::session::Session;
+
+pub(super) fn of_solution(scenario: &Loaded, solved: &Session) -> Result<Vec<String>, Interrupted> {
+    let mut notes = scenario.playbook.undeclared_causes();
+    if matches!(solved.verdict(), Verdict::Won { .. }) {
+        let handover = solved.handover_at_verdict();
+        notes.extend(
+            handover
+                .costs()
+                .iter()
+                .map(|it| format!("it loses {} points, {}", it.points, it.what)),
+        );
+    } else if solved.mode() == Mode::Operator {
+        let lines = &scenario.playbook.solution.lines;
+        let mut practice = Session::trial(scenario.clone(), Mode::Practice, lines)?;
+        if practice.play(lines).is_ok() && matches!(practice.verdict(), Verdict::Won { .. }) {
+            notes.push(
+                "it loses in operator mode, where actions take time, but wins in practice mode"
+                    .to_owned(),
+            );
+            notes.extend(overtaken(solved));
+        }
+    }
+    Ok(notes)
+}
+
+/// The commands that take effect before an earlier one has.
+fn overtaken(solved: &Session) -> Vec<String> {
+    let entries = solved.command_log().entries();
+    let done = |entry: &Entry| entry.scheduled.iter().map(|it| it.at).max();
+    let notes = entries.iter().enumerate().filter_map(|(index, entry)| {
+        let at = done(entry)?;
+        let earlier = entries[..index].iter().rfind(|it| done(it) > Some(at))?;
+        let [lead, time] =
+            [at, earlier.at].map(|from| done(earlier).map(|it| show_duration(it.since(from))));
+        Some(format!(
+            "`{}` comes {} too early: `{}` takes {}",
+            entry.quoted(),
+            lead?,
+            earlier.quoted(),
+            time?
+        ))
+    });
+    notes.collect()
+}

@@ -1,0 +1,311 @@
+//! The handover of a rehearsal or runbook: how the cluster differs from the healthy one, which
+//! command did that, what it costs, and how to undo it.
+//!
+//! Invariants:
+//! - A command is charged once, for the worst thing that it did.
+//! - Inspections and escalations add no cost here.
+
+mod effects;
+mod harm;
+mod rows;
+mod rule;
+mod safety;
+mod state;
+mod survey;
+mod wording;
+
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::log::Entry;
+use super::score::Item;
+use crate::compact::Sort;
+use crate::insight::Insight;
+use crate::rehearsal::Rehearsal;
+use crate::secrets::Secrets;
+use crate::sim::Simulation;
+use state::Part;
+
+pub(crate) use harm::{Harm, Risk};
+pub(crate) use state::{Property, State, topics_of};
+pub(crate) use survey::{Impact, Survey};
+
+/// The most differences, and the most commands to undo them, that one row displays.
+const SHOWN_MAX: usize = 3;
+
+/// The judgement of a row, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum Standing {
+    /// Acknowledged records were destroyed or skipped, which loses.
+    #[strum(to_string = "lost records")]
+    LostRecords,
+    Forbidden,
+    #[strum(to_string = "weaker durability")]
+    WeakerDurability,
+    #[strum(to_string = "wider access")]
+    WiderAccess,
+    #[strum(to_string = "moved keys")]
+    MovedKeys,
+    /// A producer's unacknowledged records went with its process.
+    #[strum(to_string = "discarded records")]
+    DiscardedRecords,
+    #[strum(to_string = "needless disruption")]
+    Disruption,
+    #[strum(to_string = "needless change")]
+    Unrelated,
+    #[strum(to_string = "neither repaired nor handed over")]
+    OpenFault,
+    #[strum(to_string = "weaker for a time")]
+    WeakerForATime,
+    #[strum(to_string = "handed over")]
+    HandedOver,
+    Containment,
+    #[strum(to_string = "part of the fix")]
+    Fix,
+    /// A replay without it recovers later, or not at all.
+    #[strum(to_string = "needed, as a replay shows")]
+    Mitigation,
+    Safer,
+    #[strum(to_string = "for information")]
+    Remark,
+    Unfinished,
+}
+
+impl Standing {
+    pub(crate) const fn points(self) -> u32 {
+        match self {
+            Self::LostRecords => super::score::FULL,
+            Self::Forbidden
+            | Self::WeakerDurability
+            | Self::WiderAccess
+            | Self::MovedKeys
+            | Self::DiscardedRecords => 25,
+            Self::Disruption | Self::Unrelated | Self::OpenFault => 15,
+            Self::WeakerForATime => 10,
+            _ => 0,
+        }
+    }
+
+    pub(crate) const fn is_needless(self) -> bool {
+        matches!(self, Self::Disruption | Self::Unrelated)
+    }
+
+    const fn is_weaker(self) -> bool {
+        matches!(self, Self::WeakerDurability | Self::WiderAccess)
+    }
+}
+
+/// The differences that one command or fault has made.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct Row {
+    #[serde(rename = "kind")]
+    pub(crate) standing: Standing,
+    pub(crate) differences: Vec<String>,
+    /// The input as typed; `None` for a fault that nobody was told of.
+    pub(crate) command: Option<String>,
+    pub(crate) points: u32,
+    /// Empty if it cannot be undone.
+    pub(crate) undo: Vec<String>,
+    /// The log indexes of the input's commands.
+    #[serde(skip)]
+    pub(crate) entries: Vec<usize>,
+    #[serde(skip)]
+    subject: Part,
+    /// Whether the difference is still there.
+    #[serde(skip)]
+    is_lasting: bool,
+    /// Whether something is still stopped or broken.
+    #[serde(skip)]
+    is_outage: bool,
+}
+
+impl Row {
+    const fn new(standing: Standing, subject: Part, command: Option<String>) -> Self {
+        Self {
+            standing,
+            differences: Vec::new(),
+            command,
+            points: 0,
+            undo: Vec::new(),
+            entries: Vec::new(),
+            subject,
+            is_lasting: false,
+            is_outage: false,
+        }
+    }
+
+    /// The cells after the first, each with its column's name, for a terminal.
+    pub(crate) fn details(&self) -> impl Iterator<Item = String> {
+        let cells = Handover::COLUMNS.into_iter().zip(self.cells()).skip(1);
+        cells
+            .filter(|(_, it)| !it.is_empty())
+            .map(|(column, cell)| format!("{column}: {cell}"))
+    }
+
+    /// The text under each of [`Handover::COLUMNS`]; empty if there is nothing to say.
+    pub(crate) fn cells(&self) -> [String; 4] {
+        let code = |line: &String| format!("`{}`", line.replace('`', "'"));
+        let cost = match (self.standing, self.points) {
+            (Standing::LostRecords, _) => "loses the incident".to_owned(),
+            (standing, 0) if standing.points() > 0 => format!("counted above ({standing})"),
+            (standing, 0) => format!("none ({standing})"),
+            (standing, points) => format!("{points} points ({standing})"),
+        };
+        let undo = match shortened(self.undo.iter().map(code).collect()) {
+            none if none.is_empty() && self.is_lasting && self.standing.points() > 0 => {
+                "not possible".to_owned()
+            }
+            commands => commands,
+        };
+        [
+            shortened(self.differences.clone()),
+            self.command.as_ref().map(code).unwrap_or_default(),
+            cost,
+            undo,
+        ]
+    }
+}
+
+fn shortened(mut texts: Vec<String>) -> String {
+    if let Some(more @ 2..) = texts.len().checked_sub(SHOWN_MAX) {
+        texts.truncate(SHOWN_MAX);
+        texts.push(format!("and {more} more"));
+    }
+    texts.join("; ")
+}
+
+/// The worst row first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct Handover(Vec<Row>);
+
+impl Handover {
+    pub(crate) const COLUMNS: [&str; 4] = ["Difference", "Command", "Cost", "Undo"];
+    pub(crate) const EMPTY: &str = "The cluster is as it was before the incident.";
+
+    fn new(mut rows: Vec<Row>) -> Self {
+        rows.stable_sort_by_key(|it| (it.standing, !it.is_lasting));
+        for index in 0..rows.len() {
+            let row = &rows[index];
+            // Interrupting the same process again is the same mistake.
+            let is_repeated = |other: &Row| {
+                row.standing == Standing::Disruption
+                    && !row.is_lasting
+                    && row.subject != Part::Cluster
+                    && other.subject == row.subject
+                    && other.standing == row.standing
+            };
+            let is_counted = rows[..index].iter().any(|it| {
+                is_repeated(it) || it.entries.iter().any(|entry| row.entries.contains(entry))
+            });
+            rows[index].points = if is_counted { 0 } else { row.standing.points() };
+        }
+        Self(rows)
+    }
+
+    pub(crate) fn rows(&self) -> &[Row] {
+        &self.0
+    }
+
+    pub(crate) fn mask(&mut self, secrets: &Secrets) {
+        for row in &mut self.0 {
+            for text in row
+                .differences
+                .iter_mut()
+                .chain(&mut row.command)
+                .chain(&mut row.undo)
+            {
+                *text = secrets.mask(text);
+            }
+        }
+    }
+
+    /// The records whose loss loses the incident, if there are any.
+    pub(crate) fn loss(&self) -> Option<String> {
+        let rows = self
+            .0
+            .iter()
+            .filter(|it| it.standing == Standing::LostRecords);
+        Some(shortened(
+            rows.flat_map(|it| it.differences.clone()).collect(),
+        ))
+        .filter(|it| !it.is_empty())
+    }
+
+    /// The rows that a replay could excuse. Leaving something stopped that had no fault is never a
+    /// fix.
+    pub(crate) fn doubtful(&self) -> impl Iterator<Item = &Row> {
+        self.0
+            .iter()
+            .filter(|it| it.standing.is_needless() && !it.is_outage)
+    }
+
+    /// The deductions. Those of one input, such as a loop, are added up.
+    pub(crate) fn costs(&self) -> Vec<Item> {
+        let mut items: Vec<Item> = Vec::new();
+        for row in self.0.iter().filter(|it| it.points > 0) {
+            let cause = row.command.as_ref().map_or_else(
+                || shortened(row.differences.clone()),
+                |it| format!("`{it}`"),
+            );
+            let what = format!("{}: {cause}", row.standing);
+            match items.iter_mut().find(|it| it.what == what) {
+                Some(item) => item.points += row.points,
+                None => items.push(Item {
+                    what,
+                    points: row.points,
+                }),
+            }
+        }
+        items
+    }
+
+    /// The differences that are still there.
+    pub(super) fn left_behind(&self) -> Vec<String> {
+        self.0
+            .iter()
+            .filter(|it| it.is_lasting)
+            .flat_map(|it| it.differences.clone())
+            .collect()
+    }
+}
+
+impl Rehearsal {
+    /// Takes the cluster as the healthy one, unless the rehearsal is not graded.
+    pub(super) fn set_healthy(&mut self, simulation: &Simulation, insight: &Insight) {
+        if self.playbook.victory.is_empty() {
+            return;
+        }
+        let healthy = State::healthy(simulation, insight, self.playbook.begins);
+        let config = simulation.config();
+        let risks = |step| {
+            Risk::of(
+                step,
+                &effects::of(step, &healthy, &healthy, config),
+                &healthy,
+                config,
+            )
+        };
+        self.allowed = self.playbook.prescribed().flat_map(risks).collect();
+        self.healthy = Some(Arc::new(healthy));
+    }
+
+    /// Whether the solution or a step takes this risk, or a worse one.
+    pub(super) fn allows(&self, risk: Risk) -> bool {
+        self.allowed.iter().any(|it| it.allows(risk, &self.config))
+    }
+
+    /// The acknowledged records that the operator has destroyed or skipped without need.
+    pub(super) fn losses(
+        &self,
+        entries: &[Entry],
+        simulation: &Simulation,
+        insight: &Insight,
+    ) -> Vec<Harm> {
+        Harm::of(entries, simulation, insight, |entry, risk| {
+            entry.team().is_none() && !matches!(risk, Risk::Abandoned(_)) && !self.allows(risk)
+        })
+    }
+}

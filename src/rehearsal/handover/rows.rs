@@ -1,0 +1,377 @@
+//! Builds the rows of a handover from a survey of the cluster.
+
+use super::effects::{Effect, THROTTLED};
+use super::harm::{Harm, Risk};
+use super::rule::Rule;
+use super::state::{Part, Property, Value, whole};
+use super::{Handover, Row, Standing, Survey, wording};
+use crate::compact::push_new;
+use crate::rehearsal::grade;
+use crate::rehearsal::log::Entry;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::config::Peer;
+use crate::sim::ids::ProducerIndex;
+
+struct Builder<'a> {
+    survey: &'a Survey<'a>,
+    rule: Rule<'a>,
+    /// The commands without which a replay recovers later, or not at all.
+    helpful: &'a [usize],
+    rows: Vec<Row>,
+}
+
+impl Survey<'_> {
+    /// `helpful` has the log indexes of the commands that replays have shown to speed up the
+    /// recovery.
+    pub(crate) fn handover(&self, helpful: &[usize]) -> Handover {
+        let mut builder = Builder {
+            survey: self,
+            rule: Rule::new(self),
+            helpful,
+            rows: Vec::new(),
+        };
+        builder.add_harms();
+        for (index, entry) in self.entries.iter().enumerate() {
+            let steps = entry.operation.iter().flat_map(|it| &it.steps);
+            for (step, effects) in steps.zip(&entry.impact.effects) {
+                builder.add_step(index, step, effects);
+            }
+        }
+        builder.add_forbidden();
+        for fault in self.faults() {
+            builder.add_fault(&fault);
+        }
+        builder.add_loose_ends();
+        Handover::new(builder.rows)
+    }
+}
+
+impl Builder<'_> {
+    /// The service, group, broker or topic by which costs are counted once.
+    fn subject(&self, part: Part) -> Part {
+        match part {
+            Part::Host(Peer::Producer(it)) => {
+                let service = self.survey.simulation.focus().service_of(it);
+                Part::Host(Peer::Producer(
+                    service.map_or(it, |it| ProducerIndex(it.producers.start)),
+                ))
+            }
+            Part::Host(it) => Part::Host(whole(it)),
+            _ => part,
+        }
+    }
+
+    /// Adds a difference to the row of its command, or of the same input and subject.
+    fn add(
+        &mut self,
+        entry: Option<usize>,
+        standing: Standing,
+        part: Part,
+        text: String,
+    ) -> &mut Row {
+        let entries = self.survey.entries;
+        let is_helpful =
+            standing.is_needless() && entry.is_some_and(|it| self.helpful.contains(&it));
+        let standing = if is_helpful {
+            Standing::Mitigation
+        } else {
+            standing
+        };
+        let subject = self.subject(part);
+        let is_same = |row: &Row| {
+            row.standing == standing
+                && match (row.entries.first(), entry) {
+                    (Some(&own), Some(other)) => {
+                        own == other
+                            || (row.subject == subject
+                                && entries[own].has_input_of(&entries[other]))
+                    }
+                    (own, other) => own.is_none() && other.is_none() && row.subject == subject,
+                }
+        };
+        let index = self.rows.iter().position(is_same).unwrap_or_else(|| {
+            self.rows.push(Row::new(
+                standing,
+                subject,
+                entry.map(|it| entries[it].quoted().to_owned()),
+            ));
+            self.rows.len() - 1
+        });
+        let row = &mut self.rows[index];
+        row.entries.extend(entry);
+        push_new(&mut row.differences, text);
+        row
+    }
+
+    fn add_difference(
+        &mut self,
+        entry: Option<usize>,
+        standing: Standing,
+        property: &Property,
+    ) -> &mut Row {
+        let survey = self.survey;
+        let undo = wording::undo(property, survey.healthy.get(property), survey.config());
+        let row = self.add(entry, standing, property.part(), survey.describe(property));
+        row.is_lasting = true;
+        row.is_outage |= survey.state.get(property).is_fault();
+        row.undo.extend(undo.filter(|it| !row.undo.contains(it)));
+        row
+    }
+
+    fn add_harms(&mut self) {
+        let survey = self.survey;
+        let config = survey.config();
+        for harm in Harm::of(survey.entries, survey.simulation, survey.insight, |_, _| {
+            true
+        }) {
+            let entry = &survey.entries[harm.entry];
+            let standing = match harm.risk {
+                Risk::Abandoned(it) if self.rule.is_culprit(Peer::Producer(it), entry) => {
+                    Standing::Containment
+                }
+                _ if entry.team().is_some() || survey.rehearsal.allows(harm.risk) => Standing::Fix,
+                Risk::Abandoned(_) => Standing::DiscardedRecords,
+                _ => Standing::LostRecords,
+            };
+            let part = match harm.risk {
+                Risk::Deleted(it) | Risk::Expired(it) => Part::Topic(it),
+                Risk::Skipped(it) => Part::Host(Peer::Group(it)),
+                Risk::Abandoned(it) => Part::Host(Peer::Producer(it)),
+                Risk::Lost => Part::Cluster,
+            };
+            let row = self.add(Some(harm.entry), standing, part, harm.text(config));
+            row.is_lasting = true;
+            if let Risk::Skipped(group) = harm.risk {
+                row.undo.extend(wording::rewind(group, survey.simulation));
+            }
+        }
+    }
+
+    fn add_step(&mut self, index: usize, step: &Step, effects: &[Effect]) {
+        let survey = self.survey;
+        let entry = &survey.entries[index];
+        let mut is_judged = false;
+        for Effect {
+            property,
+            before,
+            after,
+        } in effects
+        {
+            let now = survey.state.get(property);
+            if matches!((property, after), (Property::Partitions(_), Value::Unset))
+                && entry.impact.exposures.iter().all(|it| it.before > 0)
+            {
+                // The deleted records have a row already.
+                return;
+            } else if survey.is_different(property) && survey.writer(property) == Some(index) {
+                let standing = self.rule.judge(property, now, step, entry);
+                self.add_difference(Some(index), standing, property);
+                is_judged = true;
+            } else if survey.is_healthy(property, after) {
+                // It repairs a fault, or undoes an earlier command.
+                is_judged |= !survey.is_healthy(property, before);
+            } else if before != after {
+                let standing = self.rule.judge(property, after, step, entry);
+                let is_still_weak =
+                    survey.is_different(property) && self.rule.weakness(property, now).is_some();
+                if standing.is_weaker() && !is_still_weak {
+                    let text = wording::difference(
+                        property,
+                        after,
+                        survey.healthy.get(property),
+                        survey.config(),
+                    );
+                    self.add(
+                        Some(index),
+                        Standing::WeakerForATime,
+                        property.part(),
+                        format!("until it was restored, {text}"),
+                    );
+                }
+                is_judged |= !standing.is_needless();
+            }
+        }
+        if !is_judged {
+            for meaning in step.meanings(survey.config()) {
+                self.add_disruption(index, &meaning);
+            }
+        }
+    }
+
+    /// Charges for an action that leaves no difference, but interrupts something without need.
+    fn add_disruption(&mut self, index: usize, meaning: &Meaning) {
+        let survey = self.survey;
+        let entry = &survey.entries[index];
+        let part = meaning.hosts().next().map_or(Part::Cluster, Part::Host);
+        let is_disruptive = entry
+            .meanings
+            .iter()
+            .any(|it| it.is_disruptive && it.subjects() == meaning.subjects())
+            || matches!(
+                meaning.verb,
+                Verb::CloneProducer | Verb::Credentials(_) | Verb::Certificate(_)
+            );
+        // A rollout restarts all instances of a service, even if only one has failed.
+        let has_failed = |it: &Property| {
+            matches!(it, Property::Process(_) | Property::Members(_))
+                && self.subject(it.part()) == self.subject(part)
+        };
+        let mut rollout = survey.entries.iter().filter(|it| it.has_input_of(entry));
+        let is_repair = rollout.any(|it| it.impact.faults.iter().any(has_failed));
+        let has_harm = self
+            .rows
+            .iter()
+            .any(|it| it.entries.contains(&index) && it.standing.points() > 0);
+        if is_disruptive && !is_repair && !has_harm && !survey.playbook().calls_for(meaning) {
+            self.add(
+                Some(index),
+                Standing::Disruption,
+                part,
+                wording::action(meaning.verb, part, survey.config()),
+            );
+        }
+    }
+
+    /// Charges the first command that each step's `forbid` matches.
+    fn add_forbidden(&mut self) {
+        let survey = self.survey;
+        for index in grade::forbidden(survey.rehearsal, survey.entries) {
+            match self.rows.iter_mut().find(|it| it.entries.contains(&index)) {
+                Some(row) if row.standing == Standing::LostRecords => {}
+                Some(row) => row.standing = Standing::Forbidden,
+                None => {
+                    self.add(
+                        Some(index),
+                        Standing::Forbidden,
+                        Part::Cluster,
+                        "a step of the playbook forbids this".to_owned(),
+                    );
+                }
+            }
+        }
+    }
+
+    fn add_fault(&mut self, fault: &Property) {
+        let survey = self.survey;
+        let playbook = survey.playbook();
+        let changes = |operations: &[Operation]| {
+            operations
+                .iter()
+                .flat_map(|it| &it.steps)
+                .flat_map(|it| survey.effects(it))
+                .any(|it| it.property == *fault)
+        };
+        // A team that has referred the operator to another has not taken the fault over.
+        let is_referred = |it: &Entry| {
+            it.scheduled.is_empty()
+                && !it.is_in_progress(survey.state.at)
+                && playbook
+                    .escalations
+                    .iter()
+                    .any(|other| Some(other.team) != it.team() && changes(&other.operations))
+        };
+        let report = survey
+            .entries
+            .iter()
+            .rposition(|it| it.impact.reported.contains(fault) && !is_referred(it));
+        let hosts = fault.hosts(survey.simulation);
+        let needs_repair = match (fault, survey.state.get(fault)) {
+            (Property::Scrapes(_) | Property::IdleTimeout(..), _)
+            | (Property::Process(Peer::Producer(_)), Value::Stopped) => {
+                changes(&playbook.solution.operations)
+            }
+            (_, value) if value.is_fault() => true,
+            _ => changes(&playbook.solution.operations) && !self.is_contained(&hosts),
+        };
+
+        let standing = match report {
+            Some(_) => Standing::HandedOver,
+            None if needs_repair || survey.rehearsal.recovery.is_none() => Standing::OpenFault,
+            None => Standing::Remark,
+        };
+        let is_own = wording::undo(fault, survey.healthy.get(fault), survey.config()).is_some()
+            || matches!(fault, Property::Partitions(_));
+        let row = self.add_difference(report, standing, fault);
+        if let Some(&host) = hosts
+            .first()
+            .filter(|_| report.is_none() && !is_own && row.undo.is_empty())
+        {
+            let kind = if matches!(host, Peer::Broker(_)) {
+                "broker "
+            } else {
+                ""
+            };
+            row.undo.push(format!(
+                "escalate {} {kind}{}",
+                fault.owner(),
+                wording::host(host, survey.config())
+            ));
+        }
+    }
+
+    /// Whether the operator has stopped or limited one of these clients, or replaced its quota or
+    /// ACL.
+    fn is_contained(&self, hosts: &[Peer]) -> bool {
+        let survey = self.survey;
+        let rows = self.rows.iter().filter(|it| {
+            it.standing != Standing::Mitigation
+                && it.standing != Standing::Safer
+                && !it.standing.is_needless()
+        });
+        let mut effects = rows
+            .flat_map(|it| &it.entries)
+            .flat_map(|&it| survey.entries[it].impact.all());
+        effects.any(|it| {
+            it.property
+                .hosts(survey.simulation)
+                .iter()
+                .any(|it| hosts.contains(it))
+        })
+    }
+
+    /// Lists what is unfinished, at no cost.
+    fn add_loose_ends(&mut self) {
+        let survey = self.survey;
+        let simulation = survey.simulation;
+        let last_move = survey
+            .entries
+            .iter()
+            .rposition(|it| it.has_verb(Verb::Reassign));
+        for partition in simulation.moving_partitions() {
+            let text = format!(
+                "the reassignment of {} is unfinished",
+                simulation.partition_name(partition)
+            );
+            self.add(last_move, Standing::Remark, Part::Cluster, text)
+                .is_lasting = true;
+        }
+        for property in survey
+            .differences()
+            .filter(|it| matches!(it, Property::Setting(_, key) if key.contains(THROTTLED)))
+        {
+            if survey.writer(property).is_none() {
+                self.add_difference(last_move, Standing::Remark, property);
+            }
+        }
+        let firing = survey
+            .rehearsal
+            .pages()
+            .iter()
+            .filter(|it| it.resolved.is_none());
+        let firing = firing.map(|it| {
+            format!(
+                "alert {} is firing",
+                survey.playbook().alerts[it.alert].name
+            )
+        });
+        let pending = survey
+            .entries
+            .iter()
+            .filter(|it| it.is_in_progress(survey.state.at) && !survey.log.is_taken_over(it));
+        for text in firing.chain(pending.map(|it| format!("`{}` is in progress", it.quoted()))) {
+            self.add(None, Standing::Unfinished, Part::Cluster, text)
+                .is_lasting = true;
+        }
+    }
+}

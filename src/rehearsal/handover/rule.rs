@@ -1,0 +1,256 @@
+//! The rule that judges an operator's change, the same for every incident.
+
+use std::cmp::Ordering;
+use std::mem::discriminant;
+
+use super::effects::{Effect, THROTTLED};
+use super::state::{Part, Property, RATE, Value, topics_of};
+use super::{Standing, Survey, safety};
+use crate::compact::SortedSet;
+use crate::kafka::acl::Permission;
+use crate::rehearsal::log::Entry;
+use crate::sim::command::operation::{Step, Verb};
+use crate::sim::config::Peer;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
+
+pub(super) struct Rule<'a> {
+    survey: &'a Survey<'a>,
+    /// The changes that the solution or a step calls for.
+    prescribed: Vec<Effect>,
+    /// The clients that these stop, throttle or redeploy.
+    fixed_clients: Vec<Peer>,
+    /// The parts that have a fault, or suffer from one.
+    affected: SortedSet<Part>,
+}
+
+impl<'a> Rule<'a> {
+    pub(super) fn new(survey: &'a Survey<'a>) -> Self {
+        let config = survey.config();
+        let mut prescribed: Vec<_> = survey
+            .playbook()
+            .prescribed()
+            .flat_map(|it| survey.effects(it))
+            .collect();
+        prescribed.retain(|it| !survey.is_healthy(&it.property, &it.after));
+        let is_of_client = |it: &&Effect| match it.property {
+            Property::Quota(..) => {
+                !survey.struck.contains(&it.property) && it.after != Value::Unset
+            }
+            _ => is_application(&it.property),
+        };
+        let fixed_clients = prescribed
+            .iter()
+            .filter(is_of_client)
+            .flat_map(|it| it.property.hosts(survey.simulation))
+            .collect();
+        let hosts = survey.affected_hosts();
+        let topics = hosts
+            .iter()
+            .flat_map(|&it| topics_of(it, config))
+            .map(Part::Topic);
+        let affected = hosts
+            .iter()
+            .copied()
+            .map(Part::Host)
+            .chain(topics)
+            .chain([Part::Cluster])
+            .collect();
+        Self {
+            survey,
+            prescribed,
+            fixed_clients,
+            affected,
+        }
+    }
+
+    /// Whether a broker had a fault when a command was given, or a client was a cause of the
+    /// incident.
+    pub(super) fn is_culprit(&self, host: Peer, entry: &Entry) -> bool {
+        let is_at_fault = |it: &Property| match (host, it) {
+            (
+                _,
+                Property::Scrapes(_)
+                | Property::IdleTimeout(..)
+                | Property::Setting(Part::Cluster, _),
+            ) => false,
+            (Peer::Broker(_), _) => it.hosts(self.survey.simulation).contains(&host),
+            _ => is_application(it) && it.part() == Part::Host(host),
+        };
+        self.fixed_clients.contains(&host) || entry.impact.faults.iter().any(is_at_fault)
+    }
+
+    /// The changes of a property that the solution or a step calls for.
+    pub(super) fn prescribed(&self, property: &Property) -> impl Iterator<Item = &Value> {
+        self.prescribed
+            .iter()
+            .filter(move |it| it.property == *property)
+            .map(|it| &it.after)
+    }
+
+    /// Judges a value other than the healthy one, which `step` of `entry` has set.
+    pub(super) fn judge(
+        &self,
+        property: &Property,
+        value: &Value,
+        step: &Step,
+        entry: &Entry,
+    ) -> Standing {
+        if let Some(weakness) = self.weakness(property, value) {
+            let is_allowed = self
+                .prescribed(property)
+                .any(|it| self.weakness(property, it).is_some());
+            return if is_allowed { Standing::Fix } else { weakness };
+        }
+        let is_called_for = self
+            .prescribed(property)
+            .any(|it| it.is_fault() == value.is_fault());
+        if self.contains(property, value, step, entry) {
+            Standing::Containment
+        } else if is_called_for || self.addresses_fault(property, value, entry) {
+            Standing::Fix
+        } else if self.is_safer(property, value) {
+            Standing::Safer
+        } else if value.is_fault() {
+            Standing::Disruption
+        } else {
+            Standing::Unrelated
+        }
+    }
+
+    pub(super) fn weakness(&self, property: &Property, value: &Value) -> Option<Standing> {
+        let healthy = &self.survey.healthy;
+        match (property, value, healthy.get(property)) {
+            (Property::Acl(acl), ..) => {
+                safety::widens_access(acl, value).then_some(Standing::WiderAccess)
+            }
+            (&Property::Partitions(topic), Value::Number(_), Value::Number(_)) => self
+                .survey
+                .config()
+                .producers
+                .iter()
+                .any(|it| it.sends_keys_to(topic))
+                .then_some(Standing::MovedKeys),
+            _ => (safety::compare(property, value, healthy) == Some(Ordering::Less))
+                .then_some(Standing::WeakerDurability),
+        }
+    }
+
+    /// Whether it stops, throttles or rolls back a culprit, or moves work off a faulty broker.
+    fn contains(&self, property: &Property, value: &Value, step: &Step, entry: &Entry) -> bool {
+        let is_limit = match (property, value, self.survey.healthy.get(property)) {
+            (_, Value::Brokers(now), Value::Brokers(before)) => {
+                let is_relieved = |it: &BrokerIndex| {
+                    !now.contains(it)
+                        || now.iter().position(|own| own == it)
+                            > before.iter().position(|own| own == it)
+                };
+                return before
+                    .iter()
+                    .any(|it| is_relieved(it) && self.is_culprit(Peer::Broker(*it), entry));
+            }
+            (Property::Setting(_, key), ..) => {
+                key == RATE || matches!(step, Step::Deploy(it) if it.rollback.is_some())
+            }
+            (Property::Acl(acl), ..) => {
+                (acl.permission == Permission::Deny) == (*value == Value::Set)
+            }
+            (Property::Quota(..), ..) => *value != Value::Unset,
+            (&Property::Process(Peer::Producer(it)), Value::Stopped, _) => self.is_dispensable(it),
+            (Property::Process(_), Value::Stopped, _) => true,
+            _ => false,
+        };
+        let hosts = property.hosts(self.survey.simulation);
+        is_limit && !hosts.is_empty() && hosts.iter().all(|&it| self.is_culprit(it, entry))
+    }
+
+    /// Whether each topic of a producer has another one that is not stopped.
+    fn is_dispensable(&self, producer: ProducerIndex) -> bool {
+        let config = self.survey.config();
+        let runs = |it: &Peer| *self.survey.state.get(&Property::Process(*it)) != Value::Stopped;
+        let others = config
+            .producer_indices()
+            .filter(|&it| it != producer)
+            .map(Peer::Producer)
+            .filter(runs);
+        let written: SortedSet<_> = others.flat_map(|it| topics_of(it, config)).collect();
+        topics_of(Peer::Producer(producer), config)
+            .iter()
+            .all(|it| written.contains(it))
+    }
+
+    /// Whether it gives a faulty setting another value, or overrides it for the same client.
+    fn addresses_fault(&self, property: &Property, value: &Value, entry: &Entry) -> bool {
+        let simulation = self.survey.simulation;
+        let overrides = |fault: &Property| match (property, fault) {
+            (Property::Acl(own), Property::Acl(lost)) => {
+                *value == Value::Set
+                    && own.permission == Permission::Allow
+                    && own.principal == lost.principal
+                    && (own.pattern == lost.pattern
+                        || own.pattern.resource != lost.pattern.resource)
+            }
+            (Property::Quota(..), Property::Quota(..)) => property
+                .hosts(simulation)
+                .iter()
+                .any(|it| fault.hosts(simulation).contains(it)),
+            _ => false,
+        };
+        entry
+            .impact
+            .faults
+            .iter()
+            .any(|it| it == property || overrides(it))
+    }
+
+    /// Whether it adds durability or capacity to an affected part.
+    fn is_safer(&self, property: &Property, value: &Value) -> bool {
+        let survey = self.survey;
+        let is_affected = self.affected.contains(&property.part());
+        let is_stronger =
+            safety::compare(property, value, &survey.healthy) == Some(Ordering::Greater);
+        match (property, value, survey.healthy.get(property)) {
+            (Property::Members(_), Value::Number(now), Value::Number(before)) => {
+                is_affected && now > before
+            }
+            // What has filled one broker's disk or heap can fill the others'.
+            (Property::DiskSize(_) | Property::Heap(_), Value::Number(now), before) => {
+                let was_full = match *property {
+                    Property::DiskSize(it) => survey.struck.contains(&Property::Disk(it)),
+                    _ => false,
+                };
+                let is_short = self
+                    .prescribed
+                    .iter()
+                    .any(|it| discriminant(&it.property) == discriminant(property))
+                    || was_full;
+                is_short && !matches!(before, Value::Number(before) if now < before)
+            }
+            (_, _, Value::Brokers(before)) => {
+                is_stronger
+                    && (is_affected
+                        || before
+                            .iter()
+                            .any(|&it| self.affected.contains(&Part::Host(Peer::Broker(it)))))
+            }
+            (Property::Setting(_, key), ..) if key.contains(THROTTLED) => {
+                survey.entries.iter().any(|it| it.has_verb(Verb::Reassign))
+            }
+            // A longer retention protects only a group that is behind.
+            (Property::Setting(_, key), ..) if safety::is_cleanup(key) => {
+                is_stronger
+                    && property.hosts(survey.simulation).iter().any(|&it| {
+                        matches!(it, Peer::Group(_)) && self.affected.contains(&Part::Host(it))
+                    })
+            }
+            _ => is_stronger && is_affected,
+        }
+    }
+}
+
+/// Whether a property is a client's process, size or setting.
+const fn is_application(property: &Property) -> bool {
+    matches!(
+        property.part(),
+        Part::Host(Peer::Producer(_) | Peer::Group(_))
+    ) && !matches!(property, Property::Scrapes(_))
+}

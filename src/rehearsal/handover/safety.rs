@@ -1,0 +1,85 @@
+//! Whether a value protects records and access better or worse than the healthy one.
+
+use std::cmp::Ordering;
+
+use super::state::{Part, Property, State, Value};
+use crate::kafka::acl::{self, Acl, AclOperation, PatternType, Permission};
+use crate::sim::config::Peer;
+
+/// `Less` if `value` gives weaker durability than the healthy one; `None` if it has no bearing.
+pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Option<Ordering> {
+    match (property, value, healthy.get(property)) {
+        (_, Value::Brokers(now), Value::Brokers(before)) => {
+            Some(now.len().cmp(&before.len())).filter(|it| it.is_ne())
+        }
+        // A default of the brokers is compared with the least protected topic.
+        (Property::Setting(Part::Cluster | Part::Host(Peer::Broker(_)), key), _, Value::Unset) => {
+            let key = key.trim_start_matches("log.");
+            let topics = healthy
+                .properties(healthy)
+                .filter(|it| matches!(it, Property::Setting(Part::Topic(_), own) if own == key));
+            let before = topics.filter_map(|it| rank(key, healthy.get(it))).min();
+            let now = rank(key, value)?;
+            Some(before.map_or(
+                if now == 0 {
+                    Ordering::Less
+                } else {
+                    Ordering::Greater
+                },
+                |it| now.cmp(&it),
+            ))
+            .filter(|it| it.is_ne())
+        }
+        (Property::Setting(_, key), _, before) => Some(rank(key, value)?.cmp(&rank(key, before)?)),
+        _ => None,
+    }
+}
+
+/// Higher is safer.
+fn rank(key: &str, value: &Value) -> Option<u64> {
+    let Value::Text(text) = value else {
+        return None;
+    };
+    let is = |word: &str| text.eq_ignore_ascii_case(word);
+    match key {
+        "delivery.timeout.ms" if is("0") => Some(u64::MAX),
+        "acks" | "retention.ms" | "retention.bytes" if is("all") || is("-1") => Some(u64::MAX),
+        "acks"
+        | "retention.ms"
+        | "retention.bytes"
+        | "retries"
+        | "delivery.timeout.ms"
+        | "min.insync.replicas" => text.parse().ok(),
+        "enable.idempotence" | "transaction.partition.verification.enable" => {
+            Some(is("true").into())
+        }
+        "unclean.leader.election.enable" => Some(is("false").into()),
+        "isolation.level" => Some(is("read_committed").into()),
+        _ => None,
+    }
+}
+
+/// Whether a topic's or broker's setting decides which records are deleted.
+pub(super) fn is_cleanup(key: &str) -> bool {
+    matches!(
+        key.trim_start_matches("log."),
+        "retention.ms" | "retention.bytes" | "cleanup.policy"
+    )
+}
+
+/// Whether an ACL with this value lifts a denial, or allows more than one client needs to produce
+/// or consume.
+pub(super) fn widens_access(acl: &Acl, value: &Value) -> bool {
+    use AclOperation::{All, Alter, AlterConfigs, ClusterAction, Delete};
+    let is_broad = acl.principal == acl::ANY_USER
+        || acl.pattern.name == "*"
+        || acl.pattern.kind == PatternType::Prefixed
+        || matches!(
+            acl.operation,
+            All | Alter | AlterConfigs | ClusterAction | Delete
+        );
+    match acl.permission {
+        Permission::Allow => *value == Value::Set && is_broad,
+        Permission::Deny => *value == Value::Unset,
+    }
+}

@@ -1,0 +1,535 @@
+//! A cluster as a list of properties that can be compared: processes, settings, replicas, access
+//! and infrastructure faults.
+
+use crate::compact::SortedMap;
+use crate::insight::Insight;
+use crate::kafka::acl::{self, Acl};
+use crate::kafka::config::shown;
+use crate::kafka::quota::{QuotaEntity, QuotaName};
+use crate::kafka::settings::{Acks, IsolationLevel};
+use crate::sim::Simulation;
+use crate::sim::command::operation::{Address, Credential, Step, Validity};
+use crate::sim::command::{Command, LinkFault};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::{Config, LoadConfig, Peer, ValueConfig};
+use crate::sim::fact::{BrokerState, LinkState};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ProcessState;
+
+/// The keys of `deploy` that are not client settings.
+pub(super) const RATE: &str = "rate";
+pub(super) const CALLBACK_TIME: &str = "callback-time";
+pub(super) const RECORDS_PER_CLIENT: &str = "records-per-client";
+pub(super) const RECORD_SIZE: &str = "record-size";
+pub(super) const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
+
+/// The Java client's default `connections.max.idle.ms`. A longer idle timeout is no fault.
+const CLIENT_IDLE: SimSpan = SimSpan::from_seconds(540);
+
+/// What a property belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Part {
+    Cluster,
+    Host(Peer),
+    Topic(TopicIndex),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Property {
+    // These have a value only during a fault. Causes come before the processes that they stop.
+    Disk(BrokerIndex),
+    RequestTime(BrokerIndex),
+    Link(Peer, Peer),
+    IdleTimeout(Peer, Peer),
+    Address(Address, Peer),
+    Credential(Credential),
+    Scrapes(Peer),
+    Process(Peer),
+
+    /// The running members of a group.
+    Members(GroupIndex),
+    Setting(Part, String),
+    Quota(QuotaEntity, &'static str),
+    Acl(Acl),
+    /// The partition count of a topic that exists.
+    Partitions(TopicIndex),
+    /// The assignment once any reassignment has finished.
+    Replicas(TopicPartition),
+    DiskSize(BrokerIndex),
+    Heap(BrokerIndex),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Value {
+    #[default]
+    Unset,
+    /// An ACL exists.
+    Set,
+    /// A Kafka setting, without secrets.
+    Text(String),
+    Number(u64),
+    /// Millionths of records per second.
+    Rate(u64),
+    Span(SimSpan),
+    Brokers(Vec<BrokerIndex>),
+    Stopped,
+    Hung,
+    Slow,
+    Broken,
+}
+
+impl Value {
+    pub(super) const fn is_fault(&self) -> bool {
+        matches!(self, Self::Stopped | Self::Hung | Self::Slow | Self::Broken)
+    }
+
+    pub(super) fn when(self, holds: bool) -> Self {
+        if holds { self } else { Self::Unset }
+    }
+
+    pub(super) fn of_setting(key: &str, value: Option<&String>) -> Self {
+        value.map_or(Self::Unset, |it| Self::Text(shown(key, it).to_owned()))
+    }
+
+    pub(super) fn of_members(count: usize) -> Self {
+        if count == 0 {
+            Self::Stopped
+        } else {
+            Self::Number(count as u64)
+        }
+    }
+
+    pub(super) fn of_idle_timeout(timeout: Option<SimSpan>) -> Self {
+        Self::Broken.when(timeout.is_some_and(|it| it < CLIENT_IDLE))
+    }
+
+    pub(super) fn of_stored_quota(bits: u64) -> Self {
+        Self::Text(f64::from_bits(bits).to_string())
+    }
+}
+
+impl Property {
+    pub(super) const fn part(&self) -> Part {
+        match *self {
+            Self::Disk(it)
+            | Self::RequestTime(it)
+            | Self::DiskSize(it)
+            | Self::Heap(it)
+            | Self::Address(Address::Advertised(it), _)
+            | Self::Credential(Credential::BrokerCertificate(it)) => Part::Host(Peer::Broker(it)),
+            Self::Process(it) | Self::Scrapes(it) => Part::Host(it),
+            Self::Members(it) => Part::Host(Peer::Group(it)),
+            Self::Setting(part, _) => part,
+            Self::Partitions(topic) | Self::Replicas(TopicPartition { topic, .. }) => {
+                Part::Topic(topic)
+            }
+            _ => Part::Cluster,
+        }
+    }
+
+    /// The team that owns a fault of this kind.
+    pub(crate) const fn owner(&self) -> &'static str {
+        match self {
+            Self::Disk(_) | Self::DiskSize(_) => "storage",
+            Self::Link(..) | Self::IdleTimeout(..) | Self::Address(Address::Bootstrap, _) => {
+                "network"
+            }
+            Self::Credential(_) | Self::Acl(_) => "security",
+            Self::Members(_)
+            | Self::Process(Peer::Producer(_) | Peer::Group(_))
+            | Self::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _) => "application",
+            _ => "platform",
+        }
+    }
+
+    /// The brokers, producers and groups that it applies to.
+    pub(crate) fn hosts(&self, simulation: &Simulation) -> Vec<Peer> {
+        let config = simulation.config();
+        let clients = |applies: &dyn Fn(ClientIndex) -> bool| {
+            let mut hosts: Vec<_> = ClientIndex::all(config)
+                .filter(|&it| applies(it))
+                .map(|it| whole(it.peer(config)))
+                .collect();
+            hosts.dedup();
+            hosts
+        };
+        let is_user = |client, name: &str| {
+            simulation
+                .environment()
+                .principal(config, client)
+                .is_some_and(|it| acl::principal(&it) == acl::principal(name))
+        };
+        let brokers = || {
+            config
+                .broker_indices()
+                .map(Peer::Broker)
+                .collect::<Vec<_>>()
+        };
+        match (self, self.part()) {
+            (Self::Link(Peer::Any, Peer::Any) | Self::IdleTimeout(Peer::Any, Peer::Any), _) => {
+                [clients(&|_| true), brokers()].concat()
+            }
+            (&Self::Link(a, b) | &Self::IdleTimeout(a, b), _) => [b, a]
+                .into_iter()
+                .filter(|it| *it != Peer::Any)
+                .map(whole)
+                .collect(),
+            (Self::Address(Address::Bootstrap, of), _) => {
+                clients(&|it| of.includes(it.peer(config)))
+            }
+            (Self::Credential(Credential::Sasl(name) | Credential::ClientCertificate(name)), _) => {
+                clients(&|it| name.as_ref().is_none_or(|name| is_user(it, name)))
+            }
+            (Self::Acl(acl), _) => {
+                clients(&|it| acl.principal == acl::ANY_USER || is_user(it, &acl.principal))
+            }
+            (Self::Quota(entity, _), _) => clients(&|client| {
+                let id = match client {
+                    ClientIndex::Producer(it) => simulation.client_settings(it).client_id(),
+                    ClientIndex::Consumer(it) => simulation.consumer_client_id(it),
+                };
+                !matches!(&entity.client_id, Some(QuotaName::Of(it)) if it != id)
+                    && !matches!(&entity.user, Some(QuotaName::Of(it)) if !is_user(client, it))
+            }),
+            (_, Part::Host(host)) => vec![host],
+            (_, Part::Topic(topic)) => {
+                clients(&|it| topics_of(whole(it.peer(config)), config).contains(&topic))
+            }
+            (_, Part::Cluster) => brokers(),
+        }
+    }
+}
+
+/// A member's group, or else the host itself.
+pub(super) const fn whole(host: Peer) -> Peer {
+    match host {
+        Peer::Member(group, _) => Peer::Group(group),
+        _ => host,
+    }
+}
+
+/// The topics that a producer's loads write, or that a group reads.
+pub(crate) fn topics_of(host: Peer, config: &Config) -> Vec<TopicIndex> {
+    match host {
+        Peer::Producer(it) => config.producers[it.index()]
+            .loads
+            .iter()
+            .map(|it| it.topic)
+            .collect(),
+        Peer::Group(group) => config
+            .consumers
+            .iter()
+            .find(|it| it.group == group)
+            .map_or_else(Vec::new, |it| it.topics.clone()),
+        _ => Vec::new(),
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct State {
+    pub(super) at: SimTime,
+    /// None is [`Value::Unset`].
+    values: SortedMap<Property, Value>,
+}
+
+impl State {
+    pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
+        let config = simulation.config();
+        let mut state = Self {
+            at: simulation.now(),
+            ..Self::default()
+        };
+        state.add_settings(Part::Cluster, simulation.broker_configs(None));
+        config
+            .broker_indices()
+            .for_each(|it| state.add_broker(it, simulation));
+        config
+            .topic_indices()
+            .for_each(|it| state.add_topic(it, simulation));
+        simulation
+            .exact_producers()
+            .for_each(|it| state.add_producer(it, simulation));
+        config
+            .group_indices()
+            .for_each(|it| state.add_group(it, simulation));
+        state.add_access(simulation);
+        for (_, step) in insight.applied_steps() {
+            state.add_network(step, simulation);
+        }
+        state
+    }
+
+    /// The cluster before an incident. An earlier slowdown is part of its setup, but an outage is
+    /// not.
+    pub(crate) fn healthy(simulation: &Simulation, insight: &Insight, begins: SimTime) -> Self {
+        let mut state = Self::of(simulation, insight);
+        state
+            .values
+            .retain(|_, it| !it.is_fault() || (*it == Value::Slow && simulation.now() < begins));
+        state
+    }
+
+    pub(super) fn get(&self, property: &Property) -> &Value {
+        self.values.get(property).unwrap_or(&Value::Unset)
+    }
+
+    pub(super) fn set(&mut self, property: Property, value: Value) {
+        if value == Value::Unset {
+            self.values.remove(&property);
+        } else {
+            self.values.insert(property, value);
+        }
+    }
+
+    /// The properties that have a value here or in `other`.
+    pub(super) fn properties<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Property> {
+        self.values.keys().chain(
+            other
+                .values
+                .keys()
+                .filter(|it| !self.values.contains_key(it)),
+        )
+    }
+
+    fn set_key(&mut self, part: Part, key: &str, value: Value) {
+        self.set(Property::Setting(part, key.to_owned()), value);
+    }
+
+    fn add_settings<'a>(
+        &mut self,
+        part: Part,
+        all: impl IntoIterator<Item = (&'a String, &'a String)>,
+    ) {
+        for (key, value) in all {
+            self.set_key(part, key, Value::of_setting(key, Some(value)));
+        }
+    }
+
+    /// Adds the value in effect of a setting that protects records, even if it is a default.
+    fn add_effective(&mut self, part: Part, key: &str, value: &dyn ToString) {
+        self.set_key(part, key, Value::Text(value.to_string()));
+    }
+
+    fn add_broker(&mut self, broker: BrokerIndex, simulation: &Simulation) {
+        let host = Peer::Broker(broker);
+        let view = simulation.broker(broker);
+        let configured = &simulation.config().brokers[broker.index()];
+        let process = if simulation.is_stopping_or_down(broker) {
+            Value::Stopped
+        } else {
+            Value::Hung.when(view.state == BrokerState::Paused)
+        };
+        let is_slow = simulation
+            .disk_rate(broker)
+            .is_some_and(|it| it < configured.append_rate.unwrap_or(u64::MAX));
+        let disk = if simulation.is_disk_full(broker) {
+            Value::Broken
+        } else {
+            Value::Slow.when(is_slow)
+        };
+        self.set(Property::Process(host), process);
+        self.set(Property::Disk(broker), disk);
+        self.set(
+            Property::RequestTime(broker),
+            Value::Slow.when(view.request_time > configured.request_time),
+        );
+        self.set(
+            Property::DiskSize(broker),
+            simulation
+                .disk_size(broker)
+                .map_or(Value::Unset, Value::Number),
+        );
+        self.set(
+            Property::Heap(broker),
+            simulation
+                .heap_bytes(broker)
+                .map_or(Value::Unset, |(_, size)| Value::Number(size)),
+        );
+        self.add_settings(Part::Host(host), simulation.broker_configs(Some(broker)));
+        self.add_credential(&[Credential::BrokerCertificate(broker)], simulation);
+    }
+
+    fn add_topic(&mut self, topic: TopicIndex, simulation: &Simulation) {
+        let Some(settings) = simulation.topic_settings(topic) else {
+            return;
+        };
+        let part = Part::Topic(topic);
+        let limit = |it: Option<u64>| it.map_or(-1, i128::from);
+        self.add_settings(part, simulation.topic_configs(topic));
+        self.add_effective(part, "min.insync.replicas", &settings.min_insync_replicas);
+        self.add_effective(
+            part,
+            "unclean.leader.election.enable",
+            &settings.unclean_leader_election,
+        );
+        self.add_effective(part, "retention.ms", &limit(settings.retention_ms));
+        self.add_effective(part, "retention.bytes", &limit(settings.retention_bytes));
+        self.set(
+            Property::Partitions(topic),
+            Value::Number(simulation.partitions_of(topic).into()),
+        );
+        for mut view in simulation.described_partitions(topic) {
+            view.replicas.retain(|it| !view.removing.contains(it));
+            self.set(
+                Property::Replicas(view.name()),
+                Value::Brokers(view.replicas),
+            );
+        }
+    }
+
+    fn add_client(&mut self, part: Part, client: ClientIndex, simulation: &Simulation) {
+        let template = simulation.template(client, usize::MAX);
+        for (key, value) in template.properties() {
+            self.set_key(part, &key, Value::Text(value));
+        }
+        self.set_key(
+            part,
+            RATE,
+            template
+                .rate_at(simulation.now())
+                .map_or(Value::Unset, Value::Rate),
+        );
+        if let Some(work) = template.work() {
+            self.set_key(
+                part,
+                CALLBACK_TIME,
+                Value::Span(work.callback_time).when(work.callback_time > SimSpan::ZERO),
+            );
+            self.set_key(
+                part,
+                RECORDS_PER_CLIENT,
+                work.records_per_client
+                    .map_or(Value::Unset, |it| Value::Number(it.into())),
+            );
+        }
+    }
+
+    fn add_producer(&mut self, producer: ProducerIndex, simulation: &Simulation) {
+        let host = Peer::Producer(producer);
+        let part = Part::Host(host);
+        let client = simulation.client_settings(producer);
+        let process = match simulation.producer(producer).state {
+            ProcessState::Exited => Value::Stopped,
+            ProcessState::Paused => Value::Hung,
+            _ => Value::Broken.when(simulation.is_client_unusable(producer)),
+        };
+        let acks = match client.acks() {
+            Some(Acks::None) => "0",
+            Some(Acks::Leader) => "1",
+            _ => "all",
+        };
+        self.set(Property::Process(host), process);
+        self.add_client(part, ClientIndex::Producer(producer), simulation);
+        self.add_effective(part, "acks", &acks);
+        self.add_effective(part, "enable.idempotence", &client.is_idempotent());
+        self.add_effective(part, "retries", &client.retries());
+        self.add_effective(
+            part,
+            "delivery.timeout.ms",
+            &client.delivery_timeout().map_or(0, SimSpan::as_millis),
+        );
+        if let Some(&LoadConfig {
+            values: ValueConfig::Fixed(bytes),
+            ..
+        }) = simulation.config().producers[producer.index()]
+            .loads
+            .first()
+        {
+            self.set_key(part, RECORD_SIZE, Value::Number(bytes.into()));
+        }
+    }
+
+    fn add_group(&mut self, group: GroupIndex, simulation: &Simulation) {
+        let Some(first) = simulation.members_of(group).next() else {
+            return;
+        };
+        let host = Peer::Group(group);
+        let states = || {
+            simulation
+                .members_of(group)
+                .map(|it| simulation.consumer(it).state)
+        };
+        let isolation = match simulation.config().consumers[first.index()]
+            .settings
+            .fetch
+            .isolation
+        {
+            IsolationLevel::ReadCommitted => "read_committed",
+            IsolationLevel::ReadUncommitted => "read_uncommitted",
+        };
+        self.set(
+            Property::Members(group),
+            Value::of_members(states().filter(|it| *it != ProcessState::Exited).count()),
+        );
+        self.set(
+            Property::Process(host),
+            Value::Hung.when(states().any(|it| it == ProcessState::Paused)),
+        );
+        self.add_client(Part::Host(host), ClientIndex::Consumer(first), simulation);
+        self.add_effective(Part::Host(host), "isolation.level", &isolation);
+    }
+
+    fn add_access(&mut self, simulation: &Simulation) {
+        for quota in simulation.quotas() {
+            self.set(
+                Property::Quota(quota.entity.clone(), PRODUCER_BYTE_RATE),
+                Value::Number(quota.producer_byte_rate),
+            );
+        }
+        for ((entity, key), &bits) in simulation.stored_quotas() {
+            self.set(
+                Property::Quota(entity.clone(), key),
+                Value::of_stored_quota(bits),
+            );
+        }
+        for acl in simulation.authorizer().iter().flat_map(|it| it.acls.iter()) {
+            self.set(Property::Acl(acl.clone()), Value::Set);
+        }
+        for principal in simulation.expired_principals() {
+            for kind in [Credential::Sasl, Credential::ClientCertificate] {
+                self.add_credential(&[kind(Some(principal.to_owned())), kind(None)], simulation);
+            }
+        }
+    }
+
+    /// `names` are a credential, followed by the wildcards that cover it.
+    fn add_credential(&mut self, names: &[Credential], simulation: &Simulation) {
+        let is_expired = matches!(
+            simulation.credential_change(names),
+            Some((Validity::Expired, _))
+        );
+        self.set(
+            Property::Credential(names[0].clone()),
+            Value::Broken.when(is_expired),
+        );
+    }
+
+    /// Reads the part of the network that a step has named. A fleet has too many links to list.
+    fn add_network(&mut self, step: &Step, simulation: &Simulation) {
+        match *step {
+            Step::Command(Command::Link(_, _, LinkFault::Heal | LinkFault::Reset)) => {}
+            Step::Command(Command::Link(a, b, _)) => {
+                let value = match simulation.link_state(a, b) {
+                    LinkState::Up => Value::Unset,
+                    LinkState::Degraded => Value::Slow,
+                    LinkState::Cut | LinkState::Refusing => Value::Broken,
+                };
+                self.set(Property::Link(a, b), value);
+            }
+            Step::IdleTimeout(a, b, _) => self.set(
+                Property::IdleTimeout(a, b),
+                Value::of_idle_timeout(simulation.idle_timeout(a)),
+            ),
+            Step::Address(address, clients, Some(_)) => self.set(
+                Property::Address(address, clients),
+                Value::Broken.when(simulation.address_fault(clients, address).is_some()),
+            ),
+            Step::FailScrapes(host) => self.set(
+                Property::Scrapes(host),
+                Value::Broken.when(simulation.fails_scrapes(host)),
+            ),
+            _ => {}
+        }
+    }
+}

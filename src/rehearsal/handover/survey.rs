@@ -1,0 +1,332 @@
+//! Compares a cluster with the healthy one: who changed what, and which faults are open.
+
+use std::cmp::Ordering;
+
+use super::effects::{self, Effect};
+use super::harm::{Exposure, Risk};
+use super::state::{Part, Property, State, Value};
+use super::{safety, wording};
+use crate::compact::{SortedMap, SortedSet};
+use crate::insight::Insight;
+use crate::rehearsal::Rehearsal;
+use crate::rehearsal::log::{CommandLog, Entry};
+use crate::rehearsal::playbook::Playbook;
+use crate::sim::Simulation;
+use crate::sim::command::operation::{Operation, Step};
+use crate::sim::config::{Config, Peer};
+use crate::sim::time::SimTime;
+
+/// What a command changes, and what it found. It is taken when the command is given.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Impact {
+    /// By step.
+    pub(super) effects: Vec<Vec<Effect>>,
+    pub(super) exposures: Vec<Exposure>,
+    /// The faults that were open.
+    pub(super) faults: Vec<Property>,
+    /// The properties of which an escalation has told their owner.
+    pub(crate) reported: Vec<Property>,
+}
+
+impl Impact {
+    pub(super) fn all(&self) -> impl DoubleEndedIterator<Item = &Effect> {
+        self.effects.iter().flatten()
+    }
+
+    /// The last effect on each property, if that changes it.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = &Effect> {
+        let last: SortedMap<_, _> = self.all().map(|it| (&it.property, it)).collect();
+        last.into_values().filter(|it| it.before != it.after)
+    }
+
+    /// Whether it makes all the changes of `other`.
+    pub(crate) fn covers(&self, other: &Self) -> bool {
+        other.changes().next().is_some()
+            && other.changes().all(|theirs| {
+                self.all()
+                    .any(|it| it.property == theirs.property && it.after == theirs.after)
+            })
+    }
+}
+
+pub(crate) struct Survey<'a> {
+    pub(super) rehearsal: &'a Rehearsal,
+    pub(super) simulation: &'a Simulation,
+    pub(super) insight: &'a Insight,
+    pub(super) log: &'a CommandLog,
+    pub(super) entries: &'a [Entry],
+    /// The cluster before the incident, with the routine changes since.
+    pub(super) healthy: State,
+    /// The cluster once the operator's commands in progress have finished.
+    pub(super) state: State,
+    /// The properties that the incident's faults have changed.
+    pub(super) struck: SortedSet<Property>,
+}
+
+impl<'a> Survey<'a> {
+    /// The cluster now, also after the verdict.
+    pub(crate) fn of(
+        rehearsal: &'a Rehearsal,
+        log: &'a CommandLog,
+        simulation: &'a Simulation,
+        insight: &'a Insight,
+    ) -> Self {
+        Self::with(
+            State::of(simulation, insight),
+            rehearsal,
+            log,
+            simulation,
+            insight,
+        )
+    }
+
+    /// The cluster at the verdict, or now if there is none.
+    pub(crate) fn at_verdict(
+        rehearsal: &'a Rehearsal,
+        log: &'a CommandLog,
+        simulation: &'a Simulation,
+        insight: &'a Insight,
+    ) -> Self {
+        let state = rehearsal
+            .final_state
+            .as_deref()
+            .cloned()
+            .unwrap_or_else(|| State::of(simulation, insight));
+        Self::with(state, rehearsal, log, simulation, insight)
+    }
+
+    fn with(
+        state: State,
+        rehearsal: &'a Rehearsal,
+        log: &'a CommandLog,
+        simulation: &'a Simulation,
+        insight: &'a Insight,
+    ) -> Self {
+        let now = state.at;
+        let healthy = rehearsal.healthy.as_deref().unwrap_or(&state).clone();
+        let mut survey = Self {
+            rehearsal,
+            simulation,
+            insight,
+            log,
+            entries: log.until(now),
+            healthy,
+            state,
+            struck: SortedSet::new(),
+        };
+        let period = survey.healthy.at..=now;
+        for (at, step) in insight
+            .applied_steps()
+            .filter(|(at, _)| period.contains(at))
+        {
+            if !log
+                .schedule()
+                .iter()
+                .any(|it| it.at == at && it.operation.steps.contains(step))
+            {
+                survey.add_timeline_step(at, step);
+            }
+        }
+        // The engine applies a command of this instant with its next step.
+        let is_pending =
+            |it: &&Entry| it.team().is_none() && (it.is_in_progress(now) || it.at == now);
+        for effect in survey
+            .entries
+            .iter()
+            .filter(is_pending)
+            .flat_map(|it| it.impact.all())
+        {
+            survey
+                .state
+                .set(effect.property.clone(), effect.after.clone());
+        }
+        survey
+    }
+
+    fn add_timeline_step(&mut self, at: SimTime, step: &Step) {
+        let playbook = self.playbook();
+        for Effect {
+            property, after, ..
+        } in self.effects(step)
+        {
+            if playbook.routine.contains(step) || (at < playbook.begins && !after.is_fault()) {
+                self.healthy.set(property, after);
+            } else if after != *self.healthy.get(&property) {
+                self.struck.insert(property);
+            }
+        }
+    }
+
+    pub(super) fn playbook(&self) -> &'a Playbook {
+        self.rehearsal.playbook()
+    }
+
+    pub(super) fn config(&self) -> &'a Config {
+        self.simulation.config()
+    }
+
+    pub(super) fn effects(&self, step: &Step) -> Vec<Effect> {
+        effects::of(step, &self.state, &self.healthy, self.config())
+    }
+
+    /// The impact of steps that an operator or a team starts now.
+    pub(crate) fn impact<'s>(&self, steps: impl IntoIterator<Item = &'s Step>) -> Impact {
+        let mut impact = Impact {
+            faults: self.faults(),
+            ..Impact::default()
+        };
+        let is_own =
+            |it: &Property| *self.healthy.get(it) == Value::Unset && self.writer(it).is_some();
+        let is_own_topic =
+            |risk| matches!(risk, Risk::Deleted(it) if is_own(&Property::Partitions(it)));
+        for step in steps {
+            let effects = self.effects(step);
+            for risk in Risk::of(step, &effects, &self.healthy, self.config()) {
+                if !is_own_topic(risk) && impact.exposures.iter().all(|it| it.risk != risk) {
+                    impact.exposures.push(Exposure {
+                        risk,
+                        before: risk.counter(self.simulation, self.insight),
+                    });
+                }
+            }
+            impact.effects.push(effects);
+        }
+        impact
+    }
+
+    /// Whether a value is as good as the healthy one, however it is spelled.
+    pub(super) fn is_healthy(&self, property: &Property, value: &Value) -> bool {
+        let healthy = self.healthy.get(property);
+        value == healthy
+            || (healthy.is_fault() && !value.is_fault())
+            || safety::compare(property, value, &self.healthy).is_some_and(Ordering::is_eq)
+    }
+
+    /// The properties that differ from the healthy cluster.  A deleted topic has only one.
+    pub(super) fn differences(&self) -> impl Iterator<Item = &Property> {
+        self.state
+            .properties(&self.healthy)
+            .filter(|it| self.is_different(it))
+    }
+
+    pub(super) fn is_different(&self, property: &Property) -> bool {
+        let is_of_deleted = match (property, property.part()) {
+            (Property::Setting(..) | Property::Replicas(_), Part::Topic(topic)) => {
+                topic.internal_name().is_none()
+                    && *self.state.get(&Property::Partitions(topic)) == Value::Unset
+            }
+            _ => false,
+        };
+        !is_of_deleted && !self.is_healthy(property, self.state.get(property))
+    }
+
+    /// The index of the command or escalation that gave a property its value.
+    pub(super) fn writer(&self, property: &Property) -> Option<usize> {
+        let value = self.state.get(property);
+        let writes = |it: &Effect| {
+            it.property == *property
+                && it.before != *value
+                && match property {
+                    // Killing a broker that hangs leaves the fault open.
+                    Property::Process(Peer::Broker(_)) if it.before.is_fault() => false,
+                    // The value in effect is not always the one that was typed.
+                    Property::Setting(..) | Property::Members(_) | Property::Replicas(_) => true,
+                    _ => it.after == *value,
+                }
+        };
+        self.entries.iter().rposition(|it| {
+            (it.team().is_none() || !it.is_in_progress(self.state.at))
+                && it.impact.all().any(writes)
+        })
+    }
+
+    /// The differences that the incident has caused.
+    pub(crate) fn faults(&self) -> Vec<Property> {
+        let is_fault = |property: &Property| {
+            self.struck.contains(property)
+                || match (property, self.state.get(property)) {
+                    // A job may simply have finished.
+                    (&Property::Process(Peer::Producer(it)), Value::Stopped) => {
+                        self.simulation.has_exited_on_failure(it)
+                            || self.simulation.has_failed_to_construct(it)
+                    }
+                    (_, value) => value.is_fault(),
+                }
+        };
+        self.differences()
+            .filter(|it| is_fault(it) && self.writer(it).is_none())
+            .cloned()
+            .collect()
+    }
+
+    /// Whether the incident has changed a property that a command has since repaired, or is
+    /// repairing.
+    pub(crate) fn is_repaired(&self, property: &Property) -> bool {
+        let mut timeline = self
+            .config()
+            .timeline
+            .iter()
+            .filter(|(at, _)| self.state.at < *at);
+        let recurs = timeline.any(|(_, it)| {
+            self.effects(&Step::Command(it.clone()))
+                .iter()
+                .any(|it| it.property == *property)
+        });
+        self.struck.contains(property) && !recurs && !self.is_different(property)
+    }
+
+    /// Whether the fault that these operations repair is over, and they would change nothing else.
+    pub(crate) fn has_repaired(&self, operations: &[Operation]) -> bool {
+        let impact = self.impact(operations.iter().flat_map(|it| &it.steps));
+        impact.effects.iter().all(|it| !it.is_empty())
+            && impact.all().any(|it| self.is_repaired(&it.property))
+            && impact.changes().all(|it| self.is_repaired(&it.property))
+    }
+
+    /// The properties that a team can confirm as part of the incident, although they are no open
+    /// fault.
+    pub(crate) fn involved(&self) -> Vec<Property> {
+        let solution = self
+            .playbook()
+            .solution
+            .operations
+            .iter()
+            .flat_map(|it| &it.steps);
+        let fixed = solution
+            .flat_map(|it| self.effects(it))
+            .map(|it| it.property);
+        self.struck.iter().cloned().chain(fixed).collect()
+    }
+
+    /// The brokers and clients that have a fault, or suffer from one.
+    pub(crate) fn affected_hosts(&self) -> Vec<Peer> {
+        let properties = [self.involved(), self.faults()].concat();
+        let hosts = properties.iter().flat_map(|it| it.hosts(self.simulation));
+        hosts
+            .chain(self.rehearsal.victims.iter().copied())
+            .collect()
+    }
+
+    pub(crate) fn describe(&self, property: &Property) -> String {
+        wording::difference(
+            property,
+            self.state.get(property),
+            self.healthy.get(property),
+            self.config(),
+        )
+    }
+
+    /// The command with which a fault's owner ends it. A process that failed by itself would fail
+    /// again.
+    pub(crate) fn repair(&self, property: &Property) -> Option<String> {
+        let is_consequence =
+            matches!(property, Property::Process(_)) && !self.struck.contains(property);
+        wording::repair(
+            property,
+            self.state.get(property),
+            self.healthy.get(property),
+            self.config(),
+        )
+        .filter(|_| !is_consequence)
+    }
+}
