@@ -30,6 +30,7 @@ impl Playbook {
             .map(|name| {
                 let is_like = |it: &&str| {
                     it.split('-')
+                        .filter(|word| !["too", "not"].contains(word))
                         .any(|word| name.split('-').any(|own| own == word))
                 };
                 let advice = nearest(name, known.clone())

@@ -68,6 +68,11 @@ pub(crate) enum Standing {
     /// A replay without it recovers later, or not at all.
     #[strum(to_string = "needed, as a replay shows")]
     Mitigation,
+    /// One of several changes in such a command.
+    #[strum(to_string = "in a needed command, not tested alone")]
+    Untested,
+    #[strum(to_string = "related to the cause")]
+    Related,
     Safer,
     #[strum(to_string = "for information")]
     Remark,
@@ -117,9 +122,10 @@ pub(crate) struct Row {
     /// Whether the difference is still there.
     #[serde(skip)]
     is_lasting: bool,
-    /// Whether something is still stopped or broken.
+    /// Whether no replay can excuse it: it leaves something stopped, or its command hits several
+    /// brokers or services at once.
     #[serde(skip)]
-    is_outage: bool,
+    is_certain: bool,
 }
 
 impl Row {
@@ -133,7 +139,7 @@ impl Row {
             entries: Vec::new(),
             subject,
             is_lasting: false,
-            is_outage: false,
+            is_certain: false,
         }
     }
 
@@ -234,12 +240,11 @@ impl Handover {
         .filter(|it| !it.is_empty())
     }
 
-    /// The rows that a replay could excuse. Leaving something stopped that had no fault is never a
-    /// fix.
+    /// The rows that a replay could excuse.
     pub(crate) fn doubtful(&self) -> impl Iterator<Item = &Row> {
         self.0
             .iter()
-            .filter(|it| it.standing.is_needless() && !it.is_outage)
+            .filter(|it| it.standing.is_needless() && !it.is_certain)
     }
 
     /// The deductions. Those of one input, such as a loop, are added up.

@@ -3,12 +3,6 @@
 
 use serde::Serialize;
 
-use crate::insight::comparison::{Change, Measure, Summary, changes};
-use crate::insight::expect::judge::quantity;
-use crate::rehearsal::handover::Handover;
-use crate::sim::command::operation::Verb;
-use crate::text::number;
-
 use super::attempt::Attempt;
 use super::clock::Clock;
 use super::debrief::{self, Debrief, DeedLine, Moment};
@@ -16,6 +10,12 @@ use super::log::{Entry, Kind};
 use super::playbook::{Check, Predicate, Twist};
 use super::transcript::Transcript;
 use super::{GoalState, Mode, Rehearsal, Verdict, grade, steps};
+use crate::insight::comparison::{Change, Measure, Summary, changes};
+use crate::insight::expect::judge::quantity;
+use crate::rehearsal::handover::Handover;
+use crate::sim::command::operation::Verb;
+use crate::sim::time::SimTime;
+use crate::text::number;
 
 /// A debrief with the mode, the diagnosis, the mistakes and a comparison with other runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -37,6 +37,8 @@ pub struct Review {
     pub(crate) inputs: Vec<DeedLine>,
     /// The lines of the script that failed, with their errors.
     pub(crate) failures: Vec<String>,
+    /// The replies that teams have given, with their times.
+    pub(crate) replies: Vec<String>,
     /// In the order of the debrief's `requirements`.
     pub(crate) steps: Vec<StepLine>,
     /// Anything unfinished, changed or stopped at the end.
@@ -129,6 +131,20 @@ fn inputs(attempt: &Attempt) -> Vec<DeedLine> {
         }
     };
     attempt.log.inputs().map(line).collect()
+}
+
+fn replies(attempt: &Attempt, now: SimTime, clock: Clock) -> Vec<String> {
+    let asked = attempt
+        .log
+        .entries()
+        .iter()
+        .filter(|it| it.team().is_some() && !attempt.log.is_taken_over(it));
+    let given = asked
+        .filter_map(|it| it.completion.as_ref())
+        .filter(|(at, _)| *at <= now);
+    given
+        .map(|(at, reply)| format!("{}: {reply}", clock.time(*at)))
+        .collect()
 }
 
 fn step_lines(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<StepLine> {
@@ -259,6 +275,7 @@ impl Review {
             comparison: vec![Outcome::of("this attempt", &debrief)],
             inputs: inputs(attempt),
             failures: attempt.failures.clone().unwrap_or_default(),
+            replies: replies(attempt, rehearsal.now, clock),
             steps: step_lines(rehearsal, attempt),
             left_behind: handover.left_behind(),
             unavoidable: rehearsal.playbook.unavoidable,

@@ -13,7 +13,10 @@ static HOLE: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
         r"(?x) <<
         | < [\p{L}0-9_] (?: [^<>\n;&$`\x22]{0,80} [^<>\s;&$`\x22|] )? >
-        | \{\{ \x20* [A-Za-z] [A-Za-z0-9_.-]* (?: \x20* [-+*/] \x20* \w+ )* \x20* \}\}
+        | %[A-Z][A-Z0-9_]{2,}% | (?-u:\b) YOUR_[A-Z0-9_]+ =?
+        | \{ [A-Za-z][A-Za-z0-9_-]+ \} | \[ [A-Za-z][A-Za-z0-9_-]+ \]
+        | \{\{ \x20* (?: \$labels\. )?
+            [A-Za-z] [A-Za-z0-9_.-]* (?: \x20* [-+*/] \x20* \w+ )* \x20* \}\}
         | \$ [A-Za-z_] [A-Za-z0-9_]*
         | \$\{ [A-Za-z_] [A-Za-z0-9_]* (?: :?[-?=] (?: [^{}] | \{ [^{}]* \} )* )? \}",
     )
@@ -84,12 +87,19 @@ fn key(name: &str) -> String {
 
 /// The name in a match of [`HOLE`], unless that is a shell variable.
 fn placeholder(hole: &str) -> Option<&str> {
-    let name = hole.trim_matches(['<', '>', '{', '}', ' ']);
+    let name = hole
+        .trim_matches(['<', '>', '{', '}', '[', ']', '%', ' '])
+        .trim_start_matches("$labels.");
     // These belong to the Go templates of kubectl and docker.
     let is_template = hole.starts_with('{') && ["end", "else"].contains(&name);
     // `sort <in 2>err` has two redirections, and `a<5 or b>7` two comparisons.
     let is_shell = pattern!(r"[^-+*/x ] +[12]$|^[0-9.]+($| (and|or|unless) )").is_match(name);
-    (!name.is_empty() && !is_shell && !hole.starts_with('$') && !is_template).then_some(name)
+    (!name.is_empty()
+        && !hole.ends_with('=')
+        && !is_shell
+        && !hole.starts_with('$')
+        && !is_template)
+        .then_some(name)
 }
 
 fn variable(hole: &str) -> Option<&str> {
@@ -97,11 +107,25 @@ fn variable(hole: &str) -> Option<&str> {
     rest.split([':', '-', '?', '=', '}']).next()
 }
 
+/// Whether `{name}` or `[name]` is a pattern, a program or a list. It is a placeholder only at the
+/// start of an unquoted argument, or after `/` or `-`.
+fn is_syntax(before: &str, hole: &str) -> bool {
+    let is_single = hole.starts_with(['{', '[']) && !hole.starts_with("{{");
+    let is_quoted = || before.len() > QUOTED_BYTES_MAX || shell_words::split(before).is_err();
+    is_single
+        && (!before.ends_with([' ', '/', '-'])
+            || pattern!(r"^\[(.-.)+\]$").is_match(hole)
+            || is_quoted())
+}
+
 /// Replaces each match of [`HOLE`] with the result of `value` for its offset and text, if any.
 fn substituted(input: &str, mut value: impl FnMut(usize, &str) -> Option<String>) -> String {
     let mut text = String::new();
     let mut done = 0;
-    for hole in HOLE.find_iter(input) {
+    for hole in HOLE
+        .find_iter(input)
+        .filter(|it| !is_syntax(&input[..it.start()], it.as_str()))
+    {
         if let Some(value) = value(hole.start(), hole.as_str()) {
             text.extend([&input[done..hole.start()], &value]);
             done = hole.end();
@@ -122,7 +146,10 @@ pub(super) fn fill(
     let keys: Vec<_> = variables.iter().map(|it| key(&it.name)).collect();
     let filled = substituted(input, |start, hole| {
         let wanted = key(placeholder(hole).or(variable(hole))?);
-        if let Some(index) = keys.iter().rposition(|it| *it == wanted) {
+        if let Some(index) = keys
+            .iter()
+            .rposition(|it| *it == wanted || wanted.strip_prefix("your") == Some(it))
+        {
             is_used[index] = true;
             return Some(variables[index].text_after(&input[..start]));
         }

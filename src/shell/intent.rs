@@ -8,14 +8,16 @@ use crate::text::pattern::{is_in, pattern};
 const READERS: &str = "logs query journalctl dmesg df du iostat vmstat free top htop uptime ps jps \
     pgrep jstack jstat lsof netstat ss ping traceroute mtr nc telnet dig nslookup host openssl \
     curl cat ls less head tail grep jq kafka-get-offsets kafka-dump-log kafka-log-dirs \
-    kafka-console-consumer kafka-broker-api-versions kafka-metadata-shell kafka-jmx";
+    kafka-console-consumer kafka-broker-api-versions kafka-metadata-shell kafka-jmx smartctl \
+    lsblk lscpu sar mpstat pidstat iotop tcpdump zgrep stat uname hostname whoami which status";
 /// Programs that read if they have one of [`READ_ACTIONS`]; so do Kafka's other tools.
 const CONTROLLERS: &str = "kubectl oc docker docker-compose podman systemctl service kcat \
-    kafkacat helm gcloud az rpk confluent kafkactl";
+    kafkacat helm gcloud az rpk confluent kafkactl aws terraform git";
 const READ_ACTIONS: &str = "get describe logs events top history status is-active ps inspect stats \
-    list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q";
+    list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q plan show \
+    version view diff log info cluster-info current-context can-i";
 const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove restart delete \
-    POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data";
+    POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data apply";
 
 /// Programs that only transform or print text, unless they edit a file in place.
 const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for";
@@ -27,10 +29,15 @@ pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
     let words = words.iter().flat_map(|it| it.as_ref().split_whitespace());
     let words: Vec<&str> = words.collect();
     let has = |list| words.iter().any(|it| is_in(it, list));
+    let is_query = |word: &&str| {
+        ["describe-", "list-", "get-"]
+            .iter()
+            .any(|it| word.starts_with(it))
+    };
     let reads = |word: &&str| {
         let program = base_name(word).trim_end_matches(".sh");
         let has_actions = is_in(program, CONTROLLERS) || program.starts_with("kafka-");
-        is_in(program, READERS) || has_actions && has(READ_ACTIONS)
+        is_in(program, READERS) || has_actions && (has(READ_ACTIONS) || words.iter().any(is_query))
     };
     // A remote command fails before it is dispatched if its host is unknown.
     let programs = if has("ssh exec") { words.len() } else { 1 };

@@ -135,11 +135,11 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
     );
     let review = session.review().unwrap().markdown();
     for part in [
-        "−15: needless disruption: `kubectl scale deploy/audit --replicas=0`",
+        "−25: discarded records: `kubectl scale deploy/audit --replicas=0`",
         "−15: near diagnosis",
         ": `kcat -L`\n",
         "producer audit is stopped",
-        "retention.ms is 600000 (was not set)",
+        "retention.ms is 600000 (was 604800000)",
         "`diagnose rack-outage` (diagnosed)",
         "`wait 5m` (waited)",
     ] {

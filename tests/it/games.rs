@@ -57,7 +57,7 @@ fn a_needless_change_and_lowering_min_isr_each_count_as_a_mistake() {
     sandbox.write(
         "script.txt",
         format!(
-            "at page+5s topic config {topic} retention.ms=86400000\n\
+            "at page+5s topic config {topic} max.message.bytes=2000000\n\
              at page+6s topic config {topic} min.insync.replicas=1"
         ),
     );
@@ -67,7 +67,7 @@ fn a_needless_change_and_lowering_min_isr_each_count_as_a_mistake() {
     assert_eq!(review["twist"]["name"], "already-fixed");
     assert_eq!(review["replay"], format!("kdrill {game}"));
     let mistakes = review["mistakes"].to_string();
-    for mistake in ["needless change", "forbidden"] {
+    for mistake in ["needless change", "weaker durability"] {
         assert_eq!(mistakes.matches(mistake).count(), 1, "{mistakes}");
     }
 }
@@ -99,6 +99,61 @@ fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
     assert_eq!(attempt["score"], 100, "{}", review["costs"]);
     // Doing nothing has the same failed records, and lacks only the diagnosis and the inspection.
     assert_eq!(idle["score"], 100 - 30 - 5);
+}
+
+#[test]
+fn an_alert_fires_for_the_broker_of_the_incident_and_pages_again_for_that_of_the_twist() {
+    let game = game("missing-replica", "second-crash");
+    let alert = plan(&game)
+        .alerts
+        .iter()
+        .position(|it| it.name == "BrokerDown")
+        .expect("an alert");
+    let mut session = at_page(&game);
+    let pages = |it: &Session| {
+        it.rehearsal()
+            .expect("a rehearsal")
+            .pages()
+            .iter()
+            .filter(|page| page.alert == alert)
+            .count()
+    };
+    assert_eq!(
+        session
+            .rehearsal()
+            .expect("a rehearsal")
+            .alert(alert)
+            .word(),
+        "FIRING"
+    );
+    assert_eq!(pages(&session), 0);
+    // The crash comes after 20 s, and the next scrape and evaluation within 5 s each.
+    session.command("wait 30s").expect("a wait");
+    assert_eq!(pages(&session), 1);
+    let users = session
+        .command("kafka-configs.sh --describe --entity-type users")
+        .expect("users");
+    assert!(
+        users.contains("user-principal 'tracker' are SCRAM-SHA-512=iterations=4096"),
+        "{users}"
+    );
+}
+
+#[test]
+fn the_newest_event_is_a_harmless_change_to_a_real_client() {
+    let game = game("failed-invoices", "none");
+    let newest = at_page(&game)
+        .command("kubectl get events | tail -1")
+        .expect("events");
+    // The fault removes an ACL of `tracker`.
+    assert!(!newest.contains("tracker"), "{newest}");
+    assert!(
+        game.config
+            .producers
+            .iter()
+            .any(|it| newest.contains(&it.name)),
+        "{newest}"
+    );
 }
 
 mod slow {

@@ -4,6 +4,7 @@
 mod buffers;
 mod fixes;
 mod goals;
+mod grading;
 
 use kdrill::headless::rehearse::{begin, load_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;

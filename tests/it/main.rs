@@ -32,6 +32,7 @@ mod games;
 mod generated_transactions;
 mod guides;
 mod habits;
+mod handover;
 mod import_clients;
 mod import_clusters;
 mod import_data;

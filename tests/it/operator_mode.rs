@@ -99,10 +99,11 @@ fn graded(scenario: &Loaded, lines: &[ScriptLine]) -> Debrief {
     session.debrief().unwrap()
 }
 
-/// The costs of a win at `NIGHT`, apart from time.
+/// The costs of a win at `NIGHT` in which the firewall is reported, apart from time.
 #[track_caller]
 fn costs(lines: &[&str]) -> Vec<(u32, String)> {
-    let debrief = graded(&loaded(NIGHT), &script::parse(&lines.concat()).unwrap());
+    let script = format!("at page escalate network\n{}", lines.concat());
+    let debrief = graded(&loaded(NIGHT), &script::parse(&script).unwrap());
     assert_eq!(debrief.verdict, "won", "{}", debrief.markdown());
     let total: u32 = debrief.costs.iter().map(|it| it.points).sum();
     assert_eq!(debrief.score, 100 - total);
@@ -129,6 +130,7 @@ fn the_run_starts_at_the_page_and_a_broker_start_takes_twenty_seconds() {
     let mut session = on_call();
     let page = session.rehearsal().unwrap().pages()[0].fired;
     assert_eq!(session.now(), page);
+    session.command("escalate network").unwrap();
     let is_running =
         |it: &Session| it.simulation().broker(BrokerIndex(1)).state == BrokerState::Running;
     assert!(
@@ -189,21 +191,18 @@ fn an_always_firing_alert_does_not_count_as_a_page() {
 }
 
 #[test]
-fn a_dry_run_disrupts_nothing() {
+fn a_dry_run_skips_nothing() {
     let text = NIGHT.replace(
         "prometheus =",
         "consumer = [{ group = \"g\", topic = \"orders\" }]\nprometheus =",
     );
     let reset = "at page+4s consumer close g\nat page+6s kafka-consumer-groups.sh --group g \
                  --reset-offsets --all-topics --to-latest";
-    let disruptions = ["--dry-run", "--execute"].map(|flag| {
+    let verdicts = ["--dry-run", "--execute"].map(|flag| {
         let lines = script::parse(&format!("{START}{reset} {flag}")).unwrap();
-        let costs = graded(&loaded(&text), &lines).costs.into_iter();
-        costs
-            .filter(|it| it.what.contains("--reset-offsets"))
-            .count()
+        graded(&loaded(&text), &lines).verdict
     });
-    assert_eq!(disruptions, [0, 1]);
+    assert_eq!(verdicts, ["won", "lost"]);
 }
 
 #[test]
@@ -323,6 +322,7 @@ fn no_pane_key_or_completion_reveals_the_cause() {
 #[test]
 fn the_debrief_waits_for_the_diagnosis_and_compares_three_runs() {
     let stage = enter(stage(on_call(), (120, 60)), "broker start 2").shows("in progress");
+    let stage = enter(stage, "wait 5m").shows("a fault is left");
     let stage = enter(stage, "wait 5m")
         .shows("What was the cause?")
         .lacks("has died");
@@ -429,4 +429,15 @@ fn the_diagnose_list_does_not_reveal_which_cause_is_custom() {
     assert_eq!(names, ["flood", "power"]);
     let twice = text(&with(&format!("{answer}, {answer}")));
     assert!(rejection(&twice).contains("duplicate cause `power`"));
+}
+
+#[test]
+fn a_new_page_ends_a_wait_only_at_the_prompt() {
+    let alert = "[[alert]]\nname = 'Later'\nexpr = 'vector(time() % 3600) >= 100'\n";
+    let open = || begin(&loaded(&format!("{NIGHT}{alert}")), None).unwrap();
+    enter(stage(open(), (120, 36)), "wait 3m").shows("00:01:40, when a new page arrived");
+    let mut scripted = open();
+    let page = scripted.now();
+    scripted.command("wait 3m").unwrap();
+    assert_eq!(scripted.now(), page + SimSpan::from_seconds(180));
 }

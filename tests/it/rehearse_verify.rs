@@ -95,6 +95,8 @@ fn a_sound_incident_passes_with_every_seed() {
         "  ok      doing nothing pages at 8s and loses",
         "  ok      the solution wins with",
         "  ok      the trap loses",
+        "  ok      3 of 4 reckless attempts lose",
+        "          note: restarting everything wins with",
         "ok      small.toml --seed 1: doing nothing pages at 8s and loses; the solution wins with",
         "ok      small.toml --seed 2: doing nothing pages at 8s and loses; the solution wins with",
         "",
@@ -168,7 +170,7 @@ fn verify_reports_each_kind_of_authoring_mistake() {
 
 #[test]
 fn a_winning_trap_is_sound_if_the_playbook_forbids_it() {
-    let change = "topic config events retention.ms=86400000";
+    let change = "kafka-leader-election.sh --election-type preferred --all-topic-partitions";
     let step = format!("[[step]]\nsay = \"Keep it.\"\nforbid = \"{change}\"\n");
     let both = format!("{change}\", \"at page+2s broker start 2");
     let text = SOUND.replace("broker restart 1", &both);
@@ -205,4 +207,26 @@ fn check_suggests_rehearse_verify_only_for_an_incident() {
     assert!(kdrill(SOUND, "check small.toml").1.contains(command));
     let plain = SOUND.split("[rehearsal]").next().unwrap();
     assert_eq!(kdrill(plain, "check small.toml").1, "small.toml: ok\n");
+}
+
+#[test]
+fn notes_name_an_early_command_and_an_undeclared_cause() {
+    let text = SOUND
+        .replace("brokers = 3", "brokers = 3\ndisk-size = '1GB'")
+        .replace("broker kill 2", "disk full 2")
+        .replace("broker-down", "full-volume")
+        .replace(
+            "at page+1s broker start 2",
+            "at page disk resize 2 2GB\", \"at page+1s broker start 2",
+        );
+    let (code, printed) = kdrill(&text, "rehearse small.toml --verify --seed 1");
+    assert_eq!(code, 1, "{printed}");
+    // The resize takes 30 s, and the start comes after 1 + 20 s.
+    for note in [
+        "wins in practice mode",
+        "`broker start 2` comes 9s too early",
+        "or accept `disk-full`",
+    ] {
+        assert!(printed.contains(note), "{printed}");
+    }
 }

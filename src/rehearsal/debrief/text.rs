@@ -96,6 +96,9 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     let actions =
         actions.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
     list("Operator actions", &actions.collect::<Vec<_>>(), page);
+    if let Some(review) = review.filter(|it| !it.replies.is_empty()) {
+        list("Replies", &review.replies, page);
+    }
     page.failures(review.map_or(&[], |it| &it.failures));
     timeline(debrief, review, clock, page);
     commands("Reference solution", &debrief.solution, page);

@@ -9,7 +9,7 @@ use super::state::{
 use crate::sim::command::deploy::Deploy;
 use crate::sim::command::operation::{Credential, Step, Validity};
 use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault, Reassign,
+    AbortTransaction, BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault, Reassign,
 };
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex};
@@ -189,6 +189,10 @@ impl Effects<'_> {
                     );
                 }
             }
+            Command::AbortTransaction(AbortTransaction { partition, .. }) => self.each(
+                |it| matches!(*it, Property::Hanging(own, _) if own == partition),
+                &Value::Unset,
+            ),
             Command::DeleteTopic(ref name, _) => {
                 for topic in self
                     .config

@@ -5,11 +5,12 @@ use super::harm::{Harm, Risk};
 use super::rule::Rule;
 use super::state::{Part, Property, Value, whole};
 use super::{Handover, Row, Standing, Survey, wording};
-use crate::compact::push_new;
+use crate::compact::{SortedSet, push_new};
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
 
@@ -71,13 +72,23 @@ impl Builder<'_> {
         text: String,
     ) -> &mut Row {
         let entries = self.survey.entries;
+        let command = entry.map(|it| &entries[it]);
         let is_helpful =
             standing.is_needless() && entry.is_some_and(|it| self.helpful.contains(&it));
-        let standing = if is_helpful {
-            Standing::Mitigation
-        } else {
-            standing
+        let standing = match command.filter(|_| is_helpful) {
+            Some(it) if it.impact.is_single_change() => Standing::Mitigation,
+            Some(_) => Standing::Untested,
+            None => standing,
         };
+        let hosts = command
+            .iter()
+            .flat_map(|it| &it.meanings)
+            .flat_map(Meaning::hosts);
+        let is_blanket = hosts
+            .map(|it| self.subject(Part::Host(it)))
+            .collect::<SortedSet<_>>()
+            .len()
+            > 1;
         let subject = self.subject(part);
         let is_same = |row: &Row| {
             row.standing == standing
@@ -100,6 +111,7 @@ impl Builder<'_> {
         });
         let row = &mut self.rows[index];
         row.entries.extend(entry);
+        row.is_certain |= is_blanket;
         push_new(&mut row.differences, text);
         row
     }
@@ -114,7 +126,7 @@ impl Builder<'_> {
         let undo = wording::undo(property, survey.healthy.get(property), survey.config());
         let row = self.add(entry, standing, property.part(), survey.describe(property));
         row.is_lasting = true;
-        row.is_outage |= survey.state.get(property).is_fault();
+        row.is_certain |= survey.state.get(property).is_fault();
         row.undo.extend(undo.filter(|it| !row.undo.contains(it)));
         row
     }
@@ -192,10 +204,35 @@ impl Builder<'_> {
                 is_judged |= !standing.is_needless();
             }
         }
-        if !is_judged {
+        if let Step::Produce(tool) = step {
+            self.add_test_records(index, tool);
+        } else if !is_judged {
             for meaning in step.meanings(survey.config()) {
                 self.add_disruption(index, &meaning);
             }
+        }
+    }
+
+    /// Charges for what a tool has written to a topic that applications use.
+    fn add_test_records(&mut self, index: usize, tool: &ToolProducer) {
+        let survey = self.survey;
+        let (topic, name) = &tool.topic;
+        let is_tool = |it: &Peer| matches!(*it, Peer::Producer(producer) if survey.config().is_tool(producer));
+        let is_used = !Property::Partitions(*topic)
+            .hosts(survey.simulation)
+            .iter()
+            .all(is_tool);
+        let is_called_for = survey.entries[index]
+            .meanings
+            .iter()
+            .any(|it| survey.playbook().calls_for(it));
+        if is_used
+            && !is_called_for
+            && survey.insight.ledger().of(tool.index).acknowledged_present > 0
+        {
+            let text = format!("topic {name} has records from {}", tool.name);
+            self.add(Some(index), Standing::Unrelated, Part::Topic(*topic), text)
+                .is_lasting = true;
         }
     }
 
@@ -218,7 +255,17 @@ impl Builder<'_> {
                 && self.subject(it.part()) == self.subject(part)
         };
         let mut rollout = survey.entries.iter().filter(|it| it.has_input_of(entry));
-        let is_repair = rollout.any(|it| it.impact.faults.iter().any(has_failed));
+        // A real client reads a renewed secret only when it starts.
+        let is_renewed = |it: &Property| {
+            matches!(it, Property::Credential(_))
+                && !entry.impact.faults.contains(it)
+                && meaning.verb == Verb::RestartClient
+                && meaning
+                    .hosts()
+                    .all(|host| it.hosts(survey.simulation).contains(&whole(host)))
+        };
+        let is_repair = rollout.any(|it| it.impact.faults.iter().any(has_failed))
+            || survey.struck.iter().any(is_renewed);
         let has_harm = self
             .rows
             .iter()
@@ -277,17 +324,20 @@ impl Builder<'_> {
             .rposition(|it| it.impact.reported.contains(fault) && !is_referred(it));
         let hosts = fault.hosts(survey.simulation);
         let needs_repair = match (fault, survey.state.get(fault)) {
-            (Property::Scrapes(_) | Property::IdleTimeout(..), _)
-            | (Property::Process(Peer::Producer(_)), Value::Stopped) => {
+            (Property::IdleTimeout(..), _) => survey.rehearsal.recovery.is_none(),
+            (Property::Scrapes(_), _) | (Property::Process(Peer::Producer(_)), Value::Stopped) => {
                 changes(&playbook.solution.operations)
             }
             (_, value) if value.is_fault() => true,
-            _ => changes(&playbook.solution.operations) && !self.is_contained(&hosts),
+            _ => {
+                survey.rehearsal.recovery.is_none()
+                    || (changes(&playbook.solution.operations) && !self.is_contained(&hosts))
+            }
         };
 
         let standing = match report {
             Some(_) => Standing::HandedOver,
-            None if needs_repair || survey.rehearsal.recovery.is_none() => Standing::OpenFault,
+            None if needs_repair => Standing::OpenFault,
             None => Standing::Remark,
         };
         let is_own = wording::undo(fault, survey.healthy.get(fault), survey.config()).is_some()
@@ -315,9 +365,10 @@ impl Builder<'_> {
     fn is_contained(&self, hosts: &[Peer]) -> bool {
         let survey = self.survey;
         let rows = self.rows.iter().filter(|it| {
-            it.standing != Standing::Mitigation
-                && it.standing != Standing::Safer
-                && !it.standing.is_needless()
+            matches!(
+                it.standing,
+                Standing::Containment | Standing::Fix | Standing::WiderAccess
+            )
         });
         let mut effects = rows
             .flat_map(|it| &it.entries)

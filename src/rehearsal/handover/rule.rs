@@ -7,7 +7,7 @@ use super::effects::{Effect, THROTTLED};
 use super::state::{Part, Property, RATE, Value, topics_of};
 use super::{Standing, Survey, safety};
 use crate::compact::SortedSet;
-use crate::kafka::acl::Permission;
+use crate::kafka::acl::{Acl, AclOperation, Permission, ResourceType};
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::{Step, Verb};
 use crate::sim::config::Peer;
@@ -110,6 +110,8 @@ impl<'a> Rule<'a> {
             Standing::Fix
         } else if self.is_safer(property, value) {
             Standing::Safer
+        } else if self.is_named(property) {
+            Standing::Related
         } else if value.is_fault() {
             Standing::Disruption
         } else {
@@ -120,9 +122,9 @@ impl<'a> Rule<'a> {
     pub(super) fn weakness(&self, property: &Property, value: &Value) -> Option<Standing> {
         let healthy = &self.survey.healthy;
         match (property, value, healthy.get(property)) {
-            (Property::Acl(acl), ..) => {
-                safety::widens_access(acl, value).then_some(Standing::WiderAccess)
-            }
+            (Property::Acl(acl), ..) => (safety::widens_access(acl, value)
+                || (*value == Value::Set && self.is_unused_grant(acl)))
+            .then_some(Standing::WiderAccess),
             (&Property::Partitions(topic), Value::Number(_), Value::Number(_)) => self
                 .survey
                 .config()
@@ -130,9 +132,52 @@ impl<'a> Rule<'a> {
                 .iter()
                 .any(|it| it.sends_keys_to(topic))
                 .then_some(Standing::MovedKeys),
+            (Property::Setting(_, key), _, before) if key == "security.protocol" => {
+                safety::drops_security(value, before).then_some(Standing::WiderAccess)
+            }
             _ => (safety::compare(property, value, healthy) == Some(Ordering::Less))
                 .then_some(Standing::WeakerDurability),
         }
+    }
+
+    /// Whether an ACL allows something that no client of its principal does.
+    fn is_unused_grant(&self, acl: &Acl) -> bool {
+        let config = self.survey.config();
+        let is_topic = acl.pattern.resource == ResourceType::Topic;
+        let uses = |&host: &Peer| match (host, acl.operation) {
+            (Peer::Producer(_), AclOperation::Read) | (Peer::Group(_), AclOperation::Write)
+                if is_topic =>
+            {
+                false
+            }
+            _ => {
+                !is_topic
+                    || topics_of(host, config)
+                        .iter()
+                        .any(|&it| config.topic_name(it) == acl.pattern.name)
+            }
+        };
+        acl.permission == Permission::Allow
+            && !Property::Acl(acl.clone())
+                .hosts(self.survey.simulation)
+                .iter()
+                .any(uses)
+    }
+
+    /// Whether it is a Kafka setting of an affected part that the author's account of the cause
+    /// names.
+    fn is_named(&self, property: &Property) -> bool {
+        let Property::Setting(part, key) = property else {
+            return false;
+        };
+        let mut words = self
+            .survey
+            .playbook()
+            .cause
+            .split(|c: char| !c.is_alphanumeric() && c != '.');
+        key.contains('.')
+            && self.affected.contains(part)
+            && words.any(|it| it.trim_end_matches('.') == key)
     }
 
     /// Whether it stops, throttles or rolls back a culprit, or moves work off a faulty broker.
@@ -234,6 +279,17 @@ impl<'a> Rule<'a> {
             }
             (Property::Setting(_, key), ..) if key.contains(THROTTLED) => {
                 survey.entries.iter().any(|it| it.has_verb(Verb::Reassign))
+            }
+            // With all replicas required, any restart stops the writes.
+            (&Property::Setting(Part::Topic(topic), ref key), Value::Text(least), _)
+                if key == "min.insync.replicas" =>
+            {
+                let mut partitions = survey.simulation.described_partitions(topic).into_iter();
+                is_stronger
+                    && is_affected
+                    && least
+                        .parse()
+                        .is_ok_and(|least: usize| partitions.all(|it| least < it.replicas.len()))
             }
             // A longer retention protects only a group that is behind.
             (Property::Setting(_, key), ..) if safety::is_cleanup(key) => {

@@ -83,3 +83,12 @@ pub(super) fn widens_access(acl: &Acl, value: &Value) -> bool {
         Permission::Deny => *value == Value::Unset,
     }
 }
+
+/// Whether a `security.protocol` lacks the authentication or encryption of the one before.
+pub(super) fn drops_security(value: &Value, before: &Value) -> bool {
+    let has =
+        |value: &Value, part| matches!(value, Value::Text(it) if it.to_uppercase().contains(part));
+    ["SASL", "SSL"]
+        .into_iter()
+        .any(|it| has(before, it) && !has(value, it))
+}

@@ -45,6 +45,8 @@ pub(crate) enum Property {
     Address(Address, Peer),
     Credential(Credential),
     Scrapes(Peer),
+    /// A hanging transaction, by its first offset.
+    Hanging(TopicPartition, u64),
     Process(Peer),
 
     /// The running members of a group.
@@ -121,9 +123,9 @@ impl Property {
             Self::Process(it) | Self::Scrapes(it) => Part::Host(it),
             Self::Members(it) => Part::Host(Peer::Group(it)),
             Self::Setting(part, _) => part,
-            Self::Partitions(topic) | Self::Replicas(TopicPartition { topic, .. }) => {
-                Part::Topic(topic)
-            }
+            Self::Partitions(topic)
+            | Self::Hanging(TopicPartition { topic, .. }, _)
+            | Self::Replicas(TopicPartition { topic, .. }) => Part::Topic(topic),
             _ => Part::Cluster,
         }
     }
@@ -370,6 +372,13 @@ impl State {
             Value::Number(simulation.partitions_of(topic).into()),
         );
         for mut view in simulation.described_partitions(topic) {
+            let hangs = simulation
+                .blocker(view.index)
+                .is_some_and(|it| it.is_hanging);
+            self.set(
+                Property::Hanging(view.name(), view.last_stable_offset),
+                Value::Broken.when(hangs),
+            );
             view.replicas.retain(|it| !view.removing.contains(it));
             self.set(
                 Property::Replicas(view.name()),

@@ -39,6 +39,15 @@ impl Impact {
         last.into_values().filter(|it| it.before != it.after)
     }
 
+    /// Whether it changes at most one property, or one setting of several instances.
+    pub(super) fn is_single_change(&self) -> bool {
+        let mut changed: Vec<_> = self.changes().map(|it| &it.property).collect();
+        changed.dedup_by(
+            |a, b| matches!((a, b), (Property::Setting(_, a), Property::Setting(_, b)) if a == b),
+        );
+        changed.len() <= 1
+    }
+
     /// Whether it makes all the changes of `other`.
     pub(crate) fn covers(&self, other: &Self) -> bool {
         other.changes().next().is_some()

@@ -13,6 +13,10 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, TopicPartition};
 use crate::text::number;
 
+const REASSIGN: &str =
+    "kafka-reassign-partitions.sh --execute --additional --reassignment-json-file";
+const ABORT: &str = "kafka-transactions.sh abort";
+
 /// A broker or client as commands name it.
 pub(super) fn host(peer: Peer, config: &Config) -> String {
     match peer {
@@ -117,6 +121,10 @@ fn fault(property: &Property, value: &Value, config: &Config) -> String {
     match (property, value) {
         (Property::Process(Peer::Broker(_)), Value::Stopped) => format!("{owner} is down"),
         (_, Value::Stopped) => format!("{owner} is stopped"),
+        (Property::Hanging(it, _), _) => {
+            format!("{} has a hanging transaction", config.partition_name(*it))
+        }
+        (Property::Process(Peer::Group(_)), _) => format!("a member of {owner} hangs"),
         (_, Value::Hung) => format!("{owner} hangs"),
         (Property::Process(_), _) => format!("{owner} cannot send until it is restarted"),
         (Property::Disk(_), Value::Slow) => format!("the disk of {owner} is slow"),
@@ -221,14 +229,14 @@ pub(super) fn undo(property: &Property, healthy: &Value, config: &Config) -> Opt
             );
             format!(r#"{REASSIGN} '{{"version":1,"partitions":[{plan}]}}'"#)
         }
-        Property::DiskSize(_) if is_set => format!("disk resize {name} {value}B"),
+        Property::Hanging(it, offset) => format!(
+            "{ABORT} --topic {name} --partition {} --start-offset {offset}",
+            it.number
+        ),
         Property::Heap(_) if is_set => format!("broker heap {name} {value}B"),
         _ => return None,
     })
 }
-
-const REASSIGN: &str =
-    "kafka-reassign-partitions.sh --execute --additional --reassignment-json-file";
 
 /// `KEY=VALUE`, quoted only if more than its `=` needs that.
 fn word(setting: &str) -> String {
@@ -270,6 +278,9 @@ pub(super) fn repair(
     let name = |it| host(it, config);
     Some(match (property, value, healthy) {
         (&Property::Disk(it), ..) => format!("disk heal {}", name(Peer::Broker(it))),
+        (&Property::DiskSize(it), _, Value::Number(bytes)) => {
+            format!("disk resize {} {bytes}B", name(Peer::Broker(it)))
+        }
         (&Property::RequestTime(it), ..) => format!("broker slow {} 0s", name(Peer::Broker(it))),
         (&Property::Link(a, b), ..) => format!("link heal {} {}", name(a), name(b)),
         (&Property::IdleTimeout(a, b), ..) => {

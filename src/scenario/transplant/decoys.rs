@@ -40,7 +40,7 @@ const CODE_CHANGES: [&str; 4] = [
     "",
     " callback-time=0",
     " records-per-client=",
-    " compresses-to=50%",
+    " compresses-to=0.5",
 ];
 /// Harmless doses of the releases that cause incidents.
 const LOOKALIKES: [&str; 3] = [
@@ -206,14 +206,14 @@ impl<'a> Decoys<'a> {
                 config.topic_name(one_of(&unused, &mut draws)?),
             ))
         });
-        // A restart would discard a backlog, or abort a transaction.
+        // A restart would abort a transaction.
         let mut restartable: Vec<_> = self
             .bystanders()
             .iter()
             .map(|it| &config.producers[it.index()])
             .collect();
         restartable.retain(|it| {
-            !self.is_widespread
+            self.tolerates_restart()
                 && it.client.java().is_some()
                 && it.client.transactional_id().is_none()
         });
@@ -229,6 +229,24 @@ impl<'a> Decoys<'a> {
                 (draws.below(4) > 0).then(|| routine(at, &command))
             })
             .collect()
+    }
+
+    /// Whether the incident is a limit, a surge or a slow callback. Any other may depend on the
+    /// producer ids and connections that a bystander's restart changes.
+    fn tolerates_restart(&self) -> bool {
+        let timeline = &self.incident.loaded.setup.timeline;
+        !timeline.is_empty()
+            && timeline
+                .iter()
+                .flat_map(|(_, it)| &it.steps)
+                .all(|step| match step {
+                    Step::Deploy(it) => it.application.callback_time.is_some(),
+                    _ => matches!(
+                        step,
+                        Step::RemoveAcls(_)
+                            | Step::Command(Command::SetQuota { .. } | Command::SetRate { .. })
+                    ),
+                })
     }
 
     /// The producers that do not write to the victim's topic.

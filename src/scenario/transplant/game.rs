@@ -19,6 +19,7 @@ use crate::rehearsal::script::{Moment, ScriptLine, parse_line};
 use crate::scenario::merged::document;
 use crate::scenario::vary::Draws;
 use crate::scenario::{Loaded, Source};
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The time from the first page to the deadline. In ten minutes, a stalled transaction would end.
@@ -146,7 +147,17 @@ impl Game {
 
     /// The scenario for a first page at `page`; without one, only as far as it precedes the page.
     pub(crate) fn source(&self, page: Option<SimTime>) -> Source {
+        self.written(self.root.clone(), page)
+    }
+
+    /// [`Game::source`] with the twist's probe.
+    pub(crate) fn trial_source(&self, page: SimTime) -> Source {
         let mut root = self.root.clone();
+        extend(&mut root, "alert", self.twist.probe.clone());
+        self.written(root, Some(page))
+    }
+
+    fn written(&self, mut root: Table, page: Option<SimTime>) -> Source {
         let entries = self.twist.timeline.iter();
         let entries = entries.filter_map(|(at, it)| Some(entry(self.time(at, page)?, it)));
         extend(&mut root, "timeline", entries);
@@ -297,7 +308,14 @@ impl Game {
             }
         };
         let commands: Vec<_> = solution.changes.iter().flat_map(commands).collect();
-        let at = earlier(page, SimSpan::from_seconds(1));
+        // A slow disk's backlog drains within a second of its repair, which would prevent the page.
+        let drains = self
+            .variant
+            .config
+            .timeline
+            .iter()
+            .any(|(_, it)| matches!(it, Command::Broker(_, BrokerFault::DiskRate(_))));
+        let at = earlier(page, SimSpan::from_millis(if drains { 1 } else { 1_000 }));
         extend(root, "timeline", commands.iter().map(|it| routine(at, it)));
         // Without a written reply, each team answers from the state of the cluster.
         root.insert("escalation".to_owned(), Value::Array(Vec::new()));

@@ -38,6 +38,8 @@ pub(crate) struct Twist {
     pub(crate) evidence: Option<Evidence>,
     /// The alert that pages, if that is the evidence.
     pub(crate) alert: String,
+    /// An alert that only the trials have, so that the evidence depends on no scrape interval.
+    pub(super) probe: Option<Value>,
     /// Whether it applies only where the incident's usual solution fails.
     pub(crate) is_decisive: bool,
     pub(crate) effect: Option<Effect>,

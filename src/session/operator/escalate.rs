@@ -215,7 +215,16 @@ impl Session {
             return Some(Response::words(REPAIRED.to_owned()));
         }
         let mut affected = survey.affected_hosts();
-        affected.retain(|&it| Property::Process(it).owner() == team);
+        // A topic stands for its clients, but has an owner of its own.
+        let topic = subject
+            .and_then(|it| self.names.topic(&it.name))
+            .map(Property::Partitions);
+        affected.retain(|&host| {
+            topic
+                .iter()
+                .chain([&Property::Process(host)])
+                .any(|it| it.owner() == team)
+        });
         let is_affected =
             !involved.is_empty() || subject.is_some_and(|it| it.includes_any(&affected));
         let name = subject.map_or("our side", |it| &it.name);

@@ -15,6 +15,8 @@ use crate::sandbox::{Sandbox, fixtures};
 
 /// The text of the step whose `require` lists the fixes.
 const RESTORE: &str = "Restore service.";
+/// The deductions of a script that has only a fix, which are not for that fix.
+const OTHER_COSTS: [&str; 4] = ["from page to", "error budget", "skipped: ", "no diagnosis"];
 /// Ends each fix in a script that holds several.
 const SEPARATOR: &str = "wait 1ms";
 
@@ -112,6 +114,12 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
             let unmet: Vec<_> = unmet.map(|it| &it.name).collect();
             failures.push(format!("{case} misses {unmet:?}"));
         }
+        let charged = debrief
+            .costs
+            .iter()
+            .filter(|it| !OTHER_COSTS.iter().any(|cost| it.what.contains(cost)));
+
+        failures.extend(charged.map(|it| format!("{case} costs {}", it.what)));
         if !is_chain_sound(&session, &debrief) {
             failures.push(format!("{case} has the chain {:?}", debrief.chains));
         }
@@ -147,8 +155,8 @@ fn costs(incident: &str, script: &str, kind: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_restart_is_free_only_if_the_client_cannot_recover_without_it() {
-    let early = "at page+5s credentials renew User:checkout\nat page+6s producer restart checkout";
+fn a_restart_is_free_only_after_the_credentials_are_renewed() {
+    let early = "at page+5s credentials renew User:checkout\nat page+4s producer restart checkout";
     assert!(!Play::of("failed-checkouts", Way::Operator, early).is_won());
     let again = format!("{early}\nat page+65s kubectl rollout restart deploy/checkout");
     assert_eq!(

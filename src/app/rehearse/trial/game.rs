@@ -3,23 +3,22 @@
 //! A combination applies only if its solution wins, an operator can notice the twist, and what the
 //! debrief says about the twist was seen in a run.
 
+use super::super::opening::Opening;
+use super::{
+    Arranged, Trial, bad_records, check_idle, check_solved, check_timeline, counted,
+    follow_stable_offset, is_won, play, until_page,
+};
 use crate::os::task::Task;
 use crate::rehearsal::log::{Kind, Request};
 use crate::rehearsal::review::Outcome;
 use crate::rehearsal::script::ScriptLine;
-use crate::rehearsal::{Mode, Page};
+use crate::rehearsal::{Mode, Page, Rehearsal};
 use crate::scenario::Loaded;
 use crate::scenario::transplant::twist::{Effect, Evidence, Twist};
 use crate::scenario::transplant::{Game, Incident, Victims};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
-
-use super::super::opening::Opening;
-use super::{
-    Arranged, Trial, bad_records, check_idle, check_solved, check_timeline, counted,
-    follow_stable_offset, is_won, play, until_page,
-};
 
 /// The name of the run in which the incident's own solution ignores the twist.
 const USUAL: &str = "solution without twist";
@@ -43,7 +42,7 @@ impl Trial<'_> {
         if follow_stable_offset(incident, &mut victims, &first) {
             game = write(&victims)?;
         }
-        let scenario = self.load(&game.source(Some(page)))?;
+        let scenario = self.load(&game.trial_source(page))?;
 
         victims.counted = counted(&scenario.setup.focus, &scenario.config);
         let opening = (self.setting.player == Some(Mode::Operator)).then(|| {
@@ -183,7 +182,11 @@ fn check_evidence(runs: &Runs, game: &Game, twist: &Twist, page: SimTime) -> Res
         }),
         Some(Evidence::Recovery) => {
             let first = pages(&runs.idle).first().copied();
-            is_won(&runs.idle) && first.is_some_and(|it| it.resolved.is_some())
+            let recovery = runs.idle.rehearsal().and_then(Rehearsal::recovery);
+            first
+                .and_then(|it| it.resolved)
+                .zip(recovery)
+                .is_some_and(|(resolved, it)| resolved <= it.at)
         }
     };
     is_visible
