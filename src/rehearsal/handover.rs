@@ -105,6 +105,7 @@ impl Standing {
 
 /// The differences that one command or fault has made.
 #[derive(Clone, Debug, PartialEq, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Row {
     #[serde(rename = "kind")]
     pub(crate) standing: Standing,
@@ -126,6 +127,9 @@ pub(crate) struct Row {
     /// brokers or services at once.
     #[serde(skip)]
     is_certain: bool,
+    /// Whether there is a recovery that a replay can test.
+    #[serde(skip)]
+    has_recovered: bool,
 }
 
 impl Row {
@@ -140,7 +144,12 @@ impl Row {
             subject,
             is_lasting: false,
             is_certain: false,
+            has_recovered: false,
         }
+    }
+
+    const fn is_doubtful(&self) -> bool {
+        self.standing.is_needless() && !self.is_certain
     }
 
     /// The cells after the first, each with its column's name, for a terminal.
@@ -158,6 +167,9 @@ impl Row {
             (Standing::LostRecords, _) => "loses the incident".to_owned(),
             (standing, 0) if standing.points() > 0 => format!("counted above ({standing})"),
             (standing, 0) => format!("none ({standing})"),
+            (standing, points) if self.is_doubtful() && !self.has_recovered => {
+                format!("{points} points ({standing}, unless a recovery needs it)")
+            }
             (standing, points) => format!("{points} points ({standing})"),
         };
         let undo = match shortened(self.undo.iter().map(code).collect()) {
@@ -242,9 +254,7 @@ impl Handover {
 
     /// The rows that a replay could excuse.
     pub(crate) fn doubtful(&self) -> impl Iterator<Item = &Row> {
-        self.0
-            .iter()
-            .filter(|it| it.standing.is_needless() && !it.is_certain)
+        self.0.iter().filter(|it| it.is_doubtful())
     }
 
     /// The deductions. Those of one input, such as a loop, are added up.

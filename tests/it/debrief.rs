@@ -175,7 +175,9 @@ fn the_debrief_has_late_starts_and_changed_acls() {
     ] {
         assert!(review.contains(part), "{part} in {review}");
     }
-    assert!(!review.contains("User:brief READ") && !review.contains("shop starts"));
+    assert!(
+        review.contains("restored, ACL ALLOW User:brief READ") && !review.contains("shop starts")
+    );
 }
 
 #[test]

@@ -36,7 +36,7 @@ load = [{ topic = "orders", rate = 10, key = { cycle = 30 }, value = { bytes = 1
 
 [[producer]]
 name = "web"
-load = [{ topic = "clicks", rate = 1 }]
+load = [{ topic = "clicks", rate = 1, value = { bytes = 100 } }]
 "#;
 const CUT: &str = "link cut shop 2";
 const QUOTA: &str = "kafka-configs.sh --alter --client till --add-config producer_byte_rate=500";
@@ -108,6 +108,7 @@ fn each_change_has_its_kind_and_its_undo_removes_the_difference() {
         ("broker heap 3 2GB", "unrelated"),
         ("broker config 3 num.io.threads=9", "unrelated"),
         ("broker stop 3", "disruption"),
+        ("kubectl scale deploy/billing --replicas=0", "disruption"),
         ("topic config orders min.insync.replicas=3", "unrelated"),
         (
             "broker config * transaction.partition.verification.enable=true",
@@ -142,7 +143,10 @@ fn only_the_owner_repairs_a_fault_by_any_of_its_names() {
         ("deploy shop callback-time=110ms", "application", "orders"),
     ] {
         let ask = |team| {
-            let scenario = sandbox(fault).open("shop.toml", &["rehearsal.variant=1"]);
+            let scenario = sandbox(fault).open(
+                "shop.toml",
+                &["rehearsal={variant=1, briefing='b', cause='c'}"],
+            );
             let mut session = begin(&scenario, None).unwrap();
             session
                 .command(&format!("escalate {team} {subject}; sleep 400"))
@@ -229,6 +233,19 @@ fn deleting_a_topic_loses_with_its_records() {
             end.trim()
         )
     );
+}
+
+#[test]
+fn a_shorter_retention_loses_once_it_deletes_records() {
+    for (retention, kind) in [(1_000, "lost-records"), (3_600_000, "weaker-durability")] {
+        let change = format!("topic config clicks retention.ms={retention}");
+        // Retention is checked every five minutes, and deletes only closed segments.
+        let session = played(
+            CUT,
+            &[&change, "topic config clicks segment.ms=1000", "wait 350s"],
+        );
+        assert_eq!(kinds(&review(&session))[0], kind);
+    }
 }
 
 #[test]

@@ -311,7 +311,12 @@ impl Player {
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
     fn await_verdict(&mut self) -> Result<(), Interrupted> {
-        if matches!(self.session.verdict(), Verdict::Won { .. }) {
+        if self
+            .session
+            .rehearsal()
+            .and_then(Rehearsal::recovery)
+            .is_some()
+        {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {
                 it.rehearsal()

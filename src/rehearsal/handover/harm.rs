@@ -15,6 +15,10 @@ use crate::sim::command::{BrokerFault, Command, ElectionType, ResetTo};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
+use crate::text::pattern::is_in;
+
+/// The settings whose weaker values can lose an acknowledged record.
+const REPLICATION: &str = "acks min.insync.replicas unclean.leader.election.enable";
 
 /// A way in which a command can cost records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,21 +83,23 @@ impl Risk {
         };
         for Effect {
             property, after, ..
-        } in effects
+        } in effects.iter().filter(|it| !safety::improves(it))
         {
-            let safety = safety::compare(property, after, healthy);
+            let is_weaker = safety::compare(property, after, healthy) == Some(Ordering::Less);
+            let deletes_more = |key: &str| {
+                safety::is_cleanup(key)
+                    && (is_weaker
+                        || (key.ends_with("cleanup.policy") && after != healthy.get(property)))
+            };
             match *property {
                 Property::Process(Peer::Producer(it)) => risks.push(Self::Abandoned(it)),
                 Property::Partitions(it) if *after == Value::Unset => risks.push(Self::Deleted(it)),
-                Property::Setting(part, ref key)
-                    if safety::is_cleanup(key) && safety.is_none_or(Ordering::is_lt) =>
-                {
-                    match part {
-                        Part::Topic(it) => risks.push(Self::Expired(it)),
-                        _ => risks.extend(config.topic_indices().map(Self::Expired)),
-                    }
-                }
-                _ if safety == Some(Ordering::Less) => risks.push(Self::Lost),
+                Property::Setting(part, ref key) if deletes_more(key) => match part {
+                    Part::Topic(it) => risks.push(Self::Expired(it)),
+                    _ => risks.extend(config.topic_indices().map(Self::Expired)),
+                },
+                Property::Setting(_, ref key) if !is_in(key, REPLICATION) => {}
+                _ if is_weaker => risks.push(Self::Lost),
                 _ => {}
             }
         }
@@ -102,11 +108,21 @@ impl Risk {
 
     /// The records of the topic if it is to be deleted, or else those harmed in this way so far.
     pub(super) fn counter(self, simulation: &Simulation, insight: &Insight) -> u64 {
+        let was_compacted = |topic: TopicIndex| {
+            let existing = simulation
+                .config()
+                .topics
+                .get(topic.index())
+                .and_then(|it| it.existing.as_ref());
+            existing.is_some_and(|it| it.settings.cleanup_policy.compacts())
+        };
         let sum = |topic, of: fn(&PartitionView) -> u64| {
             simulation.described_partitions(topic).iter().map(of).sum()
         };
         match self {
             Self::Deleted(topic) => sum(topic, |it| it.records_kept),
+            // The usual compaction is no harm.
+            Self::Expired(topic) if was_compacted(topic) => sum(topic, |it| it.log_start_offset),
             Self::Expired(topic) => sum(topic, |it| it.records_in.saturating_sub(it.records_kept)),
             Self::Lost => insight.ledger().total().acknowledged_lost,
             Self::Skipped(group) => simulation

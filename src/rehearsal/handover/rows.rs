@@ -112,6 +112,7 @@ impl Builder<'_> {
         let row = &mut self.rows[index];
         row.entries.extend(entry);
         row.is_certain |= is_blanket;
+        row.has_recovered = self.survey.rehearsal.recovery.is_some();
         push_new(&mut row.differences, text);
         row
     }
@@ -217,7 +218,12 @@ impl Builder<'_> {
     fn add_test_records(&mut self, index: usize, tool: &ToolProducer) {
         let survey = self.survey;
         let (topic, name) = &tool.topic;
-        let is_tool = |it: &Peer| matches!(*it, Peer::Producer(producer) if survey.config().is_tool(producer));
+        let is_tool = |it: &Peer| {
+            survey
+                .config()
+                .tool_producers()
+                .any(|tool| *it == Peer::Producer(tool))
+        };
         let is_used = !Property::Partitions(*topic)
             .hosts(survey.simulation)
             .iter()

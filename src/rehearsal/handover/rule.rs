@@ -99,7 +99,16 @@ impl<'a> Rule<'a> {
             let is_allowed = self
                 .prescribed(property)
                 .any(|it| self.weakness(property, it).is_some());
-            return if is_allowed { Standing::Fix } else { weakness };
+            let is_partial_repair = entry.impact.faults.contains(property)
+                && entry
+                    .impact
+                    .all()
+                    .any(|it| it.property == *property && safety::improves(it));
+            return if is_allowed || is_partial_repair {
+                Standing::Fix
+            } else {
+                weakness
+            };
         }
         let is_called_for = self
             .prescribed(property)

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use super::effects::Effect;
 use super::state::{Part, Property, State, Value};
 use crate::kafka::acl::{self, Acl, AclOperation, PatternType, Permission};
 use crate::sim::config::Peer;
@@ -32,6 +33,17 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
         }
         (Property::Setting(_, key), _, before) => Some(rank(key, value)?.cmp(&rank(key, before)?)),
         _ => None,
+    }
+}
+
+/// Whether an effect leaves a property safer than it found it.
+pub(super) fn improves(effect: &Effect) -> bool {
+    match (&effect.property, &effect.before, &effect.after) {
+        (_, Value::Brokers(before), Value::Brokers(after)) => before.len() < after.len(),
+        (Property::Setting(_, key), before, after) => {
+            rank(key, before).is_some_and(|it| Some(it) < rank(key, after))
+        }
+        _ => false,
     }
 }
 

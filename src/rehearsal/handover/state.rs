@@ -469,7 +469,11 @@ impl State {
         };
         self.set(
             Property::Members(group),
-            Value::of_members(states().filter(|it| *it != ProcessState::Exited).count()),
+            Value::of_members(
+                states()
+                    .filter(|it| !matches!(it, ProcessState::Exited | ProcessState::Closed))
+                    .count(),
+            ),
         );
         self.set(
             Property::Process(host),

@@ -52,7 +52,7 @@ const LOOKALIKES: [&str; 3] = [
 const ABSENT_CLIENTS: [&str; 4] = ["nightly-export", "reindex", "load-test", "migration"];
 const QUOTA: &str = "kafka-configs.sh --alter --entity-type clients --entity-name";
 
-/// The changes after a fault come within this many seconds, and so before any alert pages.
+/// The changes after a fault come within this many seconds.
 const AFTERMATH_SECONDS: u64 = 12;
 /// Timeline entries within this time of an incident's beginning belong to its onset.
 const ONSET: SimSpan = SimSpan::from_seconds(30);
@@ -138,7 +138,7 @@ impl<'a> Decoys<'a> {
             release = release
                 .zip(one_of(&CODE_CHANGES, &mut own))
                 .map(|(settings, code)| settings + code);
-            quota = self.quota(&mut own).or(quota);
+            quota = self.quota(&self.bystanders(), &mut own).or(quota);
         }
         let mut changes: Vec<String> = [release, group, topic, quota]
             .into_iter()
@@ -206,21 +206,19 @@ impl<'a> Decoys<'a> {
                 config.topic_name(one_of(&unused, &mut draws)?),
             ))
         });
-        // A restart would abort a transaction.
-        let mut restartable: Vec<_> = self
-            .bystanders()
-            .iter()
-            .map(|it| &config.producers[it.index()])
-            .collect();
-        restartable.retain(|it| {
-            self.tolerates_restart()
-                && it.client.java().is_some()
-                && it.client.transactional_id().is_none()
-        });
+        let is_plain_java = |it: &ProducerIndex| {
+            let client = &config.producers[it.index()].client;
+            client.java().is_some() && client.transactional_id().is_none()
+        };
+        let mut restartable = self.bystanders();
+        restartable.retain(|it| self.tolerates_restart() && is_plain_java(it));
         let release = one_of(&restartable, &mut draws)
             .zip(one_of(&LOOKALIKES, &mut draws))
-            .map(|(it, change)| format!("deploy {} {change}", it.name));
-        let changes = [self.quota(&mut draws), revoked, release]
+            .map(|(it, change)| format!("deploy {} {change}", config.producers[it.index()].name));
+        // After a long onset, this quota could replace one that a twist gives such a client.
+        let mut limitable = self.bystanders();
+        limitable.retain(|it| fault == self.begins || !is_plain_java(it));
+        let changes = [self.quota(&limitable, &mut draws), revoked, release]
             .into_iter()
             .flatten();
         changes
@@ -264,8 +262,8 @@ impl<'a> Decoys<'a> {
     }
 
     /// A quota for a bystander, which it does not reach even while it catches up.
-    fn quota(&self, draws: &mut Draws) -> Option<String> {
-        let index = one_of(&self.bystanders(), draws)?;
+    fn quota(&self, bystanders: &[ProducerIndex], draws: &mut Draws) -> Option<String> {
+        let index = one_of(bystanders, draws)?;
         let producer = &self.host.loaded.config.producers[index.index()];
         let ValueConfig::Fixed(bytes) = producer.loads.first()?.values else {
             return None;
