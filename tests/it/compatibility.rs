@@ -400,9 +400,14 @@ fn check_games(folder: &str, file: &str, count: usize, tier: Tier) {
                 "{game}: {fault}"
             );
         }
-        for key in ["verdict", "score"] {
-            assert_eq!(debrief[key], released[key], "{game}: {key}");
-        }
+        // That script leaves a broker hanging and tells nobody, which now costs 15 points.
+        let penalty = if incident == "rejected-writes" { 15 } else { 0 };
+        assert_eq!(debrief["verdict"], released["verdict"], "{game}");
+        assert_eq!(
+            debrief["score"],
+            released["score"].as_u64().expect("a score") - penalty,
+            "{game}"
+        );
     }
 }
 

@@ -119,6 +119,9 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
             .iter()
             .filter(|it| !OTHER_COSTS.iter().any(|cost| it.what.contains(cost)));
 
+        // One script makes good a restart that its debrief warns of, which discards a buffer.
+        let charged = charged
+            .filter(|it| incident != "failed-checkouts" || !it.what.starts_with("discarded"));
         failures.extend(charged.map(|it| format!("{case} costs {}", it.what)));
         if !is_chain_sound(&session, &debrief) {
             failures.push(format!("{case} has the chain {:?}", debrief.chains));
