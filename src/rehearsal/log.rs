@@ -11,6 +11,8 @@ use crate::sim::time::SimTime;
 use super::transcript::{Input, Transcript};
 use super::typed::{DEEDS_MAX, HintId};
 
+const TAKEN_OVER: &str = "the team found the fault repaired already, and changed nothing";
+
 /// One command or key press.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
@@ -179,6 +181,19 @@ impl CommandLog {
                 .scheduled
                 .first()
                 .is_some_and(|it| !self.schedule.contains(it))
+    }
+
+    /// When a delayed action or an escalation ends, and the message shown then.
+    pub(crate) fn completion<'a>(&self, entry: &'a Entry) -> Option<(SimTime, &'a str)> {
+        let (at, message) = entry.completion.as_ref()?;
+        Some((
+            *at,
+            if self.is_taken_over(entry) {
+                TAKEN_OVER
+            } else {
+                message
+            },
+        ))
     }
 
     /// Adds an entry after all others with the same time. A full log accepts only changes.

@@ -33,8 +33,8 @@ impl Rehearsal {
         of_page(&paged, simulation, insight)
     }
 
-    /// Adds the subjects of the pages from this index on, and the producers with late or failed
-    /// records.
+    /// Adds the subjects of the pages from this index on, and the
+    /// producers with late or failed records.
     pub(super) fn add_victims(&mut self, first: usize, insight: &Insight, simulation: &Simulation) {
         let subjects = self.pages[first..]
             .iter()

@@ -138,12 +138,12 @@ fn replies(attempt: &Attempt, now: SimTime, clock: Clock) -> Vec<String> {
         .log
         .entries()
         .iter()
-        .filter(|it| it.team().is_some() && !attempt.log.is_taken_over(it));
+        .filter(|it| it.team().is_some());
     let given = asked
-        .filter_map(|it| it.completion.as_ref())
+        .filter_map(|it| attempt.log.completion(it))
         .filter(|(at, _)| *at <= now);
     given
-        .map(|(at, reply)| format!("{}: {reply}", clock.time(*at)))
+        .map(|(at, reply)| format!("{}: {reply}", clock.time(at)))
         .collect()
 }
 
@@ -319,8 +319,8 @@ impl Review {
         debrief::sorted_json(self)
     }
 
-    /// The Markdown of the basic debrief, with the inputs, faults, handover and failures of the
-    /// review.
+    /// The Markdown of the basic debrief, with the inputs, faults,
+    /// handover and failures of the review.
     pub(crate) fn basic_markdown(self) -> String {
         let mut debrief = self.debrief;
         debrief.deeds = self.inputs;

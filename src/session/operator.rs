@@ -177,24 +177,15 @@ impl Session {
         text
     }
 
-    /// The completion messages of delayed actions so far and the reminder of a handover, with their
-    /// times.
+    /// The completion messages of delayed actions so far and the
+    /// reminder of a handover, with their times.
     pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, &str)> {
         let log = self.command_log();
-        let all = log.entries().iter().filter_map(|entry| {
-            let (at, message) = entry
-                .completion
-                .as_ref()
-                .filter(|(at, _)| *at <= self.now())?;
-            Some((
-                *at,
-                if log.is_taken_over(entry) {
-                    escalate::TAKEN_OVER
-                } else {
-                    message.as_str()
-                },
-            ))
-        });
+        let all = log
+            .entries()
+            .iter()
+            .filter_map(|it| log.completion(it))
+            .filter(|&(at, _)| at <= self.now());
         let mut due: Vec<_> = all
             .chain(self.rehearsal().and_then(Rehearsal::reminder))
             .collect();

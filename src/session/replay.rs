@@ -204,8 +204,8 @@ impl<'a> Replayer<'a> {
         self.known(variation).ok_or(Skipped::Budget)
     }
 
-    /// Runs the first variations that fit in the budget in parallel, each with an equal share of
-    /// it.
+    /// Runs the first variations that fit in the budget in parallel,
+    /// each with an equal share of it.
     fn replay_all(&mut self, variations: Vec<Variation>) {
         let most = self
             .affordable()

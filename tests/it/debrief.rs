@@ -99,7 +99,16 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
         );
     }
     let wrong = session.command("escalate network broker 1").unwrap();
-    assert!(session.command("escalate network 3").is_err());
+    assert!(
+        session
+            .command("escalate network 1")
+            .unwrap()
+            .contains("already been asked")
+    );
+    assert_eq!(
+        session.command("escalate network 2").unwrap(),
+        wrong.replace('1', "2")
+    );
     assert!(
         session
             .command("wait 60s")
@@ -110,7 +119,7 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
     assert_eq!(wrong.replace('1', "3"), right);
     assert!(session.command("wait 15s").unwrap().contains("firewall"));
     let review = session.review().unwrap().markdown();
-    assert_eq!(review.matches("needless escalation").count(), 1);
+    assert_eq!(review.matches("needless escalation").count(), 2);
 }
 
 #[test]

@@ -94,8 +94,8 @@ impl Record {
     }
 }
 
-/// Prints the record of each library incident of `level`; without one, also of all others that were
-/// played.
+/// Prints the record of each library incident of `level`; without one,
+/// also of all others that were played.
 pub(crate) fn list(level: Option<u8>, format: Format) -> Exit {
     let rows = Record::read().rows(level);
     let text = match format {

@@ -48,8 +48,8 @@ impl Part {
     }
 }
 
-/// One part for each diagnosis or warning of a symptom, in their order, or for each root of a
-/// stall.
+/// One part for each diagnosis or warning of a symptom, in their
+/// order, or for each root of a stall.
 pub(super) fn of(
     symptom: Symptom,
     amounts: &Amounts,

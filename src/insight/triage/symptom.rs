@@ -24,8 +24,8 @@ pub(crate) enum Symptom {
     /// The number of failed expectations.
     Expectations,
     /// The seconds for which warnings of one kind held, at least one for each. For skewed
-    /// partitions, the percentage by which the fullest exceeds the mean; for skipped offsets, their
-    /// number.
+    /// partitions, the percentage by which the fullest exceeds the mean;
+    /// for skipped offsets, their number.
     Warning(WarningKind),
 }
 
@@ -52,8 +52,8 @@ pub(crate) enum Class {
 }
 
 impl Symptom {
-    /// The symptoms that are counted for each producer, in the order in which they describe a
-    /// stall.
+    /// The symptoms that are counted for each producer, in the order
+    /// in which they describe a stall.
     pub(super) const STALLS: [Self; 4] = [Self::Unsent, Self::Stuck, Self::Late, Self::Backlogged];
 
     pub(crate) fn class(self) -> Class {

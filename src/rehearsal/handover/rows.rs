@@ -23,8 +23,8 @@ struct Builder<'a> {
 }
 
 impl Survey<'_> {
-    /// `helpful` has the log indexes of the commands that replays have shown to speed up the
-    /// recovery.
+    /// `helpful` has the log indexes of the commands that replays
+    /// have shown to speed up the recovery.
     pub(crate) fn handover(&self, helpful: &[usize]) -> Handover {
         let mut builder = Builder {
             survey: self,
@@ -139,7 +139,14 @@ impl Builder<'_> {
             true
         }) {
             let entry = &survey.entries[harm.entry];
+            // Unlike a release or a stop, restarting a process that works contains nothing.
+            let is_bare_restart = entry
+                .meanings
+                .iter()
+                .any(|it| it.verb == Verb::RestartClient && !survey.playbook().calls_for(it))
+                && entry.impact.changes().next().is_none();
             let standing = match harm.risk {
+                Risk::Abandoned(_) if is_bare_restart => Standing::DiscardedRecords,
                 Risk::Abandoned(it) if self.rule.is_culprit(Peer::Producer(it), entry) => {
                     Standing::Containment
                 }
@@ -366,8 +373,8 @@ impl Builder<'_> {
         }
     }
 
-    /// Whether the operator has stopped or limited one of these clients, or replaced its quota or
-    /// ACL.
+    /// Whether the operator has stopped or limited one of these
+    /// clients, or replaced its quota or ACL.
     fn is_contained(&self, hosts: &[Peer]) -> bool {
         let survey = self.survey;
         let rows = self.rows.iter().filter(|it| {

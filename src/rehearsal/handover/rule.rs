@@ -63,8 +63,8 @@ impl<'a> Rule<'a> {
         }
     }
 
-    /// Whether a broker had a fault when a command was given, or a client was a cause of the
-    /// incident.
+    /// Whether a broker had a fault when a command was given, or a
+    /// client was a cause of the incident.
     pub(super) fn is_culprit(&self, host: Peer, entry: &Entry) -> bool {
         let is_at_fault = |it: &Property| match (host, it) {
             (
@@ -173,8 +173,8 @@ impl<'a> Rule<'a> {
                 .any(uses)
     }
 
-    /// Whether it is a Kafka setting of an affected part that the author's account of the cause
-    /// names.
+    /// Whether it is a Kafka setting of an affected part that the
+    /// author's account of the cause names.
     fn is_named(&self, property: &Property) -> bool {
         let Property::Setting(part, key) = property else {
             return false;

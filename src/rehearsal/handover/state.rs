@@ -262,8 +262,8 @@ impl State {
         state
     }
 
-    /// The cluster before an incident. An earlier slowdown is part of its setup, but an outage is
-    /// not.
+    /// The cluster before an incident.
+    /// An earlier slowdown is part of its setup, but an outage is not.
     pub(crate) fn healthy(simulation: &Simulation, insight: &Insight, begins: SimTime) -> Self {
         let mut state = Self::of(simulation, insight);
         state

@@ -268,8 +268,8 @@ impl<'a> Survey<'a> {
             .collect()
     }
 
-    /// Whether the incident has changed a property that a command has since repaired, or is
-    /// repairing.
+    /// Whether the incident has changed a property that a command has
+    /// since repaired, or is repairing.
     pub(crate) fn is_repaired(&self, property: &Property) -> bool {
         let mut timeline = self
             .config()
@@ -292,8 +292,8 @@ impl<'a> Survey<'a> {
             && impact.changes().all(|it| self.is_repaired(&it.property))
     }
 
-    /// The properties that a team can confirm as part of the incident, although they are no open
-    /// fault.
+    /// The properties that a team can confirm as part of the incident,
+    /// although they are no open fault.
     pub(crate) fn involved(&self) -> Vec<Property> {
         let solution = self
             .playbook()
@@ -325,8 +325,8 @@ impl<'a> Survey<'a> {
         )
     }
 
-    /// The command with which a fault's owner ends it. A process that failed by itself would fail
-    /// again.
+    /// The command with which a fault's owner ends it.
+    /// A process that failed by itself would fail again.
     pub(crate) fn repair(&self, property: &Property) -> Option<String> {
         let is_consequence =
             matches!(property, Property::Process(_)) && !self.struck.contains(property);

@@ -13,9 +13,6 @@ use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{abridged, append, escaped};
 
-pub(super) const TAKEN_OVER: &str =
-    "the team found the fault repaired already, and changed nothing";
-
 const REPAIRED: &str = "There was a fault, but it has been repaired.";
 
 /// What a team says and does.
@@ -51,8 +48,8 @@ impl Session {
         );
         for team in TEAMS {
             let escalation = self.escalation_to(team);
-            let status = match escalation.and_then(|it| it.completion.as_ref()) {
-                Some((at, reply)) if *at <= self.now() => escaped(reply),
+            let status = match escalation.and_then(|it| self.command_log().completion(it)) {
+                Some((at, reply)) if at <= self.now() => escaped(reply),
                 Some(_) => "investigating".to_owned(),
                 None => "not asked".to_owned(),
             };
@@ -99,14 +96,12 @@ impl Session {
             None => self.derived_response(team, named.as_ref(), survey.as_ref()),
         };
         let reply = format!("{team} team: {}", response.reply);
-        let mut asked = self
-            .command_log()
-            .until(self.now())
-            .iter()
-            .filter(|it| it.team() == Some(team) && it.request != Some(Request::Misdirected));
+        let mut asked = self.command_log().until(self.now()).iter().filter(|it| {
+            it.team() == Some(team)
+                && (it.request != Some(Request::Misdirected) || it.is_in_progress(self.now()))
+        });
         if asked.any(|it| {
-            it.is_in_progress(self.now())
-                || (it.line == line && written.is_some())
+            (it.line == line && (written.is_some() || it.is_in_progress(self.now())))
                 || it
                     .completion
                     .as_ref()
@@ -244,7 +239,7 @@ impl Session {
         }
     }
 
-    /// The subject of a request, or the team's reason for refusing it. `None` outside a variant.
+    /// The subject of a request, which a variant requires. `None` outside a variant.
     fn subject(
         &self,
         team: &str,
@@ -253,13 +248,6 @@ impl Session {
     ) -> Result<Option<Subject>, CommandProblem> {
         if self.playbook().variant == 0 {
             return Ok(None);
-        }
-        if self
-            .escalation_to(team)
-            .is_some_and(|it| it.is_in_progress(self.now()))
-        {
-            let text = format!("the {team} team is still investigating; wait for its reply");
-            return Err(CommandProblem::on_line(&text, typed));
         }
 
         let question = || {

@@ -140,7 +140,7 @@ mod slow {
     #[test]
     #[ignore = "25 games"]
     fn only_a_harmful_or_unrelated_command_lowers_the_score_in_games() {
-        check(Tier::Sample, 1);
-        check(Tier::Rest, 1);
+        check(Tier::Sample, 7);
+        check(Tier::Rest, 7);
     }
 }

@@ -117,8 +117,8 @@ pub(super) struct Row {
 }
 
 impl Row {
-    /// A setting that does not apply is a problem only if the author or the command line asks for
-    /// it.
+    /// A setting that does not apply is a problem only if the author
+    /// or the command line asks for it.
     pub(super) fn unfit(why: &str, is_required: bool) -> Self {
         let mut row = Self::unplayed(
             Run::Fit,
