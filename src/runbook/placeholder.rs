@@ -92,8 +92,8 @@ fn placeholder(hole: &str) -> Option<&str> {
         .trim_start_matches("$labels.");
     // These belong to the Go templates of kubectl and docker.
     let is_template = hole.starts_with('{') && ["end", "else"].contains(&name);
-    // `sort <in 2>err` has two redirections, and `a<5 or b>7` two comparisons.
-    let is_shell = pattern!(r"[^-+*/x ] +[12]$|^[0-9.]+($| (and|or|unless) )").is_match(name);
+    // Comparisons, as in `a<5 or b>7` and `awk 'NR<n' 2>err`.
+    let is_shell = pattern!(r"^[0-9.]+($|[^\w .*]| [^*x])|' ").is_match(name);
     (!name.is_empty()
         && !hole.ends_with('=')
         && !is_shell

@@ -69,9 +69,10 @@ pub(crate) fn only_reads(input: &str) -> bool {
                         || word.starts_with(|c: char| c == '-' || c.is_ascii_digit())
                 };
                 let words: Vec<_> = command.split_whitespace().skip_while(is_prefix).collect();
+                let is_post = words.contains(&"curl") && words.contains(&"-d");
                 words
                     .first()
                     .is_none_or(|it| is_in(it, FILTERS) && !words.contains(&"-i"))
-                    || is_inspection(&words)
+                    || (is_inspection(&words) && !is_post)
             })
 }

@@ -293,6 +293,8 @@ fn a_runbook_is_undecided_only_by_a_line_that_could_change_something() {
             1,
             "--var app=VALUE --var pod=VALUE --var TAIL=",
         ),
+        ("logs <broker 2>", 1, "add --var broker-2=VALUE"),
+        ("logs 1 | awk 'NR<5' 2>/dev/null", 1, "Commands: 1 worked"),
         ("escalate network", 0, "Incident: resolved"),
         (
             "escalate network\nsleep 200\nkafka-topics.sh --delete --topic clicks",

@@ -60,15 +60,17 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
         open(incident, None)
     } else {
         let sandbox = Sandbox::empty();
-        sandbox.write(
-            "game.toml",
+        // Not every incident applies to every cluster.
+        let show = |it| {
             sandbox
-                .run(
-                    &format!("show {incident} --variant {variant} --twist none"),
-                    0,
-                )
-                .out,
-        );
+                .command(&format!("show {incident} --variant {it} --twist none"))
+                .output()
+                .expect("kdrill runs")
+        };
+        let game = (variant..variant + 5)
+            .map(show)
+            .find(|it| it.status.success());
+        sandbox.write("game.toml", game.expect("a variant that applies").stdout);
         sandbox.open("game.toml", &[])
     };
     let mut paged = Session::open(scenario.clone(), Memory::ForwardsOnly);
