@@ -191,6 +191,17 @@ mod slow {
 
     #[test]
     #[ignore = "a further game"]
+    fn the_costs_of_a_handover_do_not_make_a_twist_apply() {
+        Sandbox::empty()
+            .run(
+                "show missing-replica --variant 9576 --twist rotated-passwords",
+                2,
+            )
+            .has("wins in spite of the twist");
+    }
+
+    #[test]
+    #[ignore = "a further game"]
     fn a_producer_that_stays_locked_out_loses_the_game_and_is_left_behind() {
         let sandbox = Sandbox::empty();
         let script = "at page+5s deploy wallet partitioner=murmur2_random\n\

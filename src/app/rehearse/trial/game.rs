@@ -10,7 +10,6 @@ use super::{
 };
 use crate::os::task::Task;
 use crate::rehearsal::log::{Kind, Request};
-use crate::rehearsal::review::Outcome;
 use crate::rehearsal::script::ScriptLine;
 use crate::rehearsal::{Mode, Page, Rehearsal};
 use crate::scenario::Loaded;
@@ -57,10 +56,21 @@ impl Trial<'_> {
         check_evidence(&runs, &game, twist, page)?;
 
         victims.unavoidable = bad_records(&runs.solved);
+        // A twist is not decisive only because its fault is left for the handover.
+        let won = runs
+            .usual
+            .iter()
+            .filter(|it| twist.is_decisive && is_won(it));
+        let excused: u32 = won
+            .flat_map(|it| it.handover_at_verdict().costs())
+            .map(|it| it.points)
+            .sum();
         let usual = runs
             .usual
             .and_then(|it| it.into_outcome(USUAL, victims.unavoidable));
-        let defeats_usual = usual.as_ref().is_some_and(|it| fails(&it.0));
+        let defeats_usual = usual
+            .as_ref()
+            .is_some_and(|(outcome, _)| outcome.score + excused < PASSING_SCORE);
         if twist.is_decisive && !defeats_usual {
             return Err("its usual solution wins in spite of the twist".to_owned());
         }
@@ -76,10 +86,6 @@ impl Trial<'_> {
             defeats_usual,
         })
     }
-}
-
-const fn fails(outcome: &Outcome) -> bool {
-    outcome.score < PASSING_SCORE
 }
 
 /// The finished trials of a game.
