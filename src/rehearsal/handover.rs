@@ -162,7 +162,6 @@ impl Row {
 
     /// The text under each of [`Handover::COLUMNS`]; empty if there is nothing to say.
     pub(crate) fn cells(&self) -> [String; 4] {
-        let code = |line: &String| format!("`{}`", line.replace('`', "'"));
         let cost = match (self.standing, self.points) {
             (Standing::LostRecords, _) => "loses the incident".to_owned(),
             (standing, 0) if standing.points() > 0 => format!("counted above ({standing})"),
@@ -172,7 +171,7 @@ impl Row {
             }
             (standing, points) => format!("{points} points ({standing})"),
         };
-        let undo = match shortened(self.undo.iter().map(code).collect()) {
+        let undo = match shortened(self.undo.iter().map(|it| code(it)).collect()) {
             none if none.is_empty() && self.is_lasting && self.standing.points() > 0 => {
                 "not possible".to_owned()
             }
@@ -180,11 +179,16 @@ impl Row {
         };
         [
             shortened(self.differences.clone()),
-            self.command.as_ref().map(code).unwrap_or_default(),
+            self.command.as_deref().map(code).unwrap_or_default(),
             cost,
             undo,
         ]
     }
+}
+
+/// A command as a code span.
+pub(super) fn code(line: &str) -> String {
+    format!("`{}`", line.replace('`', "'"))
 }
 
 fn shortened(mut texts: Vec<String>) -> String {

@@ -90,6 +90,11 @@ impl Entry {
         self.at <= now && self.completion.as_ref().is_some_and(|(at, _)| now < *at)
     }
 
+    /// When its last operation takes effect.
+    pub(crate) fn done_at(&self) -> Option<SimTime> {
+        self.scheduled.iter().map(|it| it.at).max()
+    }
+
     /// The input as the operator typed it.
     pub(crate) fn quoted(&self) -> &str {
         self.input.as_deref().unwrap_or(&self.line)

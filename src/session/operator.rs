@@ -321,13 +321,7 @@ impl Session {
             None => vec![self.after(expected, Operation::clone(operation))],
         };
         let is_repeated = self.in_progress().any(|it| it.line == entry.line);
-        let Some(done) = entry
-            .scheduled
-            .iter()
-            .map(|it| it.at)
-            .max()
-            .filter(|_| !is_repeated)
-        else {
+        let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
             entry.meanings = Vec::new();
             entry.scheduled = Vec::new();
             self.record(entry);

@@ -4,6 +4,7 @@
 use super::page::{Page, Role};
 use super::{Debrief, Moment};
 use crate::rehearsal::clock::Clock;
+use crate::rehearsal::handover::code;
 use crate::rehearsal::{Review, score};
 use crate::text::number::{count, signed_count};
 
@@ -255,10 +256,6 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
         let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
         page.item(format!("[{mark}] playbook: {what}, {when}{command}"));
     }
-}
-
-fn code(line: &str) -> String {
-    format!("`{}`", line.replace('`', "'"))
 }
 
 fn damage(debrief: &Debrief, unavoidable: u64, page: &mut Page) {

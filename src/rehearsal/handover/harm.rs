@@ -1,5 +1,6 @@
 //! The records that an operator's commands destroy, skip or discard.
 
+use std::cell::LazyCell;
 use std::cmp::Ordering;
 
 use super::effects::Effect;
@@ -164,19 +165,18 @@ impl Harm {
         for (index, entry) in entries.iter().enumerate().rev() {
             for &exposure in &entry.impact.exposures {
                 let Exposure { risk, before } = exposure;
+                let now = LazyCell::new(|| risk.counter(simulation, insight));
                 let after = || {
                     later
                         .iter()
                         .rfind(|it| it.risk == risk)
-                        .map_or_else(|| risk.counter(simulation, insight), |it| it.before)
+                        .map_or_else(|| *now, |it| it.before)
                 };
                 let records = match risk {
                     _ if !is_counted(entry, risk) => 0,
                     Risk::Deleted(_) => before,
                     // Skipped records can be read after all.
-                    Risk::Skipped(_) => after()
-                        .min(risk.counter(simulation, insight))
-                        .saturating_sub(before),
+                    Risk::Skipped(_) => after().min(*now).saturating_sub(before),
                     _ => after().saturating_sub(before),
                 };
                 harms.extend((records > 0).then_some(Self {

@@ -211,19 +211,16 @@ pub(super) const fn whole(host: Peer) -> Peer {
     }
 }
 
-/// The topics that a producer's loads write, or that a group reads.
+/// The topics that a producer writes or a group reads, with repetitions.
 pub(crate) fn topics_of(host: Peer, config: &Config) -> Vec<TopicIndex> {
     match host {
-        Peer::Producer(it) => config.producers[it.index()]
-            .loads
-            .iter()
-            .map(|it| it.topic)
-            .collect(),
+        Peer::Producer(it) => config.producers[it.index()].topics().collect(),
         Peer::Group(group) => config
             .consumers
             .iter()
-            .find(|it| it.group == group)
-            .map_or_else(Vec::new, |it| it.topics.clone()),
+            .filter(|it| it.group == group)
+            .flat_map(|it| it.topics.iter().copied())
+            .collect(),
         _ => Vec::new(),
     }
 }

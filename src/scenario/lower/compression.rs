@@ -11,7 +11,7 @@ use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::command::Command;
-use crate::sim::config::{Call, Config, LoadConfig, ProducerConfig};
+use crate::sim::config::{Config, LoadConfig, ProducerConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::workload::payload::{self, KnownCurve};
 
@@ -103,12 +103,7 @@ fn is_any(codec: &Codec) -> bool {
 
 /// The topics that a producer sends to, each once.
 fn topics_of(producer: &ProducerConfig) -> Vec<TopicIndex> {
-    let loads = producer.loads.iter().map(|load| load.topic);
-    let scripted = producer.script.iter().filter_map(|step| match &step.call {
-        Call::Produce(record) => Some(record.topic),
-        _ => None,
-    });
-    let mut topics: Vec<_> = loads.chain(scripted).collect();
+    let mut topics: Vec<_> = producer.topics().collect();
     topics.stable_sort();
     topics.dedup();
     topics

@@ -15,7 +15,7 @@ use crate::session::faults::Fault;
 use crate::sim::command::Command;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{
-    Call, ClientConfig, Config, ConsumerConfig, ExistingTopic, LoadConfig, Peer, ProducerConfig,
+    ClientConfig, Config, ConsumerConfig, ExistingTopic, LoadConfig, Peer, ProducerConfig,
 };
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
@@ -103,11 +103,13 @@ impl<'a> Draft<'a> {
         let producers = config.producer_indices().filter(|&it| {
             is_general
                 || subjects.contains(&Subject::Producer(it))
-                || written(&config.producers[it.index()]).any(|it| topics.contains(&it))
+                || config.producers[it.index()]
+                    .topics()
+                    .any(|it| topics.contains(&it))
         });
         let services = services_of(run, producers);
         if topics.is_empty() {
-            for topic in services.iter().flat_map(|it| written(it.config)) {
+            for topic in services.iter().flat_map(|it| it.config.topics()) {
                 push_new(&mut topics, topic);
             }
         }
@@ -398,12 +400,4 @@ pub(super) fn services_of(
         services.truncate(SUBJECTS_MAX);
     }
     services
-}
-
-pub(super) fn written(producer: &ProducerConfig) -> impl Iterator<Item = TopicIndex> {
-    let scripted = producer.script.iter().filter_map(|step| match &step.call {
-        Call::Produce(record) => Some(record.topic),
-        _ => None,
-    });
-    producer.loads.iter().map(|load| load.topic).chain(scripted)
 }

@@ -1,6 +1,6 @@
 //! Fits the remedies for transactions and fencing.
 
-use super::draft::{Draft, ample, services_of, setting, written};
+use super::draft::{Draft, ample, services_of, setting};
 use super::{operations, timeouts};
 use crate::compact::SortedSet;
 use crate::kafka::settings::IsolationLevel;
@@ -35,7 +35,7 @@ pub(super) fn exactly_once(draft: &mut Draft<'_>) {
     let outputs: Vec<_> = draft
         .services
         .iter()
-        .flat_map(|it| written(it.config))
+        .flat_map(|it| it.config.topics())
         .collect();
     let readers = draft
         .config

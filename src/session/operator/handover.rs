@@ -103,7 +103,7 @@ impl Session {
             return;
         };
         entry.impact = survey.impact(&operation.steps);
-        let done = entry.scheduled.iter().map(|it| it.at).max();
+        let done = entry.done_at();
         let teams = self
             .in_progress()
             .filter(|it| it.team().is_some() && entry.impact.covers(&it.impact));

@@ -143,6 +143,15 @@ impl Simulation {
 }
 
 impl ProducerConfig {
+    /// The topics that its loads and its script write, with repetitions.
+    pub(crate) fn topics(&self) -> impl Iterator<Item = TopicIndex> {
+        let scripted = self.script.iter().filter_map(|step| match &step.call {
+            Call::Produce(record) => Some(record.topic),
+            _ => None,
+        });
+        self.loads.iter().map(|load| load.topic).chain(scripted)
+    }
+
     /// Whether any of its records for the topic can have a key.
     pub(crate) fn sends_keys_to(&self, topic: TopicIndex) -> bool {
         let mut loads = self.loads.iter().filter(|load| load.topic == topic);

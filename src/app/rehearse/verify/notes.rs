@@ -2,7 +2,6 @@
 
 use crate::command::units::show_duration;
 use crate::os::interrupt::Interrupted;
-use crate::rehearsal::log::Entry;
 use crate::rehearsal::{Mode, Verdict};
 use crate::scenario::Loaded;
 use crate::session::Session;
@@ -34,12 +33,14 @@ pub(super) fn of_solution(scenario: &Loaded, solved: &Session) -> Result<Vec<Str
 /// The commands that take effect before an earlier one has.
 fn overtaken(solved: &Session) -> Vec<String> {
     let entries = solved.command_log().entries();
-    let done = |entry: &Entry| entry.scheduled.iter().map(|it| it.at).max();
+
     let notes = entries.iter().enumerate().filter_map(|(index, entry)| {
-        let at = done(entry)?;
-        let earlier = entries[..index].iter().rfind(|it| done(it) > Some(at))?;
+        let at = entry.done_at()?;
+        let earlier = entries[..index]
+            .iter()
+            .rfind(|it| it.done_at() > Some(at))?;
         let [lead, time] =
-            [at, earlier.at].map(|from| done(earlier).map(|it| show_duration(it.since(from))));
+            [at, earlier.at].map(|from| earlier.done_at().map(|it| show_duration(it.since(from))));
         Some(format!(
             "`{}` comes {} too early: `{}` takes {}",
             entry.quoted(),
