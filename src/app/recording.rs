@@ -1,7 +1,7 @@
 //! `kdrill record`: renders a run as an asciinema recording or a GIF, without a terminal.
 //!
 //! Invariants: frames come from simulated time and a fixed frame rate, so that the same request
-//! gives the same bytes on every machine; only cells that changed are written, except after a
+//! gives the same bytes on every machine; only cells that changed are written, except at a
 //! marker, where players may jump to; the file is written whole or not at all.
 
 mod animation;
@@ -10,24 +10,27 @@ mod auto;
 mod cast;
 mod compat;
 mod director;
+mod findings;
+pub(crate) mod fix;
+mod header;
 mod journal;
+pub(crate) mod saved;
 mod screen;
 mod script;
+mod transcribe;
 
-use std::io::Write;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 
 use crate::app::rehearse::ClusterOptions;
 use crate::app::screenshot::Background;
-use crate::app::{refuse, unwritten, unwritten_to};
-use crate::os::interrupt;
+use crate::app::screenshot::raster::Scale;
+use crate::app::{refuse, unwritten};
+use crate::os::interrupt::Interrupted;
+use crate::os::output::has_extension;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
-use crate::rehearsal::result_note::ResultNote;
-use crate::scenario::select;
-use crate::scenario::{Loaded, Overrides};
-use crate::session::Session;
+use crate::scenario::{Loaded, Overrides, select};
+use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::state::pace::Speed;
@@ -38,13 +41,13 @@ pub use compat::{run, run_with};
 pub use script::{Script, ScriptProblem};
 
 use animation::Animation;
+use attempt::Replay;
 use cast::Cast;
-use director::{Director, Take};
+use director::Director;
 use journal::Journal;
-use screen::Shown;
 
-/// The maximum number of frames: two and a half hours at 15 per second.
-const FRAMES_MAX: u64 = 135_000;
+/// The default frame rate.
+pub(crate) const FPS: u32 = 15;
 /// How long the last frame is shown.
 const TAIL_MICROS: u64 = 2_000_000;
 
@@ -80,6 +83,7 @@ pub struct Request {
 /// The extension point for [`Request`], which is exhaustive.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct Options {
     /// Choose speeds and pauses automatically, instead of the request's speed and script.
     pub is_auto: bool,
@@ -88,38 +92,75 @@ pub struct Options {
     /// The rehearsal attempt to replay, in operator mode.
     pub(crate) attempt: Option<attempt::Attempt>,
     pub(crate) cluster: ClusterOptions,
+    /// The change that an automatic recording applies after the problem.
+    pub(crate) fix: Option<fix::Wanted>,
+    pub(crate) shows_keys: bool,
+    pub(crate) scale: Scale,
 }
 
 /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
 pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    let (scenario, session, journal, note) = if let Some(attempt) = &options.attempt {
-        let (scenario, replay, journal) =
-            attempt.open(request, &options.cluster).map_err(refuse)?;
-        (scenario, Some(replay.session), journal, replay.note)
-    } else {
-        let (scenario, journal) = load(request, &options.cluster).map_err(refuse)?;
-        (scenario, None, journal, None)
-    };
+    let Replay {
+        session,
+        journal,
+        note,
+    } = open(request, options).map_err(refuse)?;
     let interrupted = interrupt_flag();
-    let inputs = scenario.files().iter().chain([&request.scenario]);
+    let inputs = session.loaded().files().iter().chain([&request.scenario]);
     let destination = open_output(request.output.as_deref(), inputs)?;
-    // A key script may type a long command.
-    let supervision = supervise(&scenario.name, Some(interrupted.clone()));
-    let recorded = record(scenario, session, journal, request, options, &interrupted);
-    let Some((bytes, result)) = recorded.filter(|_| interrupt::check().is_ok()) else {
-        return Err(Exit::Interrupted);
+    let supervision = supervise(&session.scenario().name, Some(interrupted.clone()));
+    let mut director = match &request.script.header {
+        _ if options.attempt.is_some() => Director::on_call(session, journal, request),
+        Some(header) => Director::of_session(
+            header.open(session, request, &interrupted),
+            Vec::new(),
+            request,
+        ),
+        None => Director::new(session, journal, request, &interrupted),
     };
+    if options.is_auto {
+        director.automate(request.fps, options.fix.as_ref())?;
+    }
+    director.badge.shows_keys = options.shows_keys;
+    let bytes = render(&mut director, request, options)?;
     drop(supervision);
-    let mut stream = destination.stream();
-    let written = stream.write_all(&bytes).and_then(|()| stream.flush());
-    written.map_err(|cause| unwritten_to(request.output.as_deref(), &cause))?;
-    stream.commit().map_err(unwritten)?;
+    if let Some(note) = director.note() {
+        print_error(&format!("note: {note}"));
+    }
+    destination.write_bytes(&bytes).map_err(unwritten)?;
     if let Some(path) = &request.output {
         print_error(&format!("wrote {}", escaped(&path.to_string_lossy())));
     }
+    let result = director.result();
     // `--to` can end the recording before the verdict.
     let note = note.filter(|_| result.is_some() || request.to.is_none());
     Ok(note.map_or(Exit::Held, |note| attempt::compare(&note, result.as_ref())))
+}
+
+fn open(request: &Request, options: &Options) -> Result<Replay, String> {
+    if let Some(attempt) = &options.attempt {
+        return attempt.open(request, &options.cluster);
+    }
+    let header = request.script.header.as_ref();
+    if header.is_some() && (SimSpan::ZERO < request.from || request.journal.is_some()) {
+        return Err(
+            "error: --from and --follow-journal do not apply to a saved session".to_owned(),
+        );
+    }
+    let (session, journal) = if let Some(mode) = header.and_then(header::Header::rehearsal) {
+        (
+            attempt::begin_rehearsal(request, &options.cluster, mode)?,
+            Journal::new(),
+        )
+    } else {
+        let (scenario, journal) = load(request, &options.cluster)?;
+        (Session::open(scenario, Memory::Snapshots), journal)
+    };
+    Ok(Replay {
+        session,
+        journal,
+        note: None,
+    })
 }
 
 fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Loaded, Journal), String> {
@@ -139,80 +180,50 @@ fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Loaded, Journal)
     Ok(loaded)
 }
 
-/// The contents of the file and the result in its debrief, or `None` if interrupted.
-fn record(
-    scenario: Loaded,
-    on_call: Option<Session>,
-    journal: Journal,
+/// The contents of the file.
+fn render(
+    director: &mut Director,
     request: &Request,
     options: &Options,
-    interrupted: &AtomicBool,
-) -> Option<(Vec<u8>, Option<ResultNote>)> {
-    let title = scenario.title.clone();
+) -> Result<Vec<u8>, Interrupted> {
     let background = Background::wanted_by(request.settings.theme);
-    let mut director = match on_call {
-        Some(session) => Director::on_call((scenario, session, journal), request),
-        None => Director::new(scenario, journal, request, interrupted),
-    };
-    if options.is_auto {
-        director.automate(request.fps, interrupted)?;
-    }
-    let extension = request.output.as_ref().and_then(|path| path.extension());
-    if extension.is_some_and(|it| it.eq_ignore_ascii_case("gif")) {
-        let mut animation =
-            Animation::new(request.size, request.fps, background.unwrap_or_default());
-        each_frame(&mut director, request.fps, interrupted, |_, _, shown| {
+    if request
+        .output
+        .as_ref()
+        .is_some_and(|it| has_extension(it, "gif"))
+    {
+        let mut animation = Animation::new(
+            request.size,
+            request.fps,
+            background.unwrap_or_default(),
+            options.scale,
+        );
+        director.each_frame(request.fps, |_, _, shown| {
             if let Some((frame, cursor)) = shown.frame() {
                 animation.push(frame, cursor);
             }
         })?;
-        let bytes = animation.finish(options.keeps_fps, interrupted)?;
-        return Some((bytes, director.result()));
+        return animation.finish(options.keeps_fps);
     }
-    let mut cast = Cast::new(request.format, request.size, &title, background);
-    each_frame(
-        &mut director,
-        request.fps,
-        interrupted,
-        |at_micros, take, _| {
-            for marker in &take.markers {
-                cast.marker(at_micros, marker);
-            }
-            cast.output(at_micros, &take.bytes);
-            if take.is_last {
-                // Restores the player's cursor, in place of the footer.
-                let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
-                cast.output(at_micros + TAIL_MICROS, &leave);
-            }
-        },
-    )?;
-    Some((cast.finish().into_bytes(), director.result()))
-}
-
-/// Passes each frame to `write`, with its time in microseconds. `None` if interrupted.
-fn each_frame(
-    director: &mut Director,
-    fps: u32,
-    interrupted: &AtomicBool,
-    mut write: impl FnMut(u64, &Take, &Shown),
-) -> Option<()> {
-    let mut progress = director.progress();
-    for frame in 0..FRAMES_MAX {
-        if !progress.continues(director.now(), interrupted) {
-            return None;
+    let mut cast = Cast::new(
+        request.format,
+        request.size,
+        &director.scenario.title,
+        background,
+    );
+    director.each_frame(request.fps, |at_micros, take, _| {
+        cast.output(at_micros, &take.bytes);
+        // A player that pauses at the marker has drawn its frame.
+        if let Some(marker) = &take.marker {
+            cast.marker(at_micros, marker);
         }
-        let at_micros = frame * 1_000_000 / u64::from(fps);
-        let take = director.shoot(at_micros);
-        write(at_micros, &take, &director.shown);
         if take.is_last {
-            if let Some(why) = director.left_over().or_else(|| director.overrun()) {
-                print_error(&format!("note: {why}"));
-            }
-            return Some(());
+            // Restores the player's cursor, in place of the footer.
+            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+            cast.output(at_micros + TAIL_MICROS, &leave);
         }
-    }
-    print_error("note: the recording was truncated at its maximum length");
-    Some(())
+    })?;
+    Ok(cast.finish().into_bytes())
 }
 
 /// The simulated time `span` after the start of the run.

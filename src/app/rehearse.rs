@@ -305,6 +305,11 @@ pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), Untypable
     })
 }
 
+/// The command that plays the incident of these arguments again.
+pub(crate) fn replay_command(arguments: &str) -> String {
+    format!("kdrill rehearse {arguments}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,5 @@
 //! `kdrill shot`: runs a scenario to a given time, and writes one dashboard frame atomically as
-//! text, ANSI or SVG.
+//! text, ANSI, SVG or PNG.
 //!
 //! The frame depends only on the scenario, time, size and appearance options, never on the terminal
 //! or environment.
@@ -8,6 +8,7 @@ pub mod ansi;
 mod compat;
 mod glyph;
 mod palette;
+mod png;
 pub(crate) mod raster;
 pub(crate) mod svg;
 
@@ -90,6 +91,8 @@ impl Request {
 pub(crate) struct Options {
     /// Stop at the scenario's key moment instead of [`Request::at`].
     pub(crate) is_at_key: bool,
+    /// Write a PNG image of this scale in place of an SVG image.
+    pub(crate) png: Option<raster::Scale>,
     pub(crate) cluster: ClusterOptions,
 }
 
@@ -114,8 +117,13 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     if interrupted.load(Ordering::Relaxed) {
         return Err(Exit::Interrupted);
     }
-    let text = still.render(request.format);
-    destination.write(&text).map_err(unwritten)?;
+    let bytes = match (request.format, options.png) {
+        (StillFormat::Svg(background), Some(scale)) => {
+            png::render(&still.buffer, background, scale)
+        }
+        (format, _) => still.render(format).into_bytes(),
+    };
+    destination.write_bytes(&bytes).map_err(unwritten)?;
     Ok(Exit::Held)
 }
 

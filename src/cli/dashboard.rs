@@ -6,6 +6,7 @@ use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use super::ScreenArgs;
+use crate::app::recording::saved::{self, Invocation};
 use crate::app::screenshot::ansi;
 use crate::app::{catalog, refuse, unwritten_to};
 use crate::os::home::{self, State};
@@ -29,6 +30,8 @@ pub(super) struct Extras<'a> {
     pub(super) checklist: Option<Checklist>,
     pub(super) lesson: Option<Lesson>,
     pub(super) cue: Option<Cue>,
+    /// The arguments that select the first run, if its scenario does not know them.
+    pub(super) arguments: Option<&'a str>,
     pub(super) observer: Option<&'a dyn Fn(&Run)>,
     /// Set if the user can go on to other scenarios.
     pub(super) library: Option<Library<'a>>,
@@ -74,6 +77,11 @@ pub(super) fn browse(
     let reload = start.loader();
     let is_watched = has_terminal() || extras.exporter.is_some();
     let config_file = screen.looks.config.clone().or_else(home::config_file);
+    let invocation = Invocation {
+        arguments: extras.arguments,
+        config_file: config_file.as_deref(),
+    };
+    let save_demo = |log: &_, run: &_, file: &_| saved::save(log, run, file, invocation);
     let mut launch = Launch {
         settings: screen.settings()?,
         speed: screen.speed.map_or(
@@ -88,6 +96,7 @@ pub(super) fn browse(
         config_file: config_file.as_deref(),
         exporter: extras.exporter,
         observer: extras.observer.unwrap_or(&|_| {}),
+        save_demo: Some(&save_demo),
     };
     if let Some(checklist) = extras.checklist {
         checklist.attach(&mut launch.settings);

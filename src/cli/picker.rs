@@ -17,11 +17,13 @@ use crate::tui::frontend::picker::{Activity, Completed, Tally};
 use crate::tui::state::lesson::Progress;
 
 /// Shows `start` until the user quits. `set` overrides values of the scenarios that are picked.
+/// `arguments` select `start`.
 pub(super) fn show(
     mut start: Start,
     screen: &ScreenArgs,
     exporter: Option<&Exporter>,
     set: Vec<String>,
+    arguments: Option<&str>,
 ) -> Result<ExitCode, Exit> {
     let overrides = Overrides {
         set,
@@ -35,6 +37,7 @@ pub(super) fn show(
     loop {
         let extras = Extras {
             exporter,
+            arguments,
             library: Some(Library {
                 load: &load,
                 progress: Progress::of_library(),

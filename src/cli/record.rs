@@ -6,12 +6,14 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, ValueEnum};
 
-use super::shot::size;
+use super::shot::{ScaleOption, size};
 use super::{LooksArgs, MonitorOptions};
 use crate::app::recording::attempt::Attempt;
+use crate::app::recording::fix::Wanted;
 use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
 use crate::app::rehearse::ClusterOptions;
+use crate::os::output::has_extension;
 use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
@@ -27,7 +29,7 @@ use crate::tui::state::pace::Speed;
  say \"The pool is full.\"     a caption\n  \
  wait 2s                     seconds of the recording\n\n\
  Examples:\n  \
- kdrill record zombie --auto -o zombie.gif\n  \
+ kdrill record acks-1-loss --auto --fix -o acks.gif\n  \
  kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
  kdrill record dead-leader --from 60s --to 140s --keys demo.keys -o demo.cast\n  \
  kdrill record hot-key --asciicast v3 --size 80x24 -o hot-key.cast")]
@@ -39,7 +41,7 @@ pub struct RecordArgs {
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
     pub size: (u16, u16),
     /// Frames per second. Unless this is given, a GIF may use fewer to limit its size.
-    #[arg(long, value_name = "N", default_value_t = 15,
+    #[arg(long, value_name = "N", default_value_t = recording::FPS,
           value_parser = clap::value_parser!(u32).range(5..=60))]
     pub fps: u32,
     /// Simulated seconds per recorded second, rounded to a power of two from 1/16 to 64.
@@ -86,6 +88,16 @@ pub(super) struct Record {
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,
+    /// After the problem, play its key moment again with a fix, and compare the runs; implies --auto.
+    /// CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first that helps.
+    #[arg(long, value_name = "CHANGE", num_args = 0..=1, display_order = 0)]
+    #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter", "script", "to"])]
+    fix: Option<Vec<String>>,
+    /// Show each pressed key in the bottom right corner.
+    #[arg(long)]
+    show_keys: bool,
+    #[command(flatten)]
+    scale: ScaleOption,
     /// Play the rehearsal script in FILE on call, from the page to the debrief.
     #[arg(long, value_name = "FILE", display_order = 0)]
     #[arg(conflicts_with_all = ["auto", "speed", "from", "keys", "follow_journal", "presenter"])]
@@ -112,6 +124,17 @@ impl Record {
             .as_deref()
             .map_or(Ok(Script::default()), Script::read)
             .map_err(refuse)?;
+        let is_gif = args
+            .output
+            .as_ref()
+            .is_some_and(|it| has_extension(it, "gif"));
+        let scale = self.scale.check(is_gif, args.size)?;
+        let fix = self
+            .fix
+            .as_deref()
+            .map(Wanted::parse)
+            .transpose()
+            .map_err(refuse)?;
         let request = Request {
             settings: args.looks.settings()?,
             journal: args.follow_journal,
@@ -135,7 +158,10 @@ impl Record {
             output: args.output,
         };
         let options = Options {
-            is_auto: self.auto,
+            is_auto: self.auto || fix.is_some(),
+            fix,
+            scale,
+            shows_keys: self.show_keys,
             attempt: self.script.map(|script| Attempt { script }),
             cluster: self.cluster,
             keeps_fps: is_given("fps"),

@@ -17,7 +17,8 @@ use crate::app::headless::options::address;
 use crate::app::refuse;
 use crate::app::rehearse::record::{self, Record};
 use crate::app::rehearse::{
-    self, Arranged, Detail, Format, Request, Setting, Twists, attempts, own_cluster, picker, verify,
+    self, Arranged, Detail, Format, Request, Setting, Twists, attempts, own_cluster, picker,
+    replay_command, verify,
 };
 use crate::os::{Exit, protect_inputs};
 use crate::rehearsal::Mode;
@@ -269,6 +270,7 @@ impl Rehearse {
         let record = |run: &Run| recorder.borrow_mut().follow(run);
         let extras = Extras {
             observer: Some(&record),
+            arguments: Some(arguments),
             exporter: own.as_ref().or(exporter),
             checklist,
             ..Extras::default()
@@ -297,10 +299,6 @@ fn default_twist(named: Option<&Source>, record: &Record) -> Twists {
         Some(Source::Embedded(name)) if !record.has_won(name) => Twists::Named(&Twist::all()[0]),
         _ => Twists::Any,
     }
-}
-
-fn replay_command(arguments: &str) -> String {
-    format!("kdrill rehearse {arguments}")
 }
 
 /// A random seed, taken from the system clock.

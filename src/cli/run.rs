@@ -133,11 +133,17 @@ fn on_screen(args: &RunArgs, options: &RunOptions) -> Result<ExitCode, Exit> {
         .scenarios
         .is_empty()
         .then(|| options.monitor.overrides());
+    let arguments = args.scenarios.first().map(|it| {
+        options
+            .cluster
+            .arguments(&it.display().to_string(), &overrides)
+    });
     picker::show(
         start,
         &args.screen,
         exporter.as_ref(),
         set.unwrap_or_default(),
+        arguments.as_deref(),
     )
 }
 

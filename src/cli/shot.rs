@@ -7,8 +7,11 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{ArgMatches, Args, ValueEnum};
 
 use super::{LooksArgs, MonitorOptions};
+use crate::app::refuse;
 use crate::app::rehearse::ClusterOptions;
+use crate::app::screenshot::raster::Scale;
 use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
+use crate::os::output::has_extension;
 use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
@@ -20,7 +23,7 @@ const CELLS_MAX: u16 = 1_000;
 /// Options of `kdrill shot`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "The file extension selects the format: .svg, .ansi or .txt.\n\n\
+    after_help = "The file extension selects the format: .svg, .png, .ansi or .txt.\n\n\
      Examples:\n  \
      kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
      kdrill shot zombie --at key\n  \
@@ -50,7 +53,7 @@ pub struct ShotArgs {
     /// Appearance options.
     #[command(flatten)]
     pub looks: LooksArgs,
-    /// SVG background colour; by default the theme's, or dark.
+    /// Image background colour; by default the theme's, or dark.
     #[arg(long, value_name = "NAME")]
     pub background: Option<Background>,
     /// Output format; by default taken from the file extension, or txt without a file.
@@ -84,7 +87,11 @@ pub enum StillFormatName {
 }
 
 #[derive(Args)]
-#[command(mut_arg("at", accept_key), mut_arg("pane", accept_views))]
+#[command(
+    mut_arg("at", accept_key),
+    mut_arg("pane", accept_views),
+    mut_arg("format", accept_png)
+)]
 pub(super) struct Shot {
     #[command(flatten)]
     args: ShotArgs,
@@ -92,6 +99,37 @@ pub(super) struct Shot {
     monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
+    #[command(flatten)]
+    scale: ScaleOption,
+}
+
+#[derive(Args)]
+pub(super) struct ScaleOption {
+    /// Enlarge a GIF or PNG image by this factor; at 1, a cell has 8x16 pixels.
+    #[arg(long, value_name = "1..4", value_parser = clap::value_parser!(u8).range(1..=4))]
+    scale: Option<u8>,
+}
+
+impl ScaleOption {
+    /// The scale for an output of this size. Only an image of pixels can have one.
+    pub(super) fn check(
+        &self,
+        has_pixels: bool,
+        (columns, rows): (u16, u16),
+    ) -> Result<Scale, Exit> {
+        let Some(factor) = self.scale else {
+            return Ok(Scale::default());
+        };
+        if !has_pixels {
+            return Err(refuse("error: --scale applies only to GIF and PNG images"));
+        }
+        if columns.max(rows) * u16::from(factor) > CELLS_MAX {
+            return Err(refuse(format!(
+                "error: --size times --scale is at most {CELLS_MAX} in each direction"
+            )));
+        }
+        Ok(Scale(factor.into()))
+    }
 }
 
 impl Shot {
@@ -99,13 +137,18 @@ impl Shot {
         let args = self.args;
         protect_inputs(args.output.as_deref(), &args.looks.config)?;
         let named = args.output.as_deref().filter(|_| args.format.is_none());
-        check_extension(named, &["svg", "ansi", "txt"])?;
+        check_extension(named, &["svg", "png", "ansi", "txt"])?;
+        let raw = |id| matches.get_raw(id)?.next()?.to_str();
+        let is_png =
+            raw("format") == Some("png") || named.is_some_and(|it| has_extension(it, "png"));
+        let scale = self.scale.check(is_png, args.size)?;
         let settings = args.looks.settings()?;
         let background = args
             .background
             .or(Background::wanted_by(settings.theme))
             .unwrap_or_default();
         let format = match args.format() {
+            _ if is_png => StillFormat::Svg(background),
             StillFormatName::Txt => StillFormat::Text,
             StillFormatName::Ansi => StillFormat::Ansi,
             StillFormatName::Svg => StillFormat::Svg(background),
@@ -125,7 +168,7 @@ impl Shot {
             format,
             output: args.output,
         };
-        let raw = |id| matches.get_raw(id)?.next()?.to_str();
+
         if let Some(name) = raw("pane") {
             request.show_view(name);
         }
@@ -134,6 +177,7 @@ impl Shot {
             &request,
             &Options {
                 is_at_key,
+                png: is_png.then_some(scale),
                 cluster: self.cluster,
             },
         )
@@ -150,6 +194,18 @@ fn accept_key(at: clap::Arg) -> clap::Arg {
         "key" => Ok(SimSpan::ZERO),
         time => super::duration(time),
     })
+}
+
+/// Lets `--format` take `png`, which [`StillFormatName`] lacks. Callers check the raw value.
+fn accept_png(format: clap::Arg) -> clap::Arg {
+    let formats = StillFormatName::value_variants()
+        .iter()
+        .filter_map(ValueEnum::to_possible_value);
+    let parser =
+        PossibleValuesParser::new(formats.chain([PossibleValue::new("png").help("PNG image")]));
+    format.value_parser(
+        parser.map(|name| StillFormatName::from_str(&name, false).unwrap_or(StillFormatName::Svg)),
+    )
 }
 
 /// Lets `--pane` take the views that [`Pane`] has no variant for. Callers check the raw value.

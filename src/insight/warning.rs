@@ -36,6 +36,7 @@ use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
+use crate::text::pattern::pattern;
 
 use super::ledger::Ledger;
 use super::metrics::reading::of_topic;
@@ -98,6 +99,24 @@ pub struct Warning {
 }
 
 impl Warning {
+    /// The service of the producer that it is about, if it is about one.
+    pub(crate) fn service<'a>(&self, simulation: &'a Simulation) -> Option<&'a str> {
+        match self.subject {
+            Subject::Producer(producer) => Some(super::names::service_of(simulation, producer)),
+            _ => None,
+        }
+    }
+
+    /// The message without the evidence and advice that follow its first colon or semicolon.
+    pub(crate) fn headline(&self) -> &str {
+        // A message that begins with a connection, as in `app to broker 1: …`, has more to say.
+        let start = pattern!(r"^\S+ to [^:]{1,24}: ")
+            .find(&self.text)
+            .map_or(0, |it| it.end());
+        let end = pattern!("[:;] |, because ").find_at(&self.text, start);
+        &self.text[..end.map_or(self.text.len(), |it| it.start())]
+    }
+
     /// `None` only for a warning that a caller constructed with another name.
     pub(crate) fn kind(&self) -> Option<WarningKind> {
         self.name.parse().ok()

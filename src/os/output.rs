@@ -103,15 +103,18 @@ impl Destination {
 
     /// Writes all of `text`.
     pub fn write(self, text: &str) -> Result<(), WriteError> {
-        let written = match self.target {
-            Target::Stdout => to_stdout(text),
-            Target::Device(mut file) => file.write_all(text.as_bytes()).and_then(|()| file.flush()),
-            Target::Beside { file, path } => replace(file, &path, text),
-        };
-        written.map_err(|cause| WriteError {
-            destination: self.name,
-            cause,
-        })
+        self.write_bytes(text.as_bytes())
+    }
+
+    pub(crate) fn write_bytes(self, bytes: &[u8]) -> Result<(), WriteError> {
+        let mut stream = self.stream();
+        match stream.write_all(bytes).and_then(|()| stream.flush()) {
+            Ok(()) => stream.commit(),
+            Err(cause) => Err(WriteError {
+                destination: stream.name,
+                cause,
+            }),
+        }
     }
 }
 
@@ -237,11 +240,6 @@ fn open(path: &Path) -> io::Result<Target> {
     Err(io::Error::other("too many levels of symbolic links"))
 }
 
-fn replace(mut file: File, path: &Path, text: &str) -> io::Result<()> {
-    file.write_all(text.as_bytes())?;
-    persist(file, path)
-}
-
 fn persist(mut content: File, path: &Path) -> io::Result<()> {
     if is_protected(path) {
         return Err(io::Error::other("a command has read it as an input"));
@@ -278,6 +276,30 @@ pub fn folder_of(path: &Path) -> &Path {
     parent
         .filter(|folder| !folder.as_os_str().is_empty())
         .unwrap_or(Path::new("."))
+}
+
+/// Ignores ASCII case.
+pub(crate) fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case(extension))
+}
+
+/// Those of `path` and its numbered forms that do not exist yet.
+pub(crate) fn unused_names(path: &Path) -> impl Iterator<Item = PathBuf> {
+    const NAMES_MAX: u32 = 1_000;
+    (1..=NAMES_MAX)
+        .map(|number| numbered(path, number))
+        .filter(|it| it.symlink_metadata().is_err())
+}
+
+/// `NAME.toml`, `NAME-2.toml` and so on.
+fn numbered(path: &Path, number: u32) -> PathBuf {
+    if number == 1 {
+        return path.to_owned();
+    }
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    let extension = path.extension().unwrap_or_default().to_string_lossy();
+    path.with_file_name(format!("{stem}-{number}.{extension}"))
 }
 
 #[cfg(test)]
@@ -322,5 +344,11 @@ mod tests {
             "{error}"
         );
         assert!(Path::new("/dev/full").exists());
+    }
+
+    #[test]
+    fn numbered_file_names_get_a_suffix_except_for_the_first() {
+        assert_eq!(numbered(Path::new("a/b.toml"), 1), Path::new("a/b.toml"));
+        assert_eq!(numbered(Path::new("a/b.toml"), 3), Path::new("a/b-3.toml"));
     }
 }

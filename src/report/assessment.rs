@@ -26,6 +26,7 @@ pub(crate) struct Proposal {
     pub(crate) fix: Fix,
     /// Its advice, and its effects if it was tested.
     pub(crate) evidence: String,
+    pub(crate) verdict: Verdict,
 }
 
 impl Assessment {
@@ -53,6 +54,7 @@ impl Assessment {
             if fixes.iter().all(|it| it.fix != trial.fix) {
                 fixes.push(Proposal {
                     fix: trial.fix.clone(),
+                    verdict: trial.verdict,
                     evidence,
                 });
             }

@@ -14,10 +14,11 @@ use super::sources::Sources;
 use super::tree::{Node, Table, Value};
 use crate::command::units::duration;
 use crate::command::{Names, parse_action, render_action};
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, push_new};
 use crate::secrets::masked;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
+use crate::text::pattern::pattern;
 
 /// The tables that determine a run, apart from its timeline.
 const SIMULATED: [&str; 9] = [
@@ -104,6 +105,24 @@ impl Document {
         self
     }
 
+    /// These values of `--set` without the tables that they are in, such as `acks=all`. Changes to
+    /// the timeline or a script are in words. Secrets are masked.
+    pub(crate) fn describe(&self, sets: &[String], config: &Config) -> String {
+        let (steps, settings): (Vec<_>, Vec<_>) = sets.iter().cloned().partition(|set| {
+            pattern!(r"^(timeline|producer\.[^=]+\.(script|start))[.=]").is_match(set)
+        });
+        let mut shown = Vec::new();
+        for set in settings {
+            push_new(&mut shown, short(&redact_override(&set)).to_owned());
+        }
+        let mut parts = Vec::from_iter((!shown.is_empty()).then(|| shown.join(" ")));
+        if !steps.is_empty() {
+            let differences = self.clone().with(&steps).differences(self, config);
+            parts.extend(differences.into_iter().map(|it| it.text));
+        }
+        parts.join(", ")
+    }
+
     /// How this document's run, which has `config`, differs from that of `before`.
     pub(crate) fn differences(&self, before: &Self, config: &Config) -> Vec<Difference> {
         let mut found = Vec::new();
@@ -136,10 +155,8 @@ impl Document {
         new: Option<&Node>,
         found: &mut Vec<Difference>,
     ) {
-        let [old_steps, new_steps] = [old, new].map(|it| Some(it?.as_array()?.len()));
-        if path.ends_with(".script") && old_steps != new_steps {
-            // An inserted step renumbers all later ones.
-            found.push(Difference::setting(format!("with another {path}")));
+        if let Some(text) = application_change(path, old, new) {
+            found.push(Difference::setting(text));
         } else if let (Some(old), Some(new)) = (children(old), children(new)) {
             let earlier: SortedMap<_, _> = old.iter().cloned().collect();
             let later: SortedMap<_, _> = new.iter().cloned().collect();
@@ -226,6 +243,32 @@ impl Document {
             ))
         };
         entries.iter().filter_map(command).collect()
+    }
+}
+
+/// A change to a producer's start or script in words; `None` for any other path, or no change.
+fn application_change(path: &str, old: Option<&Node>, new: Option<&Node>) -> Option<String> {
+    let (owner, last) = path.strip_prefix("producer.")?.rsplit_once('.')?;
+    if let Some(name) = owner.strip_suffix(".script") {
+        let [before, call] = [old, new].map(|it| it?.as_table()?.get("do")?.as_text());
+        let [earlier, at] = [old, new].map(|it| time(it?.as_table()?.get("at")));
+        let when = at.map_or_else(String::new, |at| format!(" at {}", short_time(at)));
+        return match call? {
+            "exit" if before != call => Some(format!("{name} exits{when}")),
+            new if before != call || earlier != at => {
+                Some(format!("{name} calls {}{when}", masked(new)))
+            }
+            _ => None,
+        };
+    }
+    let [old_steps, new_steps] = [old, new].map(|it| Some(it?.as_array()?.len()));
+    match last {
+        // An inserted step renumbers all later ones.
+        "script" if old_steps != new_steps => Some(format!("{owner} has another script")),
+        "start" if !owner.contains('.') && time(old) != time(new) => {
+            Some(format!("{owner} starts at {}", short_time(time(new)?)))
+        }
+        _ => None,
     }
 }
 

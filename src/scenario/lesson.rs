@@ -1,7 +1,6 @@
 //! A scenario's `[lesson]`: the measure that it is about, the changes that its end card suggests,
 //! and the lesson that follows.
 
-use super::short_name::short;
 use crate::command::prompt::table::Change;
 use crate::insight::judge::gauge::GaugeSpec;
 
@@ -26,6 +25,8 @@ pub(crate) struct Suggestion {
     /// Paths of `--set` and their values.
     pub(crate) changes: Vec<Change>,
     pub(crate) promise: Promise,
+    /// Whether its effect is an improvement.
+    pub(crate) helps: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,19 +76,6 @@ impl Suggestion {
     /// The `--set` arguments that apply the suggestion.
     pub(crate) fn overrides(&self) -> Vec<String> {
         overrides(&self.changes)
-    }
-
-    /// The changes without the tables that they are in, such as `acks=all`. Secrets are masked.
-    pub(crate) fn settings(&self) -> String {
-        let mut settings: Vec<String> = Vec::new();
-        for set in self.overrides() {
-            let set = super::secrets::redact_override(&set);
-            let setting = short(&set).to_owned();
-            if !settings.contains(&setting) {
-                settings.push(setting);
-            }
-        }
-        settings.join(" ")
     }
 }
 

@@ -10,12 +10,11 @@ use std::sync::LazyLock;
 
 use include_dir::{Dir, include_dir};
 
+use super::Level;
 use crate::compact::Sort;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern::is_in;
 use crate::text::strings::nearest;
-
-use super::Level;
 
 pub(crate) use head::title_of;
 pub(crate) use search::{Match, Query, heading, search};
@@ -24,12 +23,16 @@ static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/scenarios");
 
 /// The scenarios to start with, in order, and their subjects.
 pub(crate) const PATH: [(&str, &str); 5] = [
+    (TOUR, "All four"),
     ("full-buffer", "Buffers"),
     ("hot-key", "Partitions"),
     ("acks-1-loss", "Delivery"),
     ("zombie", "Transactions"),
-    ("tour", "All four"),
 ];
+
+/// The first lesson, and a time at which each of its four panes shows something happening.
+pub(crate) const TOUR: &str = "tour";
+pub(crate) const TOUR_OPENS_AT: SimTime = SimTime::from_seconds(28);
 
 /// The summary of a library scenario that `kdrill list` and the picker show.
 #[derive(Clone, Debug, PartialEq, Eq)]

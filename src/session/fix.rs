@@ -19,6 +19,7 @@ use crate::insight::triage::{Class, Finding, Symptom, Triage};
 use crate::insight::warning::{Warning, WarningKind};
 use crate::insight::why::Mechanism;
 use crate::remedy::{self, Approach, Remedy};
+use crate::scenario::Loaded;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
@@ -50,14 +51,24 @@ struct Shown {
 }
 
 impl Fix {
-    pub(crate) fn suggested(suggestion: &Suggestion) -> Self {
+    pub(crate) fn suggested(suggestion: &Suggestion, scenario: &Loaded) -> Self {
         Self {
-            changes: suggestion.changes.clone(),
+            suggestion: Some(suggestion.clone()),
+            ..Self::of_changes(suggestion.changes.clone(), scenario)
+        }
+    }
+
+    /// `changes` are paths of `--set` and their values.
+    pub(crate) fn of_changes(changes: Vec<(String, String)>, scenario: &Loaded) -> Self {
+        let text = scenario
+            .document
+            .describe(&lesson::overrides(&changes), &scenario.config);
+        Self {
+            changes,
             shown: vec![Shown {
                 key: String::new(),
-                text: suggestion.settings(),
+                text,
             }],
-            suggestion: Some(suggestion.clone()),
             ..Self::default()
         }
     }

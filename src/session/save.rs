@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use tempfile::{NamedTempFile, PersistError};
 
+use crate::os::output::unused_names;
 use crate::scenario::continued::{self};
 use crate::scenario::{Loaded, Overrides, Source, open};
 
@@ -17,8 +18,6 @@ use super::Session;
 
 /// The suffix added to the scenario's name if no path is given.
 const ADDED: &str = "-saved";
-/// The most file names that are tried: `NAME.toml`, `NAME-2.toml`, …
-const NAMES_MAX: u32 = 1_000;
 
 /// Why a run could not be saved.
 #[derive(Debug)]
@@ -61,8 +60,7 @@ impl Session {
             let why = "a saved run contains the cause; save it after the debrief";
             return Err(SaveError::Unwritten(requested, io::Error::other(why)));
         }
-        let names = (1..=NAMES_MAX).map(|number| numbered(&requested, number));
-        for path in names.filter(|path| path.symlink_metadata().is_err()) {
+        for path in unused_names(&requested) {
             let unwritten = |cause| SaveError::Unwritten(path.clone(), cause);
             match self.write_verified(&path)?.persist_noclobber(&path) {
                 Ok(_) => return Ok(path),
@@ -134,16 +132,6 @@ fn write_temporary(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     Ok(file)
 }
 
-/// `NAME.toml`, `NAME-2.toml` and so on.
-fn numbered(path: &Path, number: u32) -> PathBuf {
-    if number == 1 {
-        return path.to_owned();
-    }
-    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    let extension = path.extension().unwrap_or_default().to_string_lossy();
-    path.with_file_name(format!("{stem}-{number}.{extension}"))
-}
-
 /// Uses mode 0666 less the umask; by default, only its owner can read a temporary file.
 #[cfg(unix)]
 fn usual_permissions(builder: &mut tempfile::Builder<'_, '_>) {
@@ -165,11 +153,5 @@ mod tests {
         assert_eq!(stem("full-buffer-saved-2"), "full-buffer");
         assert_eq!(stem("grow-3-to-6"), "grow-3-to-6");
         assert_eq!(stem("saved-2"), "saved-2");
-    }
-
-    #[test]
-    fn numbered_file_names_get_a_suffix_except_for_the_first() {
-        assert_eq!(numbered(Path::new("a/b.toml"), 1), Path::new("a/b.toml"));
-        assert_eq!(numbered(Path::new("a/b.toml"), 3), Path::new("a/b-3.toml"));
     }
 }

@@ -39,6 +39,7 @@ impl Options {
             config_file: self.config_file.as_deref(),
             exporter: self.exporter.as_ref(),
             observer: &|_| {},
+            save_demo: None,
         })
     }
 }

@@ -4,6 +4,7 @@ pub(super) mod busy;
 pub(crate) mod event_loop;
 pub(crate) mod heat_map;
 pub(super) mod input;
+pub(crate) mod input_log;
 pub(super) mod launch;
 pub mod picker;
 pub mod plain;

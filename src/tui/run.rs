@@ -8,6 +8,7 @@ mod complete;
 mod console;
 mod controls;
 mod end_card;
+mod fix;
 mod fork;
 mod learning;
 mod live;
@@ -15,6 +16,7 @@ mod navigate;
 mod prompt;
 mod rehearsing;
 mod runbook;
+mod save;
 mod skip;
 mod watch;
 mod what_if;
@@ -29,8 +31,6 @@ use tokio::time::Instant;
 
 use crate::command::prompt::table::RehearsalCommand;
 use crate::command::screen::Branch;
-use crate::insight::triage;
-use crate::insight::why::Link;
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
@@ -40,7 +40,6 @@ use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::frontend::input::signals;
 use crate::tui::keys::keymap::{self, Context};
-use crate::tui::panel::partitions::key_map;
 use crate::tui::render::scene::{Scene, ask_for_series};
 use crate::tui::render::{cue, draw};
 use crate::tui::state::dialog::Dialog;
@@ -48,7 +47,6 @@ use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
@@ -80,7 +78,7 @@ pub enum Patience {
 }
 
 /// A simulation session and its dashboard state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Run {
     /// The state of the screen.
     pub model: Model,
@@ -169,21 +167,34 @@ impl Run {
         self.model.life == Life::Going && self.model.pace.motion != Motion::Paused
     }
 
+    /// Whether slow work is spread over frames, or was in the session that is being rendered.
+    fn is_interactive(&self) -> bool {
+        self.patience == Patience::Frame || self.model.view().is_attended
+    }
+
+    /// Whether characters go into the prompt, a filter or a search.
+    pub(crate) fn is_typing(&self) -> bool {
+        self.context().types()
+    }
+
+    fn context(&self) -> Context {
+        match self.model.dialog() {
+            Some(dialog) if dialog.is_searching => Context::Filter,
+            _ => Context::of(&self.model.layer),
+        }
+    }
+
     /// Maps a key to an input in the current state.
     pub(crate) fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
         // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
         let is_line_feed = self.model.layer == Layer::Prompt
             && *key == KeyEvent::new(KeyCode::Char('j'), KeyModifiers::CONTROL);
-        let dialog = self.model.dialog();
-        let context = match dialog {
-            Some(dialog) if dialog.is_searching => Context::Filter,
-            _ => Context::of(&self.model.layer),
-        };
-        dialog
+        self.model
+            .dialog()
             .and_then(|_| Dialog::meaning(key).map(InputMsg::Msg))
             .or_else(|| end_card::meaning(self, key))
             .or_else(|| learning::meaning(self, key))
-            .or_else(|| keymap::input_of(context, Some(&self.model), key))
+            .or_else(|| keymap::input_of(self.context(), Some(&self.model), key))
             .or(is_line_feed.then_some(Msg::Accept.into()))
     }
 
@@ -197,6 +208,7 @@ impl Run {
         let has_replayed = was_replaying || self.model.is_replaying();
         what_if::settle(self);
         end_card::settle(self);
+        learning::settle(self);
         if was_going && self.model.life == Life::Over {
             effects.extend(self.dispatch(LessonMsg::Ended.into(), load));
             if !has_replayed && self.model.end_card().is_none() {
@@ -298,7 +310,11 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         }
         Effect::StepBack => step_back(run),
         Effect::Seek(target) => seek_target(run, target),
-        Effect::Save => prompt::save(&run.session, None),
+        Effect::Save => {
+            let result = save::request(run, None);
+            run.send(result);
+            return None;
+        }
         Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
@@ -325,15 +341,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
             if run.explain_selection().is_some() {
                 return None;
             }
-            let simulation = run.session.simulation();
-            let insight = run.session.insight();
-            let mut chains = triage::explain(question, simulation, insight);
-            if run.model.focus == Pane::Partitions && chains.is_empty() {
-                let finding = key_map::finding(&run.scene());
-                chains.extend(finding.map(|text| vec![Link { at: None, text }]));
-            }
-            what_if::offer(run, &chains, question.producer());
-            Msg::Explained(chains)
+            Msg::Explained(run.explain_pane(question))
         }
         Effect::Restart => restart(run, load),
         Effect::Copy => return Some(copy(run)),
@@ -370,7 +378,7 @@ fn copy(run: &mut Run) -> Effect {
 /// Goes back one event. Where finding it would freeze the screen, seeks [`BUSY_STEP`] back instead.
 fn step_back(run: &mut Run) -> Msg {
     let now = run.session.now();
-    if run.patience == Patience::Frame && run.session.is_slow_to_step_back() {
+    if run.is_interactive() && run.session.is_slow_to_step_back() {
         return seek_to(run, SimTime::ZERO + now.since(SimTime::ZERO + BUSY_STEP));
     }
     Msg::Advanced(move_session(run, Session::step_back))
@@ -393,7 +401,13 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
         Patience::Whole => Wait::Long,
     };
     let mut result = Ok(());
-    let movement = move_session(run, |session| result = seek::go(session, to, wait));
+    // A saved session can have a key that was pressed during the seek.
+    let stop = if run.model.view().is_attended {
+        to.min(run.horizon)
+    } else {
+        to
+    };
+    let movement = move_session(run, |session| result = seek::go(session, stop, wait));
     chart::backfill(run, chart::REPLAY_TIME_SEEKING);
     match result {
         Ok(()) => Msg::Sought(Sought {

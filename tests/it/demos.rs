@@ -1,6 +1,8 @@
 //! Tests the demo features: a scenario's `[view]` and `[[narration]]`, the picker's learning path,
 //! and automatic recordings.
 
+mod talks;
+
 use std::fs;
 use std::process::{Command, Output};
 
@@ -33,6 +35,41 @@ narration = [
   { say = "Closing", at = "end" },
 ]
 "#;
+
+/// The words of a text, separated by single spaces, without frames and backticks.
+pub fn words(text: &str) -> String {
+    let text = text.replace('│', " ").replace('`', "");
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// An asciicast of 120×36 cells, as a terminal shows it.
+#[derive(Default)]
+pub struct Recording {
+    /// The [`words`] of each frame.
+    pub screens: Vec<String>,
+    /// Each label, and the screen of a player that pauses there.
+    pub markers: Vec<(String, String)>,
+}
+
+impl Recording {
+    pub fn play(cast: &str) -> Self {
+        let mut terminal = vt100::Parser::new(36, 120, 0);
+        let mut recording = Self::default();
+        for line in cast.lines().skip(1) {
+            let event: Value = serde_json::from_str(line).expect("JSON");
+            let data = event[2].as_str().expect("text");
+            if event[1] == "o" {
+                terminal.process(data.as_bytes());
+                recording.screens.push(words(&terminal.screen().contents()));
+            } else {
+                recording
+                    .markers
+                    .push((words(data), words(&terminal.screen().contents())));
+            }
+        }
+        recording
+    }
+}
 
 /// A folder with `silent.toml` and `demo.toml`.
 struct Folder(TempDir);
@@ -302,7 +339,7 @@ fn the_picker_lists_a_path_and_then_the_rehearsals() {
     let entries = list.matching();
     let categories: Vec<_> = entries.iter().map(|it| &it.category).collect();
     assert_eq!(
-        categories[..4],
+        categories[1..5],
         ["buffer", "partitions", "delivery", "transactions"]
     );
     assert_eq!(categories[5], "incidents");

@@ -8,6 +8,7 @@ use kdrill::tui::text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::demos::words;
 use crate::sandbox::Sandbox;
 use crate::stage::{ENTER, MEDIUM, SMALL, Stage};
 use crate::support::complaint;
@@ -22,12 +23,6 @@ producer = [{ name = "app", load = [{ topic = "events", rate = 1, value = { byte
 
 fn command(stage: Stage, line: &str) -> Stage {
     stage.type_in(&format!(":{line}")).press(&[ENTER])
-}
-
-/// The words of a text, separated by single spaces, without frames and backticks.
-fn words(text: &str) -> String {
-    let text = text.replace('│', " ").replace('`', "");
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn caption(stage: &Stage) -> String {
@@ -48,15 +43,21 @@ fn press(picker: &mut Picker, code: KeyCode) {
 #[test]
 fn the_whole_caption_stays_visible_during_the_tour() {
     for size in [SMALL, MEDIUM] {
-        let mut stage = Stage::narrated("zombie", size).at(1.0).type_in("T");
+        let mut stage = Stage::narrated("zombie", size).at(1.0);
         let focus = stage.run.model.focus;
+        stage = stage.type_in("T");
         while stage.run.model.tour.is_some() {
             let text = words(&stage.text());
             assert!(
                 text.contains("Tour ") && text.contains(&caption(&stage)),
                 "{text}"
             );
-            assert_eq!(stage.run.model.focus, focus);
+            let pointed = stage
+                .run
+                .model
+                .tour
+                .and_then(|it| kdrill::tui::pane::Pane::ALL[..4].get(it));
+            assert_eq!(stage.run.model.focus, *pointed.unwrap_or(&focus));
             stage = stage.press(&[ENTER]);
         }
     }
@@ -143,7 +144,7 @@ fn an_output_name_of_another_format_is_refused_unless_a_format_is_given() {
     let sandbox = Sandbox::empty();
     sandbox.write("quiet.toml", QUIET);
     for (line, name) in [
-        ("shot quiet.toml --at 0s", "x.png"),
+        ("shot quiet.toml --at 0s", "x.jpg"),
         ("shot quiet.toml --at 0s", "x.GIF"),
         ("record quiet.toml --to 0s", "x.mp4"),
         ("record quiet.toml --to 0s", "x.svg"),
@@ -222,4 +223,26 @@ fn the_suggested_path_of_a_kafka_property_works() {
         };
         assert!(scenario::open(Source::Embedded("full-buffer".into()), &overrides).is_ok());
     }
+}
+
+#[test]
+fn a_colon_opens_the_prompt_from_every_dialog() {
+    for key in ["w", "?", "i", "S", "B"] {
+        let stage = command(
+            Stage::narrated("acks-1-loss", MEDIUM).at(21.0),
+            "rate trips 9",
+        );
+        let stage = command(stage.type_in(key), "broker start 1");
+        assert_eq!(stage.run.session.journal().len(), 2, "{key}");
+    }
+}
+
+#[test]
+fn the_wait_ratio_is_explained_from_the_blocked_share() {
+    let stage = Stage::narrated("full-buffer", MEDIUM)
+        .at(30.0)
+        .type_in("2w");
+    stage
+        .shows("send() of trips was blocked for")
+        .shows("the buffer is full");
 }

@@ -1,6 +1,8 @@
 //! Tests kdrill in a pseudo-terminal. However the program ends, the terminal must be back in its
 //! original mode, on its main screen, with a visible cursor.
 
+mod saved_sessions;
+
 use std::env;
 use std::io::{Read, Write};
 use std::process::Command;
@@ -433,10 +435,7 @@ fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
     assert!(State::open(Some(home.path().join("kdrill"))).take_tour());
     let file = home.path().join("kdrill/learn.json");
     let entry = |course: Option<&str>, name| json!({ "course": course, "challenge": name });
-    let mut solved = vec![
-        entry(None, "time-to-fill"),
-        entry(Some("library"), "full-buffer"),
-    ];
+    let mut solved = vec![entry(None, "time-to-fill"), entry(Some("library"), "tour")];
     std::fs::write(&file, json!({ "format": 1, "solved": solved }).to_string()).expect("written");
 
     let mut pty = Pty::run_at(&home, "xterm", &["--speed", "max"]);
@@ -446,7 +445,7 @@ fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
     pty.signal("-TERM");
     pty.assert_given_back(143);
     // The second starting lesson.
-    solved.push(entry(Some("library"), "hot-key"));
+    solved.push(entry(Some("library"), "full-buffer"));
     let stored = std::fs::read_to_string(&file).expect("it is saved");
     let stored: serde_json::Value = serde_json::from_str(&stored).expect("JSON");
     assert_eq!(stored, json!({ "format": 1, "solved": solved }));
@@ -456,9 +455,9 @@ fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
 fn the_end_card_of_a_named_scenario_leads_to_the_next_lesson_and_the_picker() {
     let mut pty = Pty::run(&["zombie", "--speed", "max"]);
     pty.wait_for("replay");
-    // The last choice is the next lesson, whose topic is `rides`.
+    // The last choice is the next lesson.
     pty.press(format!("{}\r", "\x1b[B".repeat(9)).as_bytes());
-    pty.wait_for("rides-");
+    pty.wait_for("events-");
     pty.press(b"B");
     pty.wait_for("Scenarios");
     pty.press(b"\x03");

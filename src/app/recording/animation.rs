@@ -2,8 +2,6 @@
 //!
 //! Each distinct cell is rendered once, as a tile. A GIF frame holds only the cells that changed.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-
 use gif::{DisposalMethod, Encoder, Frame, Repeat};
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::{Position, Rect};
@@ -12,8 +10,10 @@ use ratatui::style::Modifier;
 use super::TAIL_MICROS;
 use crate::app::screenshot::Background;
 use crate::app::screenshot::ansi::Look;
-use crate::app::screenshot::raster::{self, HEIGHT, WIDTH};
+use crate::app::screenshot::raster::{self, Scale};
 use crate::compact::SortedMap;
+use crate::os::interrupt::{self, Interrupted, Status};
+use crate::sim::time::SimTime;
 
 /// The size budget for up to [`BUDGET_SECONDS`] and [`BUDGET_CELLS`]. It grows in proportion
 /// beyond.
@@ -37,10 +37,16 @@ pub(super) struct Animation {
 }
 
 impl Animation {
-    pub(super) fn new((columns, rows): (u16, u16), fps: u32, background: Background) -> Self {
+    pub(super) fn new(
+        (columns, rows): (u16, u16),
+        fps: u32,
+        background: Background,
+        scale: Scale,
+    ) -> Self {
         Self {
             tiles: Tiles {
                 background,
+                scale,
                 palette: vec![[0; 3]],
                 ..Tiles::default()
             },
@@ -66,35 +72,37 @@ impl Animation {
         self.frames.push(changes);
     }
 
-    /// The file, or `None` if interrupted. Unless `keeps_fps`, the frame rate is lowered until the
+    /// The file. Unless `keeps_fps`, the frame rate is lowered until the
     /// file fits the size budget.
-    pub(super) fn finish(&self, keeps_fps: bool, interrupted: &AtomicBool) -> Option<Vec<u8>> {
+    pub(super) fn finish(&self, keeps_fps: bool) -> Result<Vec<u8>, Interrupted> {
         let seconds = (self.frames.len() as u64 / self.fps).max(BUDGET_SECONDS);
         let Rect { width, height, .. } = self.screen.area;
-        let cells = (u64::from(width - 2) * u64::from(height - 2)).max(BUDGET_CELLS);
+        let cells = (u64::from(width - 2) * u64::from(height - 2)).max(BUDGET_CELLS)
+            * self.tiles.scale.0.pow(2) as u64;
         let budget = BUDGET_BYTES * seconds / BUDGET_SECONDS * cells / BUDGET_CELLS;
-        self.encode_within(if keeps_fps { u64::MAX } else { budget }, interrupted)
+        self.encode_within(if keeps_fps { u64::MAX } else { budget })
     }
 
     /// Encodes in at most `budget` bytes, or else at one frame per second.
-    fn encode_within(&self, budget: u64, interrupted: &AtomicBool) -> Option<Vec<u8>> {
+    fn encode_within(&self, budget: u64) -> Result<Vec<u8>, Interrupted> {
         let mut stride = self.fps.div_ceil(FPS_MAX);
         loop {
-            let file = self.encode(stride as usize, interrupted)?;
+            let file = self.encode(stride as usize)?;
             let bytes = file.len() as u64;
             if bytes <= budget || self.fps <= stride {
-                return Some(file);
+                return Ok(file);
             }
             stride = (stride * bytes).div_ceil(budget).min(self.fps);
         }
     }
 
     /// Encodes one frame for every `stride` frames.
-    fn encode(&self, stride: usize, interrupted: &AtomicBool) -> Option<Vec<u8>> {
+    fn encode(&self, stride: usize) -> Result<Vec<u8>, Interrupted> {
         const VALID: &str = "frames fit the screen and the palette, and are written to memory";
         let Rect { width, height, .. } = self.screen.area;
-        let width = width * WIDTH as u16;
-        let height = height * HEIGHT as u16;
+        let scale = self.tiles.scale;
+        let width = width * scale.width() as u16;
+        let height = height * scale.height() as u16;
         let palette = self.tiles.palette.as_flattened();
         let mut encoder = Encoder::new(Vec::new(), width, height, palette).expect(VALID);
         encoder.set_repeat(Repeat::Infinite).expect(VALID);
@@ -115,14 +123,17 @@ impl Animation {
             });
         let mut frames = merged.flatten().peekable();
         while let Some((at, mut frame)) = frames.next() {
-            if interrupted.load(Ordering::Relaxed) {
-                return None;
-            }
+            interrupt::checkpoint(Status {
+                activity: "encoding",
+                from: SimTime::ZERO,
+                now: SimTime::from_millis(at * 10),
+                until: SimTime::from_millis(end * 10),
+            })?;
             let until = frames.peek().map_or(end, |(next, _)| *next);
             frame.delay = u16::try_from(until - at).unwrap_or(u16::MAX);
             encoder.write_frame(&frame).expect(VALID);
         }
-        Some(encoder.into_inner().expect(VALID))
+        Ok(encoder.into_inner().expect(VALID))
     }
 
     /// The smallest GIF frame that covers the changes, if there are any.
@@ -131,19 +142,20 @@ impl Animation {
             .keys()
             .map(|at| Rect::new(at.x, at.y, 1, 1))
             .reduce(Rect::union)?;
-        let width = usize::from(area.width) * WIDTH;
-        let height = usize::from(area.height) * HEIGHT;
+        let scale = self.tiles.scale;
+        let width = usize::from(area.width) * scale.width();
+        let height = usize::from(area.height) * scale.height();
         let mut pixels = vec![TRANSPARENT; width * height];
         for (at, &tile) in changes {
-            let x = usize::from(at.x - area.x) * WIDTH;
-            let y = usize::from(at.y - area.y) * HEIGHT;
-            for (y, row) in (y..).zip(self.tiles.pixels[tile as usize].chunks(WIDTH)) {
-                pixels[y * width + x..][..WIDTH].copy_from_slice(row);
+            let x = usize::from(at.x - area.x) * scale.width();
+            let y = usize::from(at.y - area.y) * scale.height();
+            for (y, row) in (y..).zip(self.tiles.pixels[tile as usize].chunks(scale.width())) {
+                pixels[y * width + x..][..scale.width()].copy_from_slice(row);
             }
         }
         Some(Frame {
-            left: area.x * WIDTH as u16,
-            top: area.y * HEIGHT as u16,
+            left: area.x * scale.width() as u16,
+            top: area.y * scale.height() as u16,
             dispose: DisposalMethod::Keep,
             ..Frame::from_indexed_pixels(width as u16, height as u16, pixels, Some(TRANSPARENT))
         })
@@ -154,8 +166,9 @@ impl Animation {
 #[derive(Default)]
 struct Tiles {
     background: Background,
+    scale: Scale,
     palette: Vec<[u8; 3]>,
-    pixels: Vec<[u8; WIDTH * HEIGHT]>,
+    pixels: Vec<Vec<u8>>,
     /// By the cell's escape sequence and symbol.
     indexes: SortedMap<String, u32>,
 }
@@ -164,9 +177,12 @@ impl Tiles {
     fn index_of(&mut self, cell: &Cell) -> u32 {
         let key = Look::of(cell).sequence() + cell.symbol();
         *self.indexes.entry(key).or_insert_with(|| {
-            let pixels = raster::render(cell, self.background);
-            self.pixels
-                .push(pixels.map(|color| palette_index(&mut self.palette, color)));
+            let pixels = raster::render(cell, self.background, self.scale).into_iter();
+            self.pixels.push(
+                pixels
+                    .map(|color| palette_index(&mut self.palette, color))
+                    .collect(),
+            );
             self.pixels.len() as u32 - 1
         })
     }
@@ -193,14 +209,15 @@ fn palette_index(palette: &mut Vec<[u8; 3]>, color: [u8; 3]) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::app::screenshot::raster::{HEIGHT, WIDTH};
 
     /// The last image of an animation in RGBA, and the delay of each frame.
     fn play(texts: &[&str], stride: usize) -> (Vec<Vec<u8>>, Vec<u16>) {
-        let mut animation = Animation::new((3, 1), 10, Background::Dark);
+        let mut animation = Animation::new((3, 1), 10, Background::Dark, Scale(1));
         for &text in texts {
             animation.push(&Buffer::with_lines([text]), None);
         }
-        let file = animation.encode(stride, &AtomicBool::new(false)).unwrap();
+        let file = animation.encode(stride).unwrap();
         let mut options = gif::DecodeOptions::new();
         options.set_color_output(gif::ColorOutput::RGBA);
         let mut decoder = options.read_info(&file[..]).unwrap();
@@ -230,15 +247,11 @@ mod tests {
 
     #[test]
     fn the_frame_rate_drops_to_fit_the_budget_but_not_below_one() {
-        let mut animation = Animation::new((3, 1), 10, Background::Dark);
+        let mut animation = Animation::new((3, 1), 10, Background::Dark, Scale(1));
         for number in 100..200 {
             animation.push(&Buffer::with_lines([number.to_string()]), None);
         }
-        let encode = |budget: usize| {
-            animation
-                .encode_within(budget as u64, &AtomicBool::new(false))
-                .unwrap()
-        };
+        let encode = |budget: usize| animation.encode_within(budget as u64).unwrap();
         let frames = |file: &[u8]| gif::Decoder::new(file).unwrap().into_iter().count();
         let full = encode(usize::MAX);
         assert_eq!((frames(&full), frames(&encode(1))), (100, 10));

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::Request;
 use super::journal::Journal;
-use crate::app::rehearse::{ClusterOptions, begin, open_rehearsal_with, own_cluster};
+use crate::app::rehearse::{
+    ClusterOptions, begin, open_rehearsal_with, own_cluster, replay_command,
+};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
@@ -13,7 +15,7 @@ use crate::os::{Exit, home, print_error};
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, Moment};
 use crate::rehearsal::{Mode, Review};
-use crate::scenario::{Loaded, select};
+use crate::scenario::select;
 use crate::session::Session;
 use crate::text::strings::escaped;
 
@@ -63,33 +65,49 @@ pub(super) fn compare(noted: &ResultNote, recorded: Option<&ResultNote>) -> Exit
     Exit::Failed
 }
 
-/// An attempt that is ready to be recorded.
+/// The incident as `kdrill rehearse` begins it.
+pub(super) fn begin_rehearsal(
+    request: &Request,
+    cluster: &ClusterOptions,
+    mode: Mode,
+) -> Result<Session, String> {
+    let seed = request.overrides.seed;
+    let set = &request.overrides.set;
+    let setting = cluster.setting(seed, set);
+    let arranged = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
+    let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
+    let mut session = begin(&scenario, Some(mode))?;
+    let mut arguments = setting.arguments(&request.scenario.display().to_string(), &arranged);
+    if cluster.variant == Some(0) {
+        arguments += " --variant 0";
+    }
+    session.set_replay(Some(replay_command(&arguments)));
+    session.set_trials(arranged.trials);
+    Ok(session)
+}
+
+/// A run that is ready to be recorded.
 pub(super) struct Replay {
-    /// The session, advanced to the time at which the operator is first paged.
+    /// For an attempt, at the time at which the operator is first paged.
     pub(super) session: Session,
+    /// The script's lines in order of time.
+    pub(super) journal: Journal,
     /// The result of a saved attempt; other scripts have none.
     pub(super) note: Option<ResultNote>,
 }
 
 impl Attempt {
-    /// The incident, its replay, and the script's lines in order of time.
     pub(super) fn open(
         &self,
         request: &Request,
         cluster: &ClusterOptions,
-    ) -> Result<(Loaded, Replay, Journal), String> {
-        let seed = request.overrides.seed;
-        let set = &request.overrides.set;
+    ) -> Result<Replay, String> {
         let path: &Path = &self.script;
         let invalid = |text: String| escaped(&format!("error: {}: {text}", path.display()));
         let text =
             input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
         let lines = script::parse(&text).map_err(|it| invalid(it.to_string()))?;
-        let setting = cluster.setting(seed, set);
-        let arranged = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
-        let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
-        let mut session = begin(&scenario, Some(Mode::Operator))?;
-        session.set_trials(arranged.trials);
+        let mut session = begin_rehearsal(request, cluster, Mode::Operator)?;
         let page = session.now();
         let mut timed = Vec::new();
         for line in lines {
@@ -110,7 +128,11 @@ impl Attempt {
         if note.is_some() {
             session.expect_saved_attempt();
         }
-        Ok((scenario, Replay { session, note }, timed.into()))
+        Ok(Replay {
+            session,
+            journal: timed.into(),
+            note,
+        })
     }
 }
 

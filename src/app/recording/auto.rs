@@ -4,14 +4,22 @@
 //! proportion to its square root, and passes fastest in the middle. Lengths in `f64` are seconds of
 //! the recording.
 
+use super::findings::DryRun;
+use super::fix::{self, Change, Wanted};
 use super::script::Action;
+use crate::app::refuse;
+use crate::command::screen::Moment;
 use crate::compact::Sort;
-use crate::os::print_error;
+use crate::os::{Exit, interrupt, print_error};
+use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::panel::what_if::lesson_outcome;
 use crate::tui::render::cue::{self, What};
 use crate::tui::render::scene::Scene;
+use crate::tui::run::Run;
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
+use crate::tui::state::seek::Target;
 
 const LENGTH_MIN: f64 = 30.0;
 /// 90 s, less a debrief and the last frame.
@@ -26,14 +34,39 @@ const GENERATED_MAX: f64 = 60.0;
 /// Events closer together than this fraction of the run count as one.
 const EVENT_SPACING: u64 = 12;
 
+/// Clients have connected by this time.
+const STARTED: SimTime = SimTime::from_seconds(4);
+/// The most events that get a caption beside those of findings.
+const EVENTS_MAX: usize = 4;
+/// The screen time for replaying a fix up to the key moment, and for reading its comparison.
+const REPLAYING: f64 = 5.0;
+const COMPARING: SimSpan = SimSpan::from_seconds(6);
+
 /// A caption to stop at.
-struct Stop {
+#[derive(Clone)]
+pub(super) struct Stop {
     at: SimTime,
     text: String,
     is_key: bool,
 }
 
 impl Stop {
+    pub(super) const fn new(at: SimTime, text: String) -> Self {
+        Self {
+            at,
+            text,
+            is_key: false,
+        }
+    }
+
+    pub(super) const fn key(at: SimTime, text: String) -> Self {
+        Self {
+            at,
+            text,
+            is_key: true,
+        }
+    }
+
     fn reading_time(&self) -> f64 {
         (1.0 + self.text.chars().count() as f64 / CHARACTERS_PER_SECOND).max(3.0)
     }
@@ -47,32 +80,90 @@ struct Storyboard {
     fps: f64,
 }
 
-/// The script for a recording from `from` to the current time of `scene`.
-pub(super) fn script(scene: &Scene<'_>, from: SimTime, fps: u32) -> Vec<Action> {
-    let board = Storyboard::of(scene, from, fps);
-    let reading: f64 = board.stops.iter().map(Stop::reading_time).sum();
-    let target = (reading + WATCHING)
+/// The script for a recording from the run's current time to its horizon. It also has the captions
+/// since `from`.
+pub(super) fn script(
+    run: &Run,
+    from: SimTime,
+    fps: u32,
+    fix: Option<&Wanted>,
+) -> Result<Vec<Action>, Exit> {
+    let start = run.session.now();
+    let named = fix.map(|it| it.named(run)).transpose().map_err(refuse)?;
+    let dry = DryRun::to(run.horizon, &run.session)?;
+    let choice = named
+        .map(|it| it.map_or_else(|| fix::tested(&dry), Ok))
+        .transpose();
+    let scene = Scene::new(&run.model, &dry.session);
+    let mut board = Storyboard::of(&scene, from, dry.captions(), fps);
+    interrupt::check()?;
+    let choice = choice.map_err(refuse)?;
+    for stop in &mut board.stops {
+        stop.at = stop.at.max(start);
+    }
+    let reading = board.reading_time();
+    let watching = if choice.is_some() {
+        WATCHING / 2.0
+    } else {
+        WATCHING
+    };
+    let target = (reading + watching)
         .clamp(LENGTH_MIN + 5.0, LENGTH_MAX)
         .max(reading + 5.0);
-    // Speeds are powers of two, so the length cannot be solved for.
-    let mut scale = 100.0;
-    while target < board.script(scale, 0.0).1 && 1e-4 < scale {
-        scale *= 0.95;
-    }
+    let scale = board.scale_for(target);
     let length = board.script(scale, 0.0).1;
-    if LENGTH_MAX + 5.0 < length {
+    if LENGTH_MAX + 5.0 < length && choice.is_none() {
         print_error("note: the captions need more than 90 s; select a part with --from and --to");
     }
-    board
-        .script(
-            scale,
-            (LENGTH_MIN - length).max(0.0) / board.stops.len() as f64,
-        )
-        .0
+    let (mut actions, _) = board.script(
+        scale,
+        (LENGTH_MIN - length).max(0.0) / board.stops.len() as f64,
+    );
+    if let Some(change) = choice {
+        let key = dry.key_moment().min(change.end).max(start);
+        actions.extend(board.again(change, start, key));
+    }
+    Ok(actions)
 }
 
 impl Storyboard {
-    fn of(scene: &Scene<'_>, from: SimTime, fps: u32) -> Self {
+    /// Plays the run again with a change, from `start` to the key moment, and compares the two.
+    fn again(self, change: Change, start: SimTime, key: SimTime) -> Vec<Action> {
+        let moment = format!(
+            "The same moment as before, {:.1} s, with that change.",
+            key.as_seconds()
+        );
+        let board = Self {
+            stops: vec![Stop::key(start, change.caption), Stop::key(key, moment)],
+            end: key,
+            ..self
+        };
+        let (replay, _) = board.script(board.scale_for(board.reading_time() + REPLAYING), 0.0);
+        // The key caption chooses the pane.
+        let mut actions = vec![
+            Action::Tell(Msg::Seek(Target::Moment(Moment::At(key)))),
+            Action::Try(change.choice.clone(), start),
+        ];
+        actions.extend(replay);
+        actions.extend([Action::Compare(change.choice), Action::Wait(COMPARING)]);
+        actions
+    }
+
+    fn reading_time(&self) -> f64 {
+        self.stops.iter().map(Stop::reading_time).sum()
+    }
+
+    /// The scale of a script of at most this length. Speeds are powers of two, so it cannot be
+    /// solved for.
+    fn scale_for(&self, length: f64) -> f64 {
+        let mut scale = 100.0;
+        while length < self.script(scale, 0.0).1 && 1e-4 < scale {
+            scale *= 0.95;
+        }
+        scale
+    }
+
+    fn of(scene: &Scene<'_>, from: SimTime, findings: Vec<Stop>, fps: u32) -> Self {
         let session = scene.session;
         let scenario = scene.session.scenario();
         let mut stops: Vec<Stop> = session
@@ -83,11 +174,7 @@ impl Storyboard {
                 is_key: it.is_key,
             })
             .collect();
-        let generated = |at, text| Stop {
-            at,
-            text,
-            is_key: false,
-        };
+
         let earlier = stops
             .drain(..stops.partition_point(|it| it.at < from))
             .next_back();
@@ -98,7 +185,7 @@ impl Storyboard {
             };
             stops.insert(
                 0,
-                generated(from, earlier.map_or(opening.to_owned(), |it| it.text)),
+                Stop::new(from, earlier.map_or(opening.to_owned(), |it| it.text)),
             );
         }
         let spacing = SimSpan::from_nanos(scene.now().since(from).as_nanos() / EVENT_SPACING);
@@ -109,19 +196,32 @@ impl Storyboard {
         let mut events: Vec<SimTime> = Vec::new();
         for cue in cue::so_far(scene).iter().filter(|cue| from <= cue.at) {
             let is_event = matches!(cue.what, What::Fact(_));
+            // Clients that connect and the end of the run are no news.
+            match cue.what {
+                What::Fact(Fact::CommandApplied(_)) => {}
+                What::Fact(fact) if cue.at < STARTED || *fact == Fact::Ended => continue,
+                _ => {}
+            }
             if is_event {
                 if scenario.is_blind() || events.last().is_some_and(|&it| cue.at <= it + spacing) {
                     continue;
                 }
                 events.push(cue.at);
             }
-            let has_time = stops.iter().map(Stop::reading_time).sum::<f64>() < GENERATED_MAX;
+            let has_time = stops
+                .iter()
+                .chain(&findings)
+                .map(Stop::reading_time)
+                .sum::<f64>()
+                < GENERATED_MAX
+                && (findings.is_empty() || stops.len() <= EVENTS_MAX);
             if has_time && !(is_event && session.is_narrated() && cue.at < narrated_until) {
-                stops.push(generated(cue.at, cue.words(scene)));
+                stops.push(Stop::new(cue.at, cue.words(scene)));
             }
         }
+        stops.extend(findings);
         let outcome = lesson_outcome(session, scene.theme());
-        stops.extend(outcome.map(|text| generated(scene.now(), text)));
+        stops.extend(outcome.map(|text| Stop::new(scene.now(), text)));
         stops.stable_sort_by_key(|stop| stop.at);
         Self {
             stops,

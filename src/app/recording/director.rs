@@ -1,35 +1,39 @@
 //! Drives the dashboard for `kdrill record`. For each frame it advances simulated time, presses the
 //! script's keys, and draws the screen.
 
+mod frames;
 mod on_call;
+mod session;
 
+use frames::Badge;
+
+use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use ratatui::buffer::Buffer;
+
 use ratatui::layout::Rect;
 
+use super::fix::Wanted;
 use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
 use super::{Request, auto, moment};
 use crate::command::prompt::table::Line;
-use crate::os::progress::ProgressLine;
+use crate::os::Exit;
+use crate::os::interrupt::{self, Interrupted};
 use crate::scenario::Loaded;
-use crate::secrets::Syntax;
-use crate::session::{Memory, Session};
+use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
-use crate::tui::render::cue::{News, What};
-use crate::tui::render::scene::Scene;
+use crate::tui::render::cue::News;
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::{Effect, Life, Msg};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::style::text;
 use crate::tui::{Patience, Run};
 
 /// How long viewers get to read a presenter's pause or a tool's output.
@@ -38,17 +42,6 @@ const READING: SimSpan = SimSpan::from_seconds(2);
 const BEFORE_ENTER: SimSpan = SimSpan::from_millis(600);
 /// A recording that outlasts its script by this much, and by a third, gets a note.
 const IDLE_MICROS: u64 = 10_000_000;
-
-/// One frame of the recording.
-#[derive(Debug)]
-pub(super) struct Take {
-    /// The labels of the markers at this frame.
-    pub(super) markers: Vec<String>,
-    /// The terminal output that draws the frame.
-    pub(super) bytes: String,
-    /// Whether this is the last frame.
-    pub(super) is_last: bool,
-}
 
 /// A queue of actions.
 #[derive(Default)]
@@ -88,15 +81,28 @@ enum Style {
     Auto,
     /// The journal is an attempt at a rehearsal.
     Attempt,
+    /// The script is a saved session.
+    Session,
 }
 
 /// A dashboard run that is being recorded.
 pub(super) struct Director {
     run: Run,
     /// The scenario to load on a restart.
-    scenario: Loaded,
+    pub(super) scenario: Loaded,
+    /// What the next restarts load instead.
+    loads: RefCell<VecDeque<Result<Loaded, String>>>,
     area: Rect,
-    pub(super) shown: Shown,
+    shown: Shown,
+    pub(super) badge: Badge,
+    /// The caption of the last marker.
+    caption: Option<String>,
+    /// The recording time of the last key or marker.
+    eventful_micros: u64,
+    /// Where the work of the next input is interrupted.
+    interruption: Option<SimTime>,
+    /// Why the recording is not what was asked for.
+    flaw: Option<&'static str>,
     script: Track,
     /// Actions that the director adds itself: typing the journal, and resuming after a presenter's
     /// pause. Simulated time and the script wait for them.
@@ -114,20 +120,12 @@ pub(super) struct Director {
 impl Director {
     /// Opens the run and advances it to the first frame, unless it is interrupted first.
     pub(super) fn new(
-        scenario: Loaded,
+        mut session: Session,
         mut journal: Journal,
         request: &Request,
         interrupted: &AtomicBool,
     ) -> Self {
-        let mut session = Session::open(scenario.clone(), Memory::Snapshots);
-        // A password is recognized only by what follows it in `https://me:PASSWORD@host`.
-        for typed in request.script.typed().lines() {
-            // Beyond the limit on secrets, the prompt refuses the line and masks those it
-            // recognizes.
-            let _is_known = session
-                .secrets()
-                .learn(typed.trim_start_matches(':'), Syntax::Command);
-        }
+        request.script.teach(session.secrets());
         let mut run = Run::new(
             session,
             request.settings.clone(),
@@ -141,7 +139,9 @@ impl Director {
             let _nobody_reads = run.session.command(&line);
         }
         run.go_showing_progress(moment(request.from), interrupted);
-        let narrates = scenario
+        let narrates = run
+            .session
+            .scenario()
             .plan
             .as_ref()
             .is_some_and(|plan| !plan.steps.is_empty());
@@ -153,21 +153,25 @@ impl Director {
         {
             run.send(FrontEndMsg::Caption(String::new()));
         }
-        Self::of(run, scenario, journal, request)
+        Self::of(run, journal, request)
     }
 
-    fn of(run: Run, scenario: Loaded, journal: Journal, request: &Request) -> Self {
+    fn of(run: Run, journal: Journal, request: &Request) -> Self {
         let end = run.session.end();
         let mut news = News::default();
         news.take(&run.scene());
-        if SimSpan::ZERO < request.from {
-            news.take_captions(&run.scene());
-        }
+
         Self {
             journal,
             news,
+            scenario: run.session.loaded().clone(),
             run,
-            scenario,
+            loads: RefCell::default(),
+            badge: Badge::default(),
+            caption: None,
+            eventful_micros: 0,
+            interruption: None,
+            flaw: None,
             area: Rect::new(0, 0, request.size.0, request.size.1),
             shown: Shown::default(),
             script: Track {
@@ -191,36 +195,26 @@ impl Director {
         }
     }
 
-    pub(super) fn now(&self) -> SimTime {
-        self.run.session.now()
-    }
-
-    /// A progress bar that ends at the last frame.
-    pub(super) fn progress(&self) -> ProgressLine {
-        ProgressLine::new(&self.run.session.scenario().name, self.to)
-    }
-
-    /// Replaces the script with one that is paced by a dry run. `None` if interrupted.
-    pub(super) fn automate(&mut self, fps: u32, interrupted: &AtomicBool) -> Option<()> {
-        let mut dry = self.run.session.clone();
-        let mut progress = self.progress();
-        let continues = |now| progress.continues(now, interrupted);
-        dry.advance_while(self.to, continues).ok()?;
-        dry.play_unchanged_lesson().ok()?;
-        let scene = Scene::new(&self.run.model, &dry);
-        self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
+    /// Replaces the script with one that is paced by a dry run.
+    pub(super) fn automate(&mut self, fps: u32, fix: Option<&Wanted>) -> Result<(), Exit> {
+        let from = self.run.session.now();
+        self.run.horizon = self.to;
+        self.run.go_to_data();
+        self.script.actions = auto::script(&self.run, from, fps, fix)?.into();
         self.style = Style::Auto;
         // The script has its own pauses.
         self.run.send(FrontEndMsg::StopPresenting);
-        Some(())
+        Ok(())
     }
 
-    /// Produces the frame at `at_micros` of the recording.
-    pub(super) fn shoot(&mut self, at_micros: u64) -> Take {
+    /// Brings the run to `at_micros` of the recording.
+    fn advance(&mut self, at_micros: u64) {
         let elapsed = Duration::from_micros(at_micros - self.before_micros);
         self.before_micros = at_micros;
-        if !elapsed.is_zero() {
-            self.pass(elapsed);
+        match self.style {
+            _ if elapsed.is_zero() => {}
+            Style::Session => self.pass_in_session(elapsed),
+            _ => self.pass(elapsed),
         }
         self.run.measure(self.area);
         let is_acting = !self.script.actions.is_empty() || !self.journal.is_empty();
@@ -229,21 +223,18 @@ impl Director {
             reached.micros = at_micros;
             reached.time = reached.time.max(self.run.session.now());
         }
-        let markers = self.markers();
-        if !markers.is_empty() {
-            self.shown.forget();
-        }
-        let mut frame = Buffer::empty(self.area);
-        let cursor = self.run.draw(&mut frame);
-        Take {
-            markers,
-            bytes: self.shown.show(frame, cursor),
-            is_last: self.is_done(),
-        }
+    }
+
+    /// What the user should know about the finished recording.
+    pub(super) fn note(&self) -> Option<String> {
+        self.flaw
+            .map(str::to_owned)
+            .or_else(|| self.left_over())
+            .or_else(|| self.overrun())
     }
 
     /// A note about the script's actions that were not performed, if there are any.
-    pub(super) fn left_over(&self) -> Option<String> {
+    fn left_over(&self) -> Option<String> {
         let count = self.script.actions.len();
         (count > 0).then(|| match self.script.actions.front() {
             Some(Action::At(at)) => format!(
@@ -255,7 +246,7 @@ impl Director {
     }
 
     /// A suggestion of `--to`, if the recording went on long after its script.
-    pub(super) fn overrun(&self) -> Option<String> {
+    fn overrun(&self) -> Option<String> {
         let Reached { micros, time } = self.scripted?;
         let idle = self.before_micros - micros;
         let to = time.as_millis() / 1_000 + 1;
@@ -319,7 +310,16 @@ impl Director {
     }
 
     fn tell(&mut self, input: impl Into<InputMsg>) {
-        let left = self.run.handle(input, &|_| Ok(self.scenario.clone()));
+        let _supervision = self.interruption.take().map(|at| {
+            interrupt::supervise(move |status| (status.now < at).then_some(()).ok_or(Interrupted))
+        });
+        let load = |_: &str| {
+            self.loads
+                .borrow_mut()
+                .pop_front()
+                .unwrap_or_else(|| Ok(self.scenario.clone()))
+        };
+        let left = self.run.handle(input, &load);
         self.has_left |= left.iter().any(|effect| match effect {
             Effect::Remember(line) => self.run.parse(line) == Line::Quit,
             effect => matches!(effect, Effect::Quit | Effect::ToPicker),
@@ -327,6 +327,9 @@ impl Director {
     }
 
     fn press(&mut self, key: &KeyEvent) {
+        self.eventful_micros = self.before_micros;
+        self.badge
+            .press(key.into(), self.run.is_typing(), self.before_micros);
         if let Some(input) = self.run.input_of(key) {
             self.tell(input);
         }
@@ -349,47 +352,54 @@ impl Director {
             } else {
                 &mut self.aside
             };
-            match track.next(self.run.session.now(), at_micros) {
-                None => return,
-                Some(Action::Type(c)) => {
-                    return self.press(&KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE));
-                }
-                Some(Action::Press(key)) => self.press(&key),
-                Some(Action::Tell(msg)) => self.tell(msg),
-                Some(Action::Say(words)) => {
-                    let caption = self.run.session.secrets().mask(&words);
-                    self.run.send(FrontEndMsg::Caption(caption));
-                }
-                Some(Action::Resume(speed)) => self.resume(speed),
-                Some(Action::Pause) => self.run.send(FrontEndMsg::Motion(Motion::Paused)),
-                Some(Action::Play(speed)) => self.run.send(FrontEndMsg::Play(speed)),
-                Some(Action::Read) if self.run.model.layer != Layer::None => {
-                    track.actions.push_front(Action::Tell(Msg::Close));
-                    track.actions.push_front(Action::Wait(READING));
-                }
-                Some(Action::At(_) | Action::Wait(_) | Action::Read) => {}
+            let Some(action) = track.next(self.run.session.now(), at_micros) else {
+                return;
+            };
+            if action == Action::Read && self.run.model.layer != Layer::None {
+                track.actions.push_front(Action::Tell(Msg::Close));
+                track.actions.push_front(Action::Wait(READING));
+            }
+            let ends_frame = if self.style == Style::Session {
+                self.prepare_in_session(&action)
+            } else {
+                matches!(action, Action::Type(_))
+            };
+            self.perform(action);
+            if ends_frame {
+                return;
             }
         }
     }
 
-    /// The marker labels for the cues and captions since the last frame.
-    fn markers(&mut self) -> Vec<String> {
-        let scene = self.run.scene();
-        let mut cues = self.news.take(&scene);
-        if scene.session.are_expectations_outdated() {
-            cues.retain(|cue| !matches!(cue.what, What::Judged(..)));
+    fn perform(&mut self, action: Action) {
+        match action {
+            Action::Type(c) => self.press(&KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)),
+            Action::Press(key) => self.press(&key),
+            Action::Tell(msg) => self.tell(msg),
+            Action::Say(words) => {
+                let caption = self.run.session.secrets().mask(&words);
+                self.run.send(FrontEndMsg::Caption(caption));
+            }
+            Action::Resume(speed) => self.resume(speed),
+            Action::Pause => self.run.send(FrontEndMsg::Motion(Motion::Paused)),
+            Action::Play(speed) => self.run.send(FrontEndMsg::Play(speed)),
+            Action::Prompt(text) => self.run.send(FrontEndMsg::Input(text)),
+            Action::Reply(reply) => self.run.answer(reply),
+            Action::Interrupt(at) => self.interruption = Some(moment(at)),
+            Action::Digest(saved) if saved != self.run.session.digest() => {
+                self.flaw = Some("the recorded run differs from that of the session");
+            }
+            Action::Try(choice, at) => self.run.try_choice(&choice, at),
+            Action::Compare(choice) => self.run.compare_choice(choice),
+            Action::At(_) | Action::Wait(_) | Action::Read | Action::Digest(_) => {}
         }
-        let captions = self.news.take_captions(&scene);
-
-        cues.iter()
-            .map(|cue| cue.words(&scene))
-            .chain(captions.iter().map(|(_, caption)| caption.say.clone()))
-            .map(|label| text::visible(&label).into_owned())
-            .collect()
     }
 
     /// Whether no further frame could show anything new.
     fn is_done(&self) -> bool {
+        if self.style == Style::Session {
+            return self.has_left || self.is_session_over();
+        }
         let is_there = self.to <= self.run.session.now();
         let moves = self.run.is_moving() && !is_there;
         let acts = match self.script.actions.front() {

@@ -10,19 +10,26 @@
 //! press Tab Tab e
 //! say "The pool is full."         # a caption
 //! ```
+//!
+//! A saved session begins with a [`Header`], and has further actions for what is not a key.
 
 use std::fmt;
 use std::path::Path;
 
 use crossterm::event::KeyEvent;
 
+use super::header::Header;
+use crate::command::screen::Moment;
 use crate::command::units;
 use crate::os::input::{self, FileKind};
-use crate::sim::time::SimSpan;
+use crate::secrets::{Secrets, Syntax};
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::keys::key::Key;
-use crate::tui::state::msg::Msg;
+use crate::tui::state::end_card::Choice;
+use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Speed;
+use crate::tui::state::seek::Target;
 
 /// One step of a recording.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,12 +54,26 @@ pub(super) enum Action {
     Play(Speed),
     /// Close what a command of an attempt has opened, and run at this speed.
     Resume(Speed),
+    /// Replace the input at the prompt.
+    Prompt(String),
+    /// Show this result of a file write, which is not repeated.
+    Reply(Result<String, Trouble>),
+    /// Interrupt the work of the next key at this simulated time.
+    Interrupt(SimSpan),
+    /// Compare the run's digest with that of the saved session.
+    Digest(u64),
+    /// Begin a what-if, paused at this time.
+    Try(Choice, SimTime),
+    /// Show the end card of that what-if.
+    Compare(Choice),
 }
 
 /// A parsed key script.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Script {
     actions: Vec<Action>,
+    /// Set for a saved session.
+    pub(super) header: Option<Header>,
 }
 
 /// An invalid line of a key script.
@@ -84,21 +105,38 @@ impl Script {
     /// Parses the text of a script.
     pub fn parse(text: &str) -> Result<Self, ScriptProblem> {
         let mut actions = Vec::new();
+        let mut header = None;
         for (number, line) in (1..).zip(text.lines()) {
             let problem = |text: String| ScriptProblem { line: number, text };
             let words = shell_words::split(line)
                 .map_err(|_unclosed| problem("unterminated quotation mark".to_owned()))?;
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            read(&words, &mut actions).map_err(problem)?;
+            match &words[..] {
+                ["session", words @ ..] if actions.is_empty() && header.is_none() => {
+                    header = Some(Header::parse(words).map_err(problem)?);
+                }
+                words => read(words, &mut actions).map_err(problem)?,
+            }
         }
-        Ok(Self { actions })
+        Ok(Self { actions, header })
+    }
+
+    /// Learns the script's secrets in advance: a password is recognized only by what follows it
+    /// in `https://me:PASSWORD@host`.
+    pub(super) fn teach(&self, secrets: &mut Secrets) {
+        for typed in self.typed().lines() {
+            // Beyond the limit on secrets, the prompt refuses the line and masks those it
+            // recognizes.
+            let _is_known = secrets.learn(typed.trim_start_matches(':'), Syntax::Command);
+        }
     }
 
     /// All the text that the script types, with a line break for each non-character key.
-    pub(super) fn typed(&self) -> String {
+    fn typed(&self) -> String {
         let typed = self.actions().filter_map(|action| match action {
-            Action::Type(c) => Some(*c),
-            Action::Press(key) => Some(key.code.as_char().unwrap_or('\n')),
+            Action::Type(c) => Some(c.to_string()),
+            Action::Prompt(text) => Some(format!("\n{text}")),
+            Action::Press(key) => Some(key.code.as_char().unwrap_or('\n').to_string()),
             _ => None,
         });
         typed.collect()
@@ -126,6 +164,22 @@ fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
         }
         ["say", text] => actions.push(Action::Say((*text).to_owned())),
         ["type", text] => actions.extend(text.chars().map(Action::Type)),
+        ["prompt", lines @ ..] if !lines.is_empty() => {
+            actions.push(Action::Prompt(lines.join("\n")));
+        }
+        ["seek", time] => actions.push(Action::Tell(Msg::Seek(Target::Moment(Moment::At(
+            super::moment(duration(time)?),
+        ))))),
+        ["interrupt", time] => actions.push(Action::Interrupt(duration(time)?)),
+        ["reply", text] => actions.push(Action::Reply(Ok((*text).to_owned()))),
+        ["error", text] => actions.push(Action::Reply(Err(Trouble::new(*text)))),
+        ["error", text, hint] => actions.push(Action::Reply(Err(Trouble::with_hint(text, hint)))),
+        ["digest", hex] => {
+            let digest =
+                u64::from_str_radix(hex, 16).map_err(|_| "a digest is a hexadecimal number")?;
+            actions.push(Action::Digest(digest));
+        }
+        ["session", ..] => return Err("`session` must be the first action".to_owned()),
         _ => return Err(EXPECTED.to_owned()),
     }
     Ok(())

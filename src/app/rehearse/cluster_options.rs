@@ -7,13 +7,15 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
 
 use super::own_cluster::FITTING;
-use super::setting::{Detail, Setting, Twists};
+use super::setting::{Arranged, Detail, Setting, Twists};
 use super::trial::Trial;
 use crate::app::focus_options::FocusOptions;
 use crate::app::rendered;
+use crate::command::units::show_duration;
 use crate::insight::caveat::Caveat;
 use crate::os::progress::supervise;
 use crate::os::{output, print_error};
+use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::transplant::{changes_host, standalone};
 use crate::scenario::{self, Loaded, Overrides, Problems, Source, select};
@@ -112,6 +114,26 @@ impl ClusterOptions {
             },
             player: None,
         }
+    }
+
+    /// The arguments with which `kdrill record` opens the same scenario, with secrets masked.
+    pub(crate) fn arguments(&self, name: &str, overrides: &Overrides) -> String {
+        let until = overrides
+            .until
+            .map(|it| format!("scenario.duration={}", show_duration(it)));
+        let set: Vec<_> = overrides
+            .set
+            .iter()
+            .map(|it| redact_override(it))
+            .chain(until)
+            .collect();
+        let mut arranged = Arranged::from(Source::Embedded(name.to_owned()));
+        arranged.twist = self.twist.map(|twist| match twist {
+            Twists::Any => "any".to_owned(),
+            Twists::Named(twist) => twist.name.clone(),
+        });
+        self.setting(overrides.seed, &set)
+            .arguments(name, &arranged)
     }
 
     /// Loads the scenario `wanted` on the chosen cluster. The error is ready to print.

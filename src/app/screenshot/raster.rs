@@ -1,4 +1,4 @@
-//! Renders dashboard cells as pixels for GIF recordings, with an embedded font and the colours and
+//! Renders dashboard cells as pixels for GIF and PNG files, with an embedded font and the colours and
 //! shapes of SVG screenshots.
 
 use ab_glyph::{Font, FontRef, point};
@@ -8,7 +8,7 @@ use ratatui::style::Modifier;
 use super::glyph::{Arms, Axis, End, Shape, Side, Weight};
 use super::palette::{Background, Look};
 
-/// The size of a cell in pixels.
+/// The size of a cell in pixels, at scale 1.
 pub(crate) const WIDTH: usize = 8;
 pub(crate) const HEIGHT: usize = 16;
 const BASELINE: usize = 12;
@@ -19,30 +19,59 @@ const FONT_SCALE: f32 = 15.2;
 const SOLID: u8 = 4;
 
 /// The coverage of each pixel of a cell, row by row.
-type Mask = [u8; WIDTH * HEIGHT];
+type Mask = Vec<u8>;
+
+/// The factor by which the cells of an image are enlarged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Scale(pub(crate) usize);
+
+impl Default for Scale {
+    fn default() -> Self {
+        Self(1)
+    }
+}
+
+impl Scale {
+    /// The width of a cell in pixels.
+    pub(crate) const fn width(self) -> usize {
+        WIDTH * self.0
+    }
+
+    pub(crate) const fn height(self) -> usize {
+        HEIGHT * self.0
+    }
+}
 
 /// The RGB pixels of a cell, row by row.
-pub(crate) fn render(cell: &Cell, background: Background) -> [[u8; 3]; WIDTH * HEIGHT] {
+pub(crate) fn render(cell: &Cell, background: Background, scale: Scale) -> Vec<[u8; 3]> {
+    let width = scale.width();
+    let pixels = width * scale.height();
     let look = Look::of(cell, background);
     let mut mask = match Shape::of(cell.symbol()) {
-        _ if look.modifier.contains(Modifier::HIDDEN) => [0; WIDTH * HEIGHT],
-        Some(shape) => std::array::from_fn(|at| coverage(&shape, at % WIDTH, at / WIDTH)),
-        None => text(cell.symbol(), &font(look.modifier)),
+        _ if look.modifier.contains(Modifier::HIDDEN) => vec![0; pixels],
+        Some(shape) => (0..pixels)
+            .map(|at| coverage(&shape, at % width / scale.0, at / width / scale.0))
+            .collect(),
+        None => text(cell.symbol(), &font(look.modifier), scale),
     };
     for (modifier, row) in [
         (Modifier::UNDERLINED, BASELINE + 1),
         (Modifier::CROSSED_OUT, HEIGHT / 2),
     ] {
         if look.modifier.contains(modifier) {
-            mask[row * WIDTH..][..WIDTH].fill(SOLID);
+            mask[row * scale.0 * width..][..scale.0 * width].fill(SOLID);
         }
     }
     let ink = <[u8; 3]>::from(look.ink.color).map(u32::from);
     let ground = <[u8; 3]>::from(look.ground.unwrap_or(background.ground())).map(u32::from);
-    mask.map(|coverage| {
-        let percent = u32::from(coverage) * u32::from(look.ink.percent) / u32::from(SOLID);
-        std::array::from_fn(|at| ((ink[at] * percent + ground[at] * (100 - percent)) / 100) as u8)
-    })
+    mask.into_iter()
+        .map(|coverage| {
+            let percent = u32::from(coverage) * u32::from(look.ink.percent) / u32::from(SOLID);
+            std::array::from_fn(|at| {
+                ((ink[at] * percent + ground[at] * (100 - percent)) / 100) as u8
+            })
+        })
+        .collect()
 }
 
 fn font(modifier: Modifier) -> FontRef<'static> {
@@ -54,20 +83,22 @@ fn font(modifier: Modifier) -> FontRef<'static> {
     FontRef::try_from_slice(data).expect("the embedded font is valid")
 }
 
-fn text(symbol: &str, font: &FontRef<'_>) -> Mask {
-    let mut mask = [0; WIDTH * HEIGHT];
-    let origin = point(0.0, BASELINE as f32);
-    let glyphs = symbol
-        .chars()
-        .map(|c| font.glyph_id(c).with_scale_and_position(FONT_SCALE, origin));
+fn text(symbol: &str, font: &FontRef<'_>, scale: Scale) -> Mask {
+    let width = scale.width();
+    let mut mask = vec![0; width * scale.height()];
+    let origin = point(0.0, (BASELINE * scale.0) as f32);
+    let glyphs = symbol.chars().map(|c| {
+        font.glyph_id(c)
+            .with_scale_and_position(FONT_SCALE * scale.0 as f32, origin)
+    });
     for outline in glyphs.filter_map(|glyph| font.outline_glyph(glyph)) {
         let corner = outline.px_bounds().min;
         outline.draw(|x, y, coverage| {
             let x = x.wrapping_add_signed(corner.x as i32) as usize;
             let y = y.wrapping_add_signed(corner.y as i32) as usize;
-            if x < WIDTH && y < HEIGHT {
+            if x < width && y < scale.height() {
                 let level = (coverage.min(1.0) * f32::from(SOLID)).round() as u8;
-                mask[y * WIDTH + x] = level.max(mask[y * WIDTH + x]);
+                mask[y * width + x] = level.max(mask[y * width + x]);
             }
         });
     }

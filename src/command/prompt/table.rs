@@ -125,7 +125,7 @@ pub(crate) const WORDS: &[Word] = &[
         .help("Seek to an absolute or relative time")
         .completes(Fixed(&["start", "end"])),
     Word::new("save [FILE]", FrontEnd(|line, _| save(line).map(Line::Save)))
-        .help("Save the run and its commands as a reproducible scenario"),
+        .help("Save the run as a scenario, or what you saw as FILE.cast, .gif or .keys"),
     Word::new("fork", Bare(Line::Fork))
         .help("Fork the run into branches A and B, shown side by side"),
     Word::new("drop a|b", FrontEnd(|line, _| branch(line).map(Line::Drop)))

@@ -62,6 +62,11 @@ static SUGGESTION: TableSpec = TableSpec {
             "the promised effect on the measure: to 0, down or up by at least 10%, or within 5%",
         ),
         optional(
+            "helps",
+            Kind::Flag,
+            "whether `record --fix` may show it as the fix; true for `removes` and `lowers`",
+        ),
+        optional(
             "measure",
             Kind::Table(&MEASURE),
             "replaces the lesson's measure for this suggestion",

@@ -4,7 +4,7 @@ use super::narration::Filter;
 use super::{World, expect, metric, too_many};
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::judge::gauge::{GaugeSpec, Source};
-use crate::scenario::lesson::{Lesson, Promise, Suggestion};
+use crate::scenario::lesson::{Effect, Lesson, Promise, Suggestion};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::{Overrides, library};
@@ -56,12 +56,18 @@ fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<
             index = lesson.measures.len();
             lesson.measures.push(measure(world, &own, config)?);
         }
+        let effect = fields.text("effect")?.parse().ok()?;
         lesson.suggestions.push(Suggestion {
+            helps: if fields.has("helps") {
+                fields.flag("helps")
+            } else {
+                matches!(effect, Effect::Removes | Effect::Lowers)
+            },
             say: one_line(world, fields, "say")?,
             changes: changes(world, fields),
             promise: Promise {
                 measure: index,
-                effect: fields.text("effect")?.parse().ok()?,
+                effect,
             },
         });
     }

@@ -81,13 +81,10 @@ impl Findings {
             .suggestions
             .iter()
             .filter(|it| it.promise.effect != Effect::Keeps && run.follows_its_lesson());
-        let suggestions: Vec<_> = suggestions.map(Fix::suggested).collect();
-        replayer.replay_all(
-            suggestions
-                .iter()
-                .map(|it| replayer.variation(it))
-                .collect(),
-        );
+        let as_fix = |it| Fix::suggested(it, run.loaded());
+        let suggestions: Vec<_> = suggestions.map(as_fix).collect();
+        let variations = suggestions.iter().map(|it| replayer.variation(it));
+        replayer.replay_all(variations.collect());
         let mut findings = Self {
             suggestions: suggestions
                 .iter()

@@ -14,7 +14,9 @@ use tokio::time::Instant;
 
 use crate::os::interrupt::{self, Interrupted, Status, Supervision};
 use crate::os::print_error;
-use crate::tui::frontend::input::{FRAME, Input, signals::ENDING_FLAG, translate};
+use crate::sim::time::SimTime;
+use crate::tui::frontend::input::signals::ENDING_FLAG;
+use crate::tui::frontend::input::{FRAME, Input, translate};
 
 /// Work that ends sooner shows nothing, and leaves the keyboard alone.
 const DELAY: Duration = Duration::from_millis(200);
@@ -29,6 +31,8 @@ pub(crate) struct BusyActivity {
     pub(crate) has_drawn: bool,
     /// Input that is still to be handled.
     pub(crate) inputs: Vec<Input>,
+    /// The simulated time at which a key stopped the work.
+    pub(crate) stopped_at: Option<SimTime>,
 }
 
 /// Runs `work`, which a key or a signal may interrupt.
@@ -51,7 +55,7 @@ pub(crate) fn supervised<T>(work: impl FnOnce() -> T) -> (T, BusyActivity) {
         meanwhile.has_drawn = true;
         // A lost terminal stops the work too.
         draw(status).map_err(|_lost| Interrupted)?;
-        read_keys(&mut meanwhile.inputs)
+        read_keys(&mut meanwhile.inputs).inspect_err(|_| meanwhile.stopped_at = Some(status.now))
     });
     (work(), meanwhile.take())
 }

@@ -4,21 +4,22 @@
 use std::collections::VecDeque;
 use std::io;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
 use crate::command::prompt::table::Line;
-use crate::scenario::library;
+use crate::scenario::{Source, library};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
-use crate::tui::frontend::busy;
 use crate::tui::frontend::input::{FRAME, Input, Inputs, signals};
 use crate::tui::frontend::launch::{Exit, Launch, Outcome, Start};
 use crate::tui::frontend::picker::{self, Activity, Choice, Completed, Picker};
 use crate::tui::frontend::terminal::Screen;
 use crate::tui::frontend::visit::Visit;
+use crate::tui::keys::key::Key;
 use crate::tui::keys::mouse::{self, Grip};
 use crate::tui::run::{Loader, Run};
 use crate::tui::state::input::InputMsg;
@@ -30,6 +31,9 @@ use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::ServeFrame;
+
+/// Real time passes in multiples of this, so that the times of a saved session are short.
+const TICK: Duration = Duration::from_millis(10);
 
 /// What the picker of the `kdrill` program has beside the list of scenarios.
 pub(crate) struct Library<'a> {
@@ -139,6 +143,11 @@ fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
         && !run.session.is_live()
         && launch.settings.presenter == Switch::Off;
     if has_time && launch.state.take_tour() {
+        run.go_to_data();
+        if run.session.scenario().origin.source == Source::Embedded(library::TOUR.to_owned()) {
+            run.go_to(library::TOUR_OPENS_AT);
+        }
+        run.send(FrontEndMsg::Attend);
         run.send(FrontEndMsg::Tour);
     }
     run
@@ -248,7 +257,7 @@ impl App<'_> {
     fn take(&mut self, input: Input) -> io::Result<Option<Exit>> {
         match input {
             Input::Key(key) => match self.input_of(&key) {
-                Some(input) => self.apply(input),
+                Some(input) => self.apply_from(input, Some(Key::from(&key))),
                 None => Ok(None),
             },
             Input::Mouse(event) if matches!(event.kind, MouseEventKind::Drag(_)) => {
@@ -306,22 +315,26 @@ impl App<'_> {
             return Ok(None);
         }
         let now = Instant::now();
-        let elapsed = self.clock.map_or(FRAME, |before| now - before);
-        self.clock = Some(now);
+        let before = self.clock.unwrap_or(now - FRAME);
+        let elapsed = TICK * (now - before).div_duration_f64(TICK) as u32;
+        self.clock = Some(before + elapsed);
         self.apply(Msg::Frame(elapsed))
     }
 
-    fn apply(&mut self, input: impl Into<InputMsg>) -> io::Result<Option<Exit>> {
+    fn apply(&mut self, msg: Msg) -> io::Result<Option<Exit>> {
+        self.apply_from(msg.into(), None)
+    }
+
+    fn apply_from(&mut self, input: InputMsg, key: Option<Key>) -> io::Result<Option<Exit>> {
         self.mark_stale();
-        match (&mut self.stage, input.into()) {
+        match (&mut self.stage, input) {
             (Stage::Pick(_), InputMsg::Action(_)) => Ok(None),
             (Stage::Pick(picker), InputMsg::Msg(msg)) => {
                 let choice = picker::update(picker, msg);
                 self.choose(choice)
             }
             (Stage::Run(run), input) => {
-                let apply = || run.handle(input, self.launch.load);
-                let (effects, meanwhile) = busy::supervised(apply);
+                let (effects, meanwhile) = self.visit.handle(run, input, key, &self.launch);
                 self.typed_ahead.extend(meanwhile.inputs);
                 run.look_ahead();
                 (self.launch.observer)(run);
@@ -330,7 +343,7 @@ impl App<'_> {
                     self.clock = None;
                     self.screen.clear()?;
                 }
-                self.visit.follow_tour(run);
+
                 if let Some(library) = &self.library {
                     self.visit.record_end(run, &library.progress);
                 }
@@ -385,11 +398,11 @@ impl App<'_> {
     fn begin_visit(&mut self) {
         self.clock = None;
         if let Stage::Run(run) = &mut self.stage {
-            self.visit = Visit::of(run);
-            self.visit.follow_tour(run);
+            run.send(FrontEndMsg::Attend);
             if self.library.is_some() {
                 run.send(CardMsg::OpenAtEnd);
             }
+            self.visit = Visit::of(run);
         }
     }
 
@@ -426,7 +439,10 @@ impl App<'_> {
                         self.leave_run(Some(&name));
                     }
                 }
-                (Effect::Keep(setting), Stage::Run(run)) => self.launch.save_setting(run, setting),
+                (Effect::Keep(setting), Stage::Run(run)) => {
+                    let reply = self.launch.save_setting(run, setting);
+                    self.visit.answer(run, reply);
+                }
                 // The run has performed all others.
                 _ => {}
             }

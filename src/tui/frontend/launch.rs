@@ -13,6 +13,7 @@ use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides, Paint, Source};
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
+use crate::tui::frontend::input_log::InputLog;
 use crate::tui::run::{Loader, Run};
 use crate::tui::state::model::{Notice, Origin};
 use crate::tui::state::msg::Trouble;
@@ -20,6 +21,9 @@ use crate::tui::state::pace::Speed;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings, file, word};
 use crate::tui::state::update::front_end::FrontEndMsg;
+
+/// Writes the inputs that led to a run as a demo, and returns the confirmation or the error.
+pub(crate) type SaveDemo<'a> = dyn Fn(&InputLog, &Run, &Path) -> Result<String, String> + 'a;
 
 /// The options that a front end starts with.
 pub(crate) struct Launch<'a> {
@@ -34,6 +38,7 @@ pub(crate) struct Launch<'a> {
     pub(crate) exporter: Option<&'a Exporter>,
     /// Sees the run after each input, before the result is shown.
     pub(crate) observer: &'a dyn Fn(&Run),
+    pub(crate) save_demo: Option<&'a SaveDemo<'a>>,
 }
 
 /// The first screen to show.
@@ -159,18 +164,18 @@ impl Launch<'_> {
         self.state.log_command(run.session.now(), line);
     }
 
-    /// Saves a setting to the configuration file, and shows the result as a notice.
-    pub(crate) fn save_setting(&self, run: &mut Run, setting: Setting) {
-        let failed = |text| Notice::Failed(Trouble::new(text));
-        run.notify(match self.config_file {
-            None => failed(
-                "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),
-            ),
-            Some(path) => match file::keep(path, setting, &run.model.settings) {
-                Ok(()) => Notice::Done(format!("saved {} to {}", word(&setting), path.display())),
-                Err(cause) => failed(format!("could not write {}: {cause}", path.display())),
-            },
-        });
+    /// Saves a setting to the configuration file, and returns the confirmation.
+    pub(crate) fn save_setting(&self, run: &Run, setting: Setting) -> Result<String, Trouble> {
+        let path = self.config_file.ok_or_else(|| {
+            Trouble::new("cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME")
+        })?;
+        match file::keep(path, setting, &run.model.settings) {
+            Ok(()) => Ok(format!("saved {} to {}", word(&setting), path.display())),
+            Err(cause) => Err(Trouble::new(format!(
+                "could not write {}: {cause}",
+                path.display()
+            ))),
+        }
     }
 
     /// Logs the time and digest at which the user left a run.

@@ -1,17 +1,22 @@
-//! What the dashboard does only for a person at a terminal: it holds time during the tour, notices
+//! What the dashboard does only for a person at a terminal: it logs their inputs, notices
 //! edited files, and records a library scenario as finished. A key script does none of these.
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use crate::rehearsal::Verdict;
 use crate::scenario::Source;
+use crate::tui::Launch;
+use crate::tui::frontend::busy::{self, BusyActivity};
+use crate::tui::frontend::input_log::InputLog;
+use crate::tui::keys::key::Key;
 use crate::tui::run::Run;
+use crate::tui::state::input::InputMsg;
 use crate::tui::state::lesson::Progress;
 use crate::tui::state::model::Notice;
-use crate::tui::state::msg::{Life, Trouble};
-use crate::tui::state::pace::Motion;
+use crate::tui::state::msg::{Effect, Trouble};
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::view::Files;
 
@@ -22,8 +27,8 @@ const FILE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) struct Visit {
     /// The name of the library scenario, until it is recorded as finished.
     unfinished: Option<String>,
-    /// Set during the tour: whether its end resumes the run.
-    tour_resumes: Option<bool>,
+    /// `None` in the picker, and with real clients.
+    inputs: Option<Box<InputLog>>,
     /// When to compare the scenario's files next; `None` if there are none to reload.
     pub(super) file_check: Option<Instant>,
 }
@@ -39,7 +44,7 @@ impl Visit {
         Self {
             file_check: can_reload.then(Instant::now),
             unfinished,
-            tour_resumes: None,
+            inputs: (!run.session.is_live()).then(|| Box::new(InputLog::new(run))),
         }
     }
 
@@ -60,27 +65,51 @@ impl Visit {
         is_news
     }
 
-    /// Pauses when the tour has begun, and resumes when it has ended, unless the user has resumed
-    /// in between.
-    pub(super) fn follow_tour(&mut self, run: &mut Run) {
-        let motion = run.model.pace.motion;
-        let is_running = motion == Motion::Running && !run.session.is_live();
-        match (run.model.tour, self.tour_resumes) {
-            (Some(_), None) => {
-                self.tour_resumes = Some(is_running);
-                if is_running {
-                    run.send(FrontEndMsg::Motion(Motion::Paused));
-                }
-            }
-            (Some(_), Some(resumes)) => self.tour_resumes = Some(resumes && !is_running),
-            (None, resumes) => {
-                self.tour_resumes = None;
-                let can_resume = motion == Motion::Paused && run.model.life == Life::Going;
-                if resumes == Some(true) && can_resume {
-                    run.send(FrontEndMsg::Play(run.model.pace.speed));
-                }
-            }
+    /// Applies an input to the run, logs it, and writes the file that it asks for. `key` is the
+    /// key that was pressed, if one was.
+    pub(super) fn handle(
+        &mut self,
+        run: &mut Run,
+        input: InputMsg,
+        key: Option<Key>,
+        launch: &Launch<'_>,
+    ) -> (Vec<Effect>, BusyActivity) {
+        let entry = self
+            .inputs
+            .as_mut()
+            .and_then(|log| log.prepare(run, &input, key));
+        let loads = RefCell::new(Vec::new());
+        let load = |name: &str| {
+            let loaded = (launch.load)(name);
+            loads.borrow_mut().push(loaded.clone());
+            loaded
+        };
+        let (effects, mut meanwhile) = busy::supervised(|| run.handle(input, &load));
+        if let Some((log, mut entry)) = self.inputs.as_mut().zip(entry) {
+            entry.result.stopped_at = meanwhile.stopped_at;
+            log.push(entry, run, &effects);
+            log.loads.extend(loads.take());
         }
+        if let Some(request) = &run.model.view().save {
+            let reply;
+            (reply, meanwhile) =
+                busy::supervised(|| match (request.demo(), &self.inputs, launch.save_demo) {
+                    (Some(file), Some(log), Some(save)) => {
+                        save(log, run, file).map_err(Trouble::new)
+                    }
+                    _ => run.save_scenario(request),
+                });
+            self.answer(run, reply);
+        }
+        (effects, meanwhile)
+    }
+
+    /// Shows and logs the result of writing a file.
+    pub(super) fn answer(&mut self, run: &mut Run, reply: Result<String, Trouble>) {
+        if let Some(log) = &mut self.inputs {
+            log.reply(reply.clone());
+        }
+        run.answer(reply);
     }
 
     /// Records a lesson that has reached its end, or an incident that is won.

@@ -1,12 +1,13 @@
-//! The dashboard's activity pane: active warnings, then the important events, newest first and
+//! The dashboard's activity pane: a headline for each warning of a service, then the important events, newest first and
 //! untruncated. The latest error moves up as far as it takes to be on the first page.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::events::Item;
-use super::{Panel, events, list, warnings};
+use super::events::{self, Item};
+use super::{Panel, list, warnings};
+use crate::compact::SortedMap;
 use crate::insight::events::kind::Severity;
 use crate::insight::warning::Standing;
 use crate::tui::render::scene::Scene;
@@ -83,25 +84,61 @@ impl Arranged {
     }
 }
 
+/// The active warnings: whole if the pane is expanded, and otherwise one headline per service.
+fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> {
+    let theme = scene.theme();
+    let warnings = scene.session.insight().warnings();
+    let simulation = scene.session.simulation();
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    let mut positions = SortedMap::new();
+    for (index, warning) in warnings.all().iter().enumerate() {
+        if warning.standing != Standing::Active
+            || scene.is_secret()
+            || !scene.shows(Pane::Warnings, || warning.text.clone())
+        {
+            continue;
+        }
+        let position = match warning.service(simulation).filter(|_| !scene.is_expanded()) {
+            Some(service) => *positions
+                .entry((warning.name, service))
+                .or_insert(groups.len()),
+            None => groups.len(),
+        };
+        groups.resize_with(groups.len().max(position + 1), Vec::new);
+        groups[position].push(index);
+    }
+    groups.into_iter().map(move |group| {
+        let first = &warnings.all()[group[0]];
+        let headline = |text: &str| {
+            text::marked(
+                (theme.glyphs.alert, theme.styles.tone.warn),
+                text,
+                theme.styles.text.plain,
+                width,
+            )
+        };
+        let lines = match (first.service(simulation), group.len()) {
+            _ if scene.is_expanded() => {
+                warnings::active_lines(theme, (first, warnings.history(group[0])), width)
+            }
+            (Some(service), count @ 2..) => {
+                headline(&format!("{service}: {count} {}", first.summary))
+            }
+            _ => headline(first.headline()),
+        };
+        Block {
+            key: RowKey::Warning(group[0]),
+            lines,
+            is_error: false,
+        }
+    })
+}
+
 impl<'a> Activity<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let theme = scene.theme();
         let config = scene.config();
-        let all = scene
-            .session
-            .insight()
-            .warnings()
-            .with_history()
-            .enumerate();
-        let active =
-            all.filter(|(_, (it, _))| it.standing == Standing::Active && !scene.is_secret());
-        let active = active
-            .filter(|(_, (it, _))| scene.shows(Pane::Warnings, || it.text.clone()))
-            .map(|(index, it)| Block {
-                key: RowKey::Warning(index),
-                lines: warnings::active_lines(theme, it, area.width),
-                is_error: false,
-            });
+        let active = warning_blocks(scene, area.width);
         let is_scripted = scene.is_scripted();
         let items = events::items(scene);
         let is_shown =

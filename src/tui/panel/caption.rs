@@ -49,7 +49,14 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
     };
     let outcome = outcome(model, session).map(|it| text::wrap(&it, text_width).len());
     let rows = outcome.map_or(rows, |lines| lines.min(ROWS_MAX) as u16);
-    tour_rows(model) + reserved_rows(model, width).max(rows)
+    let scripted = model
+        .caption
+        .as_ref()
+        .map_or(0, |it| text::wrap(it, text_width).len());
+    tour_rows(model)
+        + reserved_rows(model, width)
+            .max(rows)
+            .max(scripted.min(ROWS_MAX) as u16)
 }
 
 const fn tour_rows(model: &Model) -> u16 {
@@ -87,7 +94,13 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         Switch::On => clock(scene),
         Switch::Off => vec![theme.glyphs.selected.to_owned()],
     };
-    draw_text(scene, area, buffer, &lead, current_text(scene));
+    let styles = theme.styles.text;
+    let text = match current_text(scene) {
+        Text::Caption(text) => (text, styles.strong),
+        Text::Event(text) => (text, styles.plain),
+        Text::Question(text) => (text, styles.dim),
+    };
+    draw_text(scene, area, buffer, &lead, text);
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.
@@ -146,37 +159,61 @@ fn clock(scene: &Scene<'_>) -> Vec<String> {
     lines.to_vec()
 }
 
+enum Text {
+    Caption(String),
+    /// It takes the place of a caption that no longer holds.
+    Event(String),
+    Question(String),
+}
+
+/// The caption that the band shows, or the headline of the end card in its place.
+pub(crate) fn shown(scene: &Scene<'_>, width: u16) -> Option<String> {
+    let model = scene.model;
+    if let Some(card) = model.end_card() {
+        return Some(
+            card.comparison
+                .as_ref()
+                .map_or(&card.headline, |it| &it.label)
+                .clone(),
+        );
+    }
+    let is_narrated = scene.session.is_narrated() && !model.view().hides_captions;
+    match (is_narrated || reserved_rows(model, width) > 0).then(|| current_text(scene))? {
+        Text::Caption(text) => Some(text).filter(|it| !it.is_empty()),
+        Text::Event(_) | Text::Question(_) => None,
+    }
+}
+
 /// The first of: a script's text, the current caption or the latest playbook entry, the latest
 /// event, and the scenario's question.
-fn current_text(scene: &Scene<'_>) -> (String, Style) {
-    let styles = scene.theme().styles.text;
+fn current_text(scene: &Scene<'_>) -> Text {
     if let Some(scripted) = scene
         .model
         .caption
         .as_ref()
         .filter(|scripted| !scripted.is_empty())
     {
-        return (scripted.clone(), styles.strong);
+        return Text::Caption(scripted.clone());
     }
     if let Some(outcome) = outcome(scene.model, scene.session) {
-        return (outcome, styles.strong);
+        return Text::Caption(outcome);
     }
     if scene.session.are_captions_outdated() {
-        return (latest_event(scene).unwrap_or_default(), styles.plain);
+        return Text::Event(latest_event(scene).unwrap_or_default());
     }
     let cues = cue::so_far(scene);
     let narrated = cues.iter().rfind(|cue| !matches!(cue.what, What::Fact(_)));
     let latest = scene.session.captions().next_back();
     let latest = latest.filter(|(at, _)| narrated.is_none_or(|cue| cue.at < *at));
     match latest {
-        Some((at, caption)) if is_current(scene, at) => (caption.say.clone(), styles.strong),
+        Some((at, caption)) if is_current(scene, at) => Text::Caption(caption.say.clone()),
         Some((at, _)) => match cues.last().filter(|cue| at < cue.at) {
-            Some(cue) => (timed(scene, cue), styles.plain),
-            None => (question(scene), styles.dim),
+            Some(cue) => Text::Event(timed(scene, cue)),
+            None => Text::Question(question(scene)),
         },
         None => {
             let cue = narrated.or(cues.last()).map(|cue| cue.words(scene));
-            (cue.unwrap_or_else(|| question(scene)), styles.strong)
+            Text::Caption(cue.unwrap_or_else(|| question(scene)))
         }
     }
 }

@@ -1,7 +1,8 @@
-//! The dashboard's ledger pane: accounts for every sent record as acknowledged, pending, failed or
-//! abandoned, and counts lost, duplicated and reordered records. Harm comes first.
+//! The dashboard's ledger pane: one bar of the outcomes of all records, and their counts. Harm comes
+//! first.
 
 mod by_producer;
+mod totals;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,7 +10,6 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::compact::Sort;
 use crate::insight::ledger::{Account, DuplicateCause};
 use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::names;
@@ -56,34 +56,6 @@ const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
     ("lost acked", |(_, of)| of.tally.acknowledged_lost as f64),
     ("duplicated", |(_, of)| of.tally.duplicated as f64),
 ];
-
-/// One count of the ledger. `style` applies when it is not zero.
-struct Item {
-    name: &'static str,
-    sign: &'static str,
-    value: u64,
-    style: Style,
-    /// Whether a flat pane shows it even when it is zero.
-    shows_zero: bool,
-    /// Whether brokers cannot count it for real clients.
-    needs_client: bool,
-}
-
-impl Item {
-    const fn unless_zero(mut self) -> Self {
-        self.shows_zero = false;
-        self
-    }
-
-    const fn of_client(mut self) -> Self {
-        self.needs_client = true;
-        self
-    }
-
-    const fn is_shown_flat(&self) -> bool {
-        self.shows_zero || self.value > 0
-    }
-}
 
 impl<'a> Ledger<'a> {
     pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
@@ -153,61 +125,6 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// The outcomes that add up to `sent`.
-    fn sum(&self) -> [Item; 4] {
-        let styles = self.theme.styles;
-        let tally = &self.total.tally;
-        let item = |name, sign, value, style| Item {
-            name,
-            sign,
-            value,
-            style,
-            shows_zero: true,
-            needs_client: false,
-        };
-        [
-            item("acknowledged", "=", tally.acknowledged(), styles.text.plain),
-            item("pending", "+", self.total.under_way, styles.text.plain).unless_zero(),
-            item("failed", "+", tally.failed(), styles.tone.warn).of_client(),
-            item(
-                "abandoned on exit",
-                "+",
-                tally.abandoned(),
-                styles.tone.warn,
-            )
-            .unless_zero()
-            .of_client(),
-        ]
-    }
-
-    /// The counts outside that sum: records lost, duplicated, reordered or not sent.
-    fn harm(&self) -> [Item; 6] {
-        let styles = self.theme.styles;
-        let tally = &self.total.tally;
-        let item = |name, value, style| Item {
-            name,
-            sign: "",
-            value,
-            style,
-            shows_zero: true,
-            needs_client: false,
-        };
-        [
-            item(
-                "acknowledged but lost",
-                tally.acknowledged_lost,
-                styles.tone.bad,
-            ),
-            item("duplicated", tally.duplicated, styles.tone.bad),
-            item("reordered", tally.reordered, styles.tone.bad),
-            item("failed but written", tally.failed_present, styles.tone.warn)
-                .unless_zero()
-                .of_client(),
-            item("refused", tally.refused, styles.tone.warn).of_client(),
-            item("unsent", self.unsent, styles.tone.warn).of_client(),
-        ]
-    }
-
     /// A count, dim if it is zero.
     fn count_span(&self, value: u64, style: Style) -> Span<'static> {
         let dim = self.theme.styles.text.dim;
@@ -220,113 +137,6 @@ impl<'a> Ledger<'a> {
             _ if !includes_real => self.count_span(value, style),
             0 => self.theme.dim("unknown"),
             _ => Span::styled(format!("{} or more", number::count(value)), style),
-        }
-    }
-
-    fn value_of(&self, item: &Item) -> Span<'static> {
-        self.client_count_span(
-            item.value,
-            item.style,
-            item.needs_client && self.real.is_some(),
-        )
-    }
-
-    /// An item's name, which stands out if it counts harm that happened.
-    fn name_style(&self, item: &Item) -> Style {
-        let text = self.theme.styles.text;
-        if item.value > 0 && item.style != text.plain {
-            item.style
-        } else {
-            text.dim
-        }
-    }
-
-    /// All counts in order: the harm that happened, the sum, and the harm that did not.
-    fn groups(&self) -> [Vec<Item>; 3] {
-        let sent = Item {
-            name: "sent",
-            sign: "",
-            value: self.total.sent,
-            style: self.theme.styles.text.plain,
-            shows_zero: true,
-            needs_client: false,
-        };
-        let (harm, mut zeros): (Vec<_>, Vec<_>) =
-            self.harm().into_iter().partition(|item| item.value > 0);
-        zeros.stable_sort_by_key(|item| item.needs_client && self.real.is_some());
-        [harm, [sent].into_iter().chain(self.sum()).collect(), zeros]
-    }
-
-    /// All counts on as few lines as possible, for a low pane.
-    fn compact_lines(&self, width: u16) -> Vec<Line<'static>> {
-        self.compact_rows(width).0
-    }
-
-    /// [`Self::compact_lines`], and whether each begins with a further term of the sum.
-    fn compact_rows(&self, width: u16) -> (Vec<Line<'static>>, Vec<bool>) {
-        let mut lines = Vec::<Line<'static>>::new();
-        let mut is_continued = Vec::new();
-        for group in self.groups() {
-            for (index, item) in group.iter().filter(|item| item.is_shown_flat()).enumerate() {
-                let (gap, sign) = match (index, item.sign) {
-                    (0, _) => ("   ", String::new()),
-                    (_, "") => ("  ", String::new()),
-                    (_, sign) => (" ", format!("{sign} ")),
-                };
-                let name = Span::styled(format!("{}{} ", sign, item.name), self.name_style(item));
-                let next = Line::from(vec![name, self.value_of(item)]);
-                match lines.last_mut() {
-                    Some(line) if line.width() + gap.len() + next.width() <= width.into() => {
-                        line.push_span(gap);
-                        line.extend(next);
-                    }
-                    _ => {
-                        lines.push(next);
-                        is_continued.push(item.sign == "+");
-                    }
-                }
-            }
-        }
-        (lines, is_continued)
-    }
-
-    /// Marks a sum that the pane cuts, which would otherwise read as a false equation.
-    fn draw_compact(&self, area: Rect, buffer: &mut Buffer) {
-        let (lines, is_continued) = self.compact_rows(area.width);
-        text::put_lines(buffer, area, &lines);
-        let last = usize::from(area.height).saturating_sub(1);
-        if is_continued.get(last + 1) == Some(&true) {
-            let mut line = lines[last].clone();
-            line.push_span(self.theme.dim(format!(" + {}", self.theme.glyphs.ellipsis)));
-            text::put_line_cut(buffer, area, last as u16, &line, self.theme.glyphs.ellipsis);
-        }
-    }
-
-    /// One item a line, for a tall pane.
-    fn draw_tall(&self, area: Rect, buffer: &mut Buffer) {
-        let inner = Rect {
-            width: area.width.min(46),
-            ..area
-        };
-        let [harm, sum, zeros] = self.groups();
-        // There is one spare line, which sets off the first group.
-        let gap = if harm.is_empty() {
-            sum.len()
-        } else {
-            harm.len()
-        };
-        for (index, item) in harm.iter().chain(&sum).chain(&zeros).enumerate() {
-            let row = index as u16 + u16::from(index >= gap);
-            let value = self.value_of(item);
-            text::put(
-                buffer,
-                inner,
-                (0, row),
-                item.sign,
-                self.theme.styles.text.dim,
-            );
-            text::put(buffer, inner, (2, row), item.name, self.name_style(item));
-            text::put_right(buffer, inner, row, &value.content, value.style);
         }
     }
 
@@ -403,7 +213,7 @@ impl Panel for Ledger<'_> {
         if area.width < 72 {
             area.height
         } else {
-            self.table_height() + self.compact_lines(area.width).len() as u16
+            self.table_height() + self.totals_height(area.width)
         }
     }
 
@@ -426,12 +236,19 @@ impl Widget for &Ledger<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if !self.is_expanded && !self.producers.is_empty() {
             self.draw_producers(0, area, buffer);
-            return self.draw_compact(below(area, self.table_height()), buffer);
+            return self.draw_totals(below(area, self.table_height()), buffer);
         }
         if area.height < LEDGER_LINES {
-            return self.draw_compact(area, buffer);
+            return self.draw_totals(area, buffer);
         }
-        self.draw_tall(area, buffer);
+        self.draw_totals(
+            Rect {
+                width: area.width.min(46),
+                height: LEDGER_LINES,
+                ..area
+            },
+            buffer,
+        );
         if !self.producers.is_empty() {
             self.causes(area, buffer);
             self.draw_producers(self.first, below(area, LEDGER_LINES + 1), buffer);

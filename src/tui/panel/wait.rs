@@ -13,6 +13,7 @@ use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::names;
 use crate::insight::pipeline::restart_text;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::RATE_MAX;
@@ -415,5 +416,44 @@ impl Widget for &Wait<'_> {
             previous: &self.previous,
         };
         chart.draw(&extras, rest, buffer);
+    }
+}
+
+/// What the pane shows, as the first link of an explanation.
+pub(crate) struct Reading {
+    pub(crate) text: String,
+    pub(crate) is_blocked: bool,
+}
+
+impl Reading {
+    /// `None` if both ratios round to zero.
+    pub(crate) fn of(scene: &Scene<'_>) -> Option<Self> {
+        const SHOWN_MIN: f64 = 0.005;
+        let name = names::producer(scene.config(), scene.producer()?);
+        let pane = Wait::read(scene, Rect::ZERO);
+        let reported = format!(
+            "bufferpool-wait-ratio reports {}, from the finished waits of {}",
+            ratio(pane.metric),
+            pane.metric_window
+        );
+        let share = pane.truth.filter(|it| *it >= SHOWN_MIN);
+        let text = match share
+            .map(|it| format!("was blocked for {:.0}% of the last second", it * 100.0))
+        {
+            Some(blocked) if scene.queue().is_some() => {
+                format!("{name} {blocked}, because its queue is full")
+            }
+            Some(blocked) => {
+                format!("send() of {name} {blocked}, because the buffer is full; {reported}")
+            }
+            None if pane.metric >= Some(SHOWN_MIN) => {
+                format!("send() of {name} no longer waits for the buffer; {reported}")
+            }
+            None => return None,
+        };
+        Some(Self {
+            text,
+            is_blocked: share.is_some(),
+        })
     }
 }

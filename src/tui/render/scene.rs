@@ -206,6 +206,8 @@ impl<'a> Scene<'a> {
             // `Plan` measures these.
             log_lines: 0,
             load_lines: 0,
+            charts: self.model.view().charted.len() as u16,
+            is_uneventful: !self.is_scripted() && self.marks.is_empty(),
             compared: match self
                 .session
                 .simulation()

@@ -8,7 +8,6 @@ use crate::report::assessment::{Assessment, Proposal};
 use crate::scenario::lesson::{Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
-use crate::session::fix::Fix;
 use crate::sim::time::SimTime;
 use crate::tui::panel::what_if::{command_caveat, differences, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
@@ -83,7 +82,12 @@ pub(super) fn open(run: &mut Run) {
     run.send(CardMsg::Compared(comparison));
 }
 
-fn card(headline: String, text: Vec<String>, choices: Vec<Choice>, session: &Session) -> EndCard {
+pub(super) fn card(
+    headline: String,
+    text: Vec<String>,
+    choices: Vec<Choice>,
+    session: &Session,
+) -> EndCard {
     EndCard {
         headline,
         text,
@@ -98,12 +102,9 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>, session: &Ses
 fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
     let gauge = session.insight().gauges.first()?;
     let closing = session.closing_caption().map(str::to_owned);
-    let choices = session.untried_suggestions().map(|suggestion| Choice {
-        title: suggestion.say.clone(),
-        detail: suggestion.settings(),
-        evidence: None,
-        step: Step::Try(Box::new(Fix::suggested(suggestion))),
-    });
+    let choices = session
+        .untried_suggestions()
+        .map(|it| Choice::suggested(it, session));
     Some(card(
         format!("{}: {}", gauge.label(), gauge.shown()),
         Vec::from_iter(closing.or_else(|| lesson_outcome(session, theme))),
@@ -118,7 +119,7 @@ fn of_diagnosis(session: &Session) -> EndCard {
     text.extend(assessment.fixes.is_empty().then_some(assessment.advice));
     text.retain(|paragraph| !paragraph.is_empty());
     let fixes = assessment.fixes.into_iter().take(FIXES_MAX);
-    let choices = fixes.map(|Proposal { fix, evidence }| Choice {
+    let choices = fixes.map(|Proposal { fix, evidence, .. }| Choice {
         title: format!("Try {}", fix.label()),
         detail: String::new(),
         evidence: Some(evidence),

@@ -44,6 +44,21 @@ pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
     }
 }
 
+/// Shows the unanswered question again once the prompt has closed.
+pub(super) fn settle(run: &mut Run) {
+    let model = &run.model;
+    let is_asked = model
+        .lesson()
+        .is_some_and(|it| it.phase == Phase::Predicting);
+    if is_asked && model.layer == Layer::None && model.view().front_end.is_none() {
+        let notice = model.notice.clone();
+        run.send(LessonMsg::Briefing);
+        if let Some(notice) = notice {
+            run.notify(notice);
+        }
+    }
+}
+
 /// Plays the unchanged run, to see which of the choices came true.
 pub(super) fn judge(run: &Run) -> Option<Message> {
     let (scenario, challenge) = match run.model.lesson()?.entry().open(Paint::Plain) {

@@ -4,14 +4,17 @@
 use super::{Run, chart, what_if};
 use crate::insight::events::row::Event;
 use crate::insight::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
-use crate::insight::names;
-use crate::insight::why::Link;
 use crate::insight::why::row::{About, explain};
+use crate::insight::why::{Chain, Link, Question};
+use crate::insight::{names, triage};
 use crate::sim::ids::ProducerIndex;
-use crate::tui::panel::{events, producers};
+use crate::tui::panel::partitions::key_map;
+use crate::tui::panel::{events, producers, wait};
 use crate::tui::state::model::Sheet;
+use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::cycle;
 use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::view::View;
 use crate::tui::state::view::selection::RowKey;
 
 impl Run {
@@ -49,6 +52,31 @@ impl Run {
         let scene = self.scene();
         let text = events::find(&scene, key)?.full_text(scene.config());
         Some(PanesMsg::Sheet("Event".to_owned(), Sheet::Hint(text)))
+    }
+
+    /// The chains that explain the focused pane, beginning with what it shows.
+    pub(super) fn explain_pane(&mut self, question: Question) -> Vec<Chain> {
+        let scene = self.scene();
+        let mut chains =
+            triage::explain(question, self.session.simulation(), self.session.insight());
+        let link = |text| Link { at: None, text };
+        match self.model.focus {
+            Pane::Partitions if chains.is_empty() => {
+                chains.extend(key_map::finding(&scene).map(|text| vec![link(text)]));
+            }
+            Pane::Wait if scene.pane_view(Pane::Wait) == View::Standard => {
+                match (wait::Reading::of(&scene), chains.first_mut()) {
+                    (Some(reading), Some(cause)) if reading.is_blocked => {
+                        cause.insert(0, link(reading.text));
+                    }
+                    (Some(reading), _) => chains.insert(0, vec![link(reading.text)]),
+                    (None, _) => {}
+                }
+            }
+            _ => {}
+        }
+        what_if::offer(self, &chains, question.producer());
+        chains
     }
 
     /// Opens the explanation of the selected row; `None` if there is no such row.

@@ -1,13 +1,10 @@
 //! Executes a line that was typed at the dashboard's prompt or in plain mode. `command::prompt`
 //! parses it; the words of the front end run here, and everything else in the session's shell.
 
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::runbook::Outcome;
-use super::{
-    Patience, Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if,
-};
+use super::{Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if};
 use crate::command::CommandProblem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
@@ -16,7 +13,6 @@ use crate::command::screen::Moment;
 use crate::logs;
 use crate::scenario::library;
 use crate::secrets::Syntax;
-use crate::session::Session;
 use crate::shell::input::is_plain_logs;
 use crate::sim::config::Peer;
 use crate::tui::state::lesson::Phase;
@@ -109,7 +105,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         Line::Briefing => Msg::OpenBriefing,
         Line::Help(search) => Msg::HelpOn(search),
         Line::Goto(time) => seek_target(run, Target::Moment(time)),
-        Line::Save(file) => save(&run.session, file.as_deref()),
+        Line::Save(file) => return super::save::request(run, file),
         Line::Fork => fork::split(run),
         Line::Drop(branch) => fork::drop_branch(run, branch),
         Line::Config(search) => Msg::Answered(open_controls(run, search)),
@@ -124,7 +120,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         }
         // Run a long wait as a seek, to show progress. Not in the console, which it would pause.
         Line::Session(SessionCommand::Wait(span))
-            if run.patience == Patience::Frame
+            if run.is_interactive()
                 && !run.model.is_at_console()
                 && !run.session.is_on_call()
                 && run.session.replay_time(span) > WAIT_AT_ONCE =>
@@ -210,16 +206,4 @@ fn run_in_shell(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
         }
         (result, _) => result,
     }
-}
-
-/// Writes the run as a scenario.
-pub(super) fn save(session: &Session, file: Option<&Path>) -> Msg {
-    let saved = session.save(file);
-    let confirmation =
-        |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
-    Msg::Answered(
-        saved
-            .map(confirmation)
-            .map_err(|error| Trouble::new(error.to_string())),
-    )
 }

@@ -1,8 +1,9 @@
-//! The dashboard's key that skips the quiet time before a scenario's next caption.
+//! Skips quiet time on the dashboard: before the first data, and before the next caption.
 
 use super::{Run, chart, move_session, seek_to};
 use crate::session::Session;
 use crate::session::until::Stride;
+use crate::sim::time::SimTime;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::seek::{self, Target};
 
@@ -34,4 +35,26 @@ pub(super) fn to_next_caption(run: &mut Run) -> Msg {
     });
     chart::backfill(run, chart::REPLAY_TIME_SEEKING);
     Msg::Advanced(movement)
+}
+
+impl Run {
+    /// Whether the panes have rates to show, or the run is too quiet to wait for them.
+    pub(crate) fn has_data(&self) -> bool {
+        const SAMPLES_MIN: u64 = 3;
+        const QUIET_SHARE: u64 = 10;
+        let session = &self.session;
+        let simulation = session.simulation();
+        let has_sent = |it| simulation.producer_totals(it).records_sent > 0;
+        let is_sampled =
+            SimTime::ZERO + simulation.config().sample.times(SAMPLES_MIN) <= session.now();
+        (is_sampled && simulation.exact_producers().any(has_sent))
+            || session.end().as_nanos() / QUIET_SHARE <= session.now().as_nanos()
+    }
+
+    /// Advances until [`Run::has_data`], but not past the horizon.
+    pub(crate) fn go_to_data(&mut self) {
+        while !self.has_data() && self.session.now() < self.horizon && !self.session.is_over() {
+            self.go_to(super::next_step(self.session.now()).min(self.horizon));
+        }
+    }
 }

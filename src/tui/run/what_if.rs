@@ -91,7 +91,12 @@ pub(super) fn try_whole(run: &mut Run, fix: &Fix) -> Result<Msg, Trouble> {
     )
 }
 
-fn try_fix(run: &mut Run, fix: &Fix, base: Base, replay: Replay) -> Result<Msg, Trouble> {
+pub(super) fn try_fix(
+    run: &mut Run,
+    fix: &Fix,
+    base: Base,
+    replay: Replay,
+) -> Result<Msg, Trouble> {
     let before = base_of(run, base)?;
     let session = before.what_if_fixed(fix).map_err(Trouble::of)?;
     if session.is_aligned_with(before) {

@@ -1,6 +1,8 @@
 //! The state of the dashboard's end card, which says how a run ended and offers changes to try as
 //! what-ifs.
 
+use crate::scenario::lesson::Suggestion;
+use crate::session::Session;
 use crate::session::fix::Fix;
 use crate::sim::time::SimTime;
 
@@ -38,6 +40,18 @@ pub(crate) struct Choice {
     /// Shown while the choice is selected: the effects that a replay has measured.
     pub(crate) evidence: Option<String>,
     pub(crate) step: Step,
+}
+
+impl Choice {
+    pub(crate) fn suggested(suggestion: &Suggestion, session: &Session) -> Self {
+        let fix = Fix::suggested(suggestion, session.loaded());
+        Self {
+            title: suggestion.say.clone(),
+            detail: fix.settings(),
+            evidence: None,
+            step: Step::Try(Box::new(fix)),
+        }
+    }
 }
 
 /// What Enter does on a choice.

@@ -84,6 +84,14 @@ impl Speed {
         }
     }
 
+    /// The speed of this [`Speed::name`].
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        (SLOWEST..=FASTEST)
+            .map(Self::Power)
+            .chain([Self::Max])
+            .find(|it| it.name() == name)
+    }
+
     /// The display name: `1/4`, `1`, `64`, `max`.
     pub fn name(self) -> String {
         match self {

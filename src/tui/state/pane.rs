@@ -39,6 +39,9 @@ impl Pane {
         .first_chunk()
         .expect("PANES is the variant count");
 
+    /// The four panes that kdrill is about.
+    pub(crate) const MAIN: [Self; 4] = [Self::Fill, Self::Wait, Self::Partitions, Self::Markers];
+
     /// The pane's index in [`Self::ALL`].
     pub const fn index(self) -> usize {
         self as usize

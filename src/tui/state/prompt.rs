@@ -97,7 +97,8 @@ impl Prompt {
         &self.earlier
     }
 
-    fn whole(&self) -> String {
+    /// All lines of this input.
+    pub(crate) fn whole(&self) -> String {
         [&self.earlier[..], &[self.line.text()]].concat().join("\n")
     }
 
@@ -174,6 +175,11 @@ impl Prompt {
             0 => self.draft.clone(),
             back => self.history[self.history.len() - back].clone(),
         };
+        self.set(&text);
+    }
+
+    /// Replaces all lines of this input.
+    pub(crate) fn set(&mut self, text: &str) {
         self.earlier = text.split('\n').map(str::to_owned).collect();
         self.reopen_line();
         self.offer = None;

@@ -118,6 +118,7 @@ impl Settings {
             hides_captions: self.view.hides_captions,
             front_end: self.view.front_end,
             opens_end_card: self.view.opens_end_card,
+            is_attended: self.view.is_attended,
             ..ViewState::default()
         };
     }

@@ -1,26 +1,42 @@
-//! The dashboard's first-run tour: five captions about its keys, which hold for any layout.
+//! The dashboard's first-run tour: it focuses each of the four main panes, and names the main keys.
 
 use crate::tui::keys::bindings::NAMED_INPUTS;
 use crate::tui::state::model::{Model, Notice};
-use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::{Life, Msg};
+use crate::tui::state::pace::{Motion, Pace};
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::{BeforeTour, TimeSource};
 
 /// A name of [`NAMED_INPUTS`] in braces stands for its key. Each caption fits two lines of 80
 /// columns.
 const CAPTIONS: [&str; 5] = [
-    "This is Kafka in simulated time. {next-caption} skips to the next caption, {pause} pauses or \
-     resumes, and {slower} and {faster} change the speed.",
-    "A digit or {focus-next} focuses a pane, and {expand} expands it. {why} explains the state of \
-     the focused pane.",
-    "`1` shows a producer's buffer, `2` its waits, and `3` the partitions. {preset-producer} to \
-     {preset-rehearsal} choose other sets of panes.",
-    "{actions} injects faults, {controls} replays the run with other settings, and {command} takes \
-     commands and Kafka's tools.",
-    "When a lesson ends, a card offers fixes, and `Enter` tries one. {help} lists the main keys, \
-     and {settings} opens the settings.",
+    "Pane `1` is the accumulator: batches wait in the producer's buffer until a broker \
+     acknowledges them. {expand} expands a pane.",
+    "Pane `2` has bufferpool-wait-ratio: the share of time that send() waits for a full buffer. \
+     {why} explains the state of a pane.",
+    "Pane `3` is the load of each partition, where a hot key stands out. {actions} injects \
+     faults, and {controls} tries other settings.",
+    "Pane `4` has the markers that commit or abort transactions, if there are any. {command} \
+     takes commands and Kafka's tools.",
+    "{pause} pauses, {next-caption} skips ahead and {start} rewinds. When a lesson ends, a card \
+     offers fixes, and {help} lists the main keys.",
 ];
 
-/// Shows the first caption.
+/// Shows the first caption. For a person, time stands still until the tour ends.
 pub(super) fn begin(model: &mut Model) {
+    let before = BeforeTour {
+        focus: model.focus,
+        shared: model.shared,
+        was_running: model.view().is_attended
+            && model.view().time == TimeSource::Pace
+            && model.pace.motion == Motion::Running,
+    };
+    if model.tour.is_none() {
+        model.view_mut().before_tour = Some(before);
+        if before.was_running {
+            model.pace.motion = Motion::Paused;
+        }
+    }
     show(model, 0);
 }
 
@@ -33,7 +49,16 @@ pub(super) fn show_next(model: &mut Model) {
 
 /// Ends the tour.
 pub(super) fn end(model: &mut Model) {
+    restore_focus(model);
     model.tour = None;
+    let was_running = model
+        .view_mut()
+        .before_tour
+        .take()
+        .is_some_and(|it| it.was_running);
+    if was_running && model.pace.motion == Motion::Paused && model.life == Life::Going {
+        model.pace = Pace::new(Motion::Running, model.pace.speed);
+    }
     let key = model.settings.keymap.label_of(Msg::Tour);
     model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
 }
@@ -55,9 +80,25 @@ pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
 }
 
 fn show(model: &mut Model, index: usize) {
-    if index < CAPTIONS.len() {
-        model.tour = Some(index);
-    } else {
-        end(model);
+    if index == CAPTIONS.len() {
+        return end(model);
+    }
+    match Pane::MAIN.get(index) {
+        Some(&pane) => model.focus_on(pane),
+        None => restore_focus(model),
+    }
+    model.tour = Some(index);
+}
+
+/// Takes the focus off the pane that the tour points at, unless the user has moved it.
+fn restore_focus(model: &mut Model) {
+    let pointed = model.tour.and_then(|index| Pane::MAIN.get(index));
+    if let Some(before) = model
+        .view()
+        .before_tour
+        .filter(|_| pointed == Some(&model.focus))
+    {
+        model.focus_on(before.focus);
+        model.shared = before.shared;
     }
 }

@@ -5,9 +5,12 @@ pub(crate) mod action;
 pub(crate) mod named;
 pub(crate) mod selection;
 
+use std::path::{Path, PathBuf};
+
 use crate::command::pipe::Grep;
 use crate::command::prompt::Mode;
 use crate::insight::metrics::MetricId;
+use crate::os::output::has_extension;
 use crate::rehearsal::Review;
 use crate::session::replay::offers::Offer;
 use crate::sim::config::Peer;
@@ -99,12 +102,44 @@ pub(crate) struct ViewState {
     pub(crate) end_card: CardState,
     /// Whether the end card opens by itself. Scripts and library users get it only on request.
     pub(crate) opens_end_card: bool,
+    /// Whether a person operates the dashboard, now or in a saved session that is being rendered.
+    /// The tour then holds time, and the front end writes the files.
+    pub(crate) is_attended: bool,
+    /// Set until the front end has answered it.
+    pub(crate) save: Option<SaveRequest>,
+    /// What the end of the tour restores.
+    pub(crate) before_tour: Option<BeforeTour>,
     /// The library scenario that the user has chosen on the end card.
     pub(crate) next_scenario: Option<String>,
     pub(crate) time: TimeSource,
     pub(crate) files: Files,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct SaveRequest {
+    /// `None` generates the name of a scenario file.
+    pub(crate) file: Option<PathBuf>,
+}
+
+impl SaveRequest {
+    /// The file, if its extension is that of a recording or a key script.
+    pub(crate) fn demo(&self) -> Option<&Path> {
+        let file = self.file.as_deref()?;
+        ["cast", "gif", "keys"]
+            .iter()
+            .any(|it| has_extension(file, it))
+            .then_some(file)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct BeforeTour {
+    pub(crate) focus: Pane,
+    pub(crate) shared: Pane,
+    /// Whether the tour has paused the run, and the user has not resumed it since.
+    pub(crate) was_running: bool,
 }
 
 /// One step of the log view away from the offsets that it chooses by itself.

@@ -6,7 +6,6 @@ use crate::app::recording::Request;
 use crate::app::recording::journal::Journal;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::result_note::ResultNote;
-use crate::scenario::Loaded;
 use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::tui::state::model::{Layer, Origin, Sheet};
@@ -22,7 +21,8 @@ const TYPED_BYTES_MAX: usize = 100;
 impl Director {
     /// `session` is at its first page, and `journal` has the lines of the attempt.
     pub(in crate::app::recording) fn on_call(
-        (scenario, mut session, journal): (Loaded, Session, Journal),
+        mut session: Session,
+        journal: Journal,
         request: &Request,
     ) -> Self {
         for (_, line) in &journal {
@@ -40,7 +40,7 @@ impl Director {
         .briefed();
         run.open_console();
         run.patience = Patience::Whole;
-        let mut director = Self::of(run, scenario, journal, request);
+        let mut director = Self::of(run, journal, request);
         director.style = Style::Attempt;
         director
             .aside

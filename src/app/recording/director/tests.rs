@@ -1,7 +1,9 @@
 //! Tests of the frames, markers and script timing of `kdrill record`, using a terminal emulator.
 
+use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 
+use super::frames::Take;
 use super::*;
 use crate::app::recording::{Asciicast, Script};
 use crate::app::rehearse::ClusterOptions;
@@ -34,7 +36,19 @@ fn request(script: &str) -> Request {
 fn director(request: &Request) -> Director {
     let (scenario, journal) =
         crate::app::recording::load(request, &ClusterOptions::default()).unwrap();
-    Director::new(scenario, journal, request, &AtomicBool::new(false))
+    Director::new(
+        Session::open(scenario, crate::session::Memory::Snapshots),
+        journal,
+        request,
+        &AtomicBool::new(false),
+    )
+}
+
+impl Director {
+    fn shoot(&mut self, at_micros: u64) -> Take {
+        self.advance(at_micros);
+        self.take()
+    }
 }
 
 /// All frames of a recording, at five per second.
@@ -51,7 +65,7 @@ fn takes(director: &mut Director) -> Vec<Take> {
 
 fn markers(request: &Request) -> Vec<String> {
     let takes = takes(&mut director(request));
-    takes.into_iter().flat_map(|take| take.markers).collect()
+    takes.into_iter().filter_map(|take| take.marker).collect()
 }
 
 fn color(color: Color) -> vt100::Color {
@@ -106,7 +120,7 @@ fn a_broker_kill_becomes_a_marker() {
 fn a_caption_is_a_marker() {
     let mut request = request("");
     request.overrides.set = vec!["narration=[{say='Earlier'}, {say='Now', at='9s'}]".to_owned()];
-    assert_eq!(markers(&request)[0], "Now");
+    assert_eq!(markers(&request), ["Earlier", "Now"]);
 }
 
 #[test]

@@ -210,6 +210,7 @@ bindings! {
     Settings Always [key(KeyCode::Enter)] "Enter" Msg::Accept,
         "save this setting to the configuration file", "save";
     Settings Always [key(KeyCode::Esc), char('S')] "Esc" Msg::Close, "close", "close";
+    Settings Always [char(':')] ":" Msg::OpenPrompt, "", "";
     Prompt Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "run the command", "run";
     Prompt Always [key(KeyCode::Tab)] "Tab" Msg::Complete, "complete the word; repeat for the next match",
         "complete";
@@ -253,12 +254,13 @@ bindings! {
     Text Explained [char('e')] "e" Action::OfferE, "", "";
     Text Always [char('/')] "/" Msg::OpenFilter, "search: show only matching lines", "search";
     Text Always [char('y')] "y" Msg::Copy, "copy the text to the clipboard", "copy";
-    Text Printed [char(':')] ":" Msg::OpenPrompt, "from tool output: enter another command", "command";
+    Text Always [char(':')] ":" Msg::OpenPrompt, "close, and open the command prompt", "command";
     Text Always [key(KeyCode::Esc), char('?'), char('i'), char('w'), key(KeyCode::Enter)] "Esc" Msg::Close,
         "close", "close";
     Leave Always [key(KeyCode::Enter), char('y')] "Enter" Msg::Accept,
         "leave this run and return to the scenario picker", "leave this run";
     Leave Always [key(KeyCode::Esc), char('n')] "Esc" Msg::Close, "stay", "stay";
+    Leave Always [char(':')] ":" Msg::OpenPrompt, "", "";
     Picker Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "run the scenario", "run";
     Picker Always [key(KeyCode::Up), ctrl('p')] "Up" Msg::Scroll(Scroll::Up), "up", "";
     Picker Always [key(KeyCode::Down), ctrl('n')] "Down" Msg::Scroll(Scroll::Down), "down", "select" as "Up Down";

@@ -51,7 +51,7 @@ pub(super) fn draw_absent(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
     };
     let theme = scene.theme();
     let mut line = Line::from(" ");
-    for pane in &Pane::ALL[..Pane::Cluster.index()] {
+    for pane in &Pane::MAIN {
         if !slots.iter().any(|slot| slot.panes.contains(pane)) {
             line.push_span(Span::styled(
                 pane.digit().to_string(),

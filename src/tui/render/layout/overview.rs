@@ -16,6 +16,8 @@ const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
 /// The lines for notes below the brokers or the consumers.
 const NOTE_LINES: u16 = 3;
+/// The least lines for which a hidden pane is added.
+const FILLER_LINES: u16 = 5;
 /// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
 
@@ -35,6 +37,10 @@ pub(crate) struct Usage {
     pub(crate) load_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,
+    /// The number of metrics in pane 2, if it is a chart.
+    pub(crate) charts: u16,
+    /// Whether the run has had no error, and has no command.
+    pub(crate) is_uneventful: bool,
 }
 
 /// The most serious thing that the activity pane has had to show.
@@ -56,6 +62,8 @@ impl Default for Usage {
             log_lines: 0,
             load_lines: 0,
             compared: 0,
+            charts: 0,
+            is_uneventful: false,
         }
     }
 }
@@ -79,37 +87,58 @@ fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
     (vec![left.alone(), right], percent)
 }
 
-/// The slots of a scenario's own rows. A focused pane that they lack gets a row in the order of its
-/// digit, and the last rows give way if there is no room for all.
+/// The slots of a scenario's own rows, and of the main panes that fit in their spare lines. A
+/// focused pane that they lack gets a row in the order of its digit, and the last rows give way if
+/// there is no room for all.
 pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<Slot> {
     /// The least height of a row, with its border.
     const ROW_MIN: u16 = 5;
+    // The scenario has chosen these panes, so none of them counts as idle.
+    let demand = Demand {
+        wants,
+        usage: Usage {
+            are_buffers_idle: false,
+            ..usage
+        },
+        is_chosen: true,
+    };
+    let mut added = demand.fillers(body, rows);
     let mut rows = rows.to_vec();
-    if !rows.iter().flatten().any(|it| *it == usage.focus) {
+    if !rows
+        .iter()
+        .chain(&added)
+        .flatten()
+        .any(|it| *it == usage.focus)
+    {
         let index = rows.iter().take_while(|it| it[0] < usage.focus).count();
         rows.insert(index, vec![usage.focus]);
+        added = demand.fillers(body, &rows);
     }
     while rows.len() > usize::from((body.height / ROW_MIN).max(1))
         && let Some(last) = rows.iter().rposition(|it| !it.contains(&usage.focus))
     {
         rows.remove(last);
     }
-    let band = |row: &Vec<Pane>| match row[..] {
-        [left, right] => pair(left, right.alone(), left_percent(left, right, body.width)),
+    let index = rows.iter().rposition(|it| it[0] <= Cluster).unwrap_or(0) + 1;
+    let mut bands: Vec<_> = rows.iter().map(|row| band(row, body.width)).collect();
+    let mut claims: Vec<_> = bands.iter().map(|it| demand.band_claim(it, body)).collect();
+    bands.splice(index..index, added.iter().map(|row| band(row, body.width)));
+    let share = demand.spare(body, &rows) / added.len().max(1) as u16;
+    // The weight of 0 serves the scenario's own rows first.
+    let filler = Claim {
+        weight: 0,
+        lines: share.saturating_sub(1).min(2 * FILLER_LINES),
+        stretch: 0,
+    };
+    claims.splice(index..index, vec![filler; added.len()]);
+    stack(body, &bands, &claims)
+}
+
+fn band(row: &[Pane], width: u16) -> Band {
+    match *row {
+        [left, right] => pair(left, right.alone(), left_percent(left, right, width)),
         _ => alone(row[0]),
-    };
-    let bands: Vec<_> = rows.iter().map(band).collect();
-    // The scenario has chosen these panes, so none of them counts as idle.
-    let usage = Usage {
-        are_buffers_idle: false,
-        ..usage
-    };
-    let demand = Demand {
-        wants,
-        usage,
-        is_chosen: true,
-    };
-    demand.stack(body, &bands)
+    }
 }
 
 /// The share of a row for its left pane. The ledger and the wait ratio need the least width.
@@ -179,10 +208,13 @@ impl Demand {
         let (weight, lines, stretch) = match pane {
             Markers if self.is_chosen && self.usage.log_lines > 0 => (20, self.usage.log_lines, 3),
             Markers if self.is_chosen && wants.lanes > 0 => (20, wants.lanes, 3),
-            Partitions if self.is_chosen => (20, self.usage.load_lines, 2),
+            Partitions if self.is_chosen => (20, self.usage.load_lines.saturating_add(1), 2),
             Cluster if self.is_chosen => (14, machines.saturating_add(NOTE_LINES), 2),
             Ledger if self.is_chosen && self.usage.compared > 0 => (14, self.usage.compared + 2, 0),
             Ledger if self.is_chosen && width < 72 => (7, 6, 0),
+            Ledger if self.is_chosen => (7, 2, 0),
+            Warnings if self.is_chosen && self.usage.is_uneventful => (5, 3, 0),
+            Warnings if self.is_chosen => (5, if width < WIDTH_FULL { 8 } else { 6 }, 1),
             Fill if is_idle && wants.lanes > 0 => (3, queues.min(5), 0),
             Fill if is_idle => (7, queues.clamp(5, 14), 1),
             Fill => (11, 11, 3),
@@ -212,54 +244,62 @@ impl Demand {
         }
     }
 
-    /// Stacks bands, each as high as its panes ask for, as far as there are lines.
-    fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
-        let claim_of = |(slots, percent): &Band| {
-            let panes = slots
-                .iter()
-                .map(|it| shown(it, self.usage.focus, self.usage.shared));
-            let claims = panes
-                .zip(columns(area, *percent))
-                .map(|(pane, outline)| self.claim(pane, outline.width));
-            claims.fold(
-                Claim {
-                    weight: 1,
-                    lines: 1,
-                    stretch: 0,
-                },
-                |a, b| Claim {
-                    weight: a.weight.max(b.weight),
-                    lines: a.lines.max(b.lines),
-                    stretch: a.stretch.max(b.stretch),
-                },
-            )
-        };
-        let claims: Vec<_> = bands.iter().map(claim_of).collect();
-        let mut heights = vec![1_u16; bands.len()];
-        for _ in 0..area.height.saturating_sub(2 * bands.len() as u16 + 1) {
-            let neediest = |weight: &dyn Fn(usize) -> u16| {
-                let growable = (0..bands.len()).filter(|&it| weight(it) > 0);
-                growable.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
+    /// The lines that `rows` would leave empty.
+    fn spare(self, body: Rect, rows: &[Vec<Pane>]) -> u16 {
+        /// A pane's second picture, such as the log below the lanes, and one row of charts.
+        const OFFSETS: u16 = 13;
+        const CHART: u16 = 7;
+        let mut spare = body.height.saturating_sub(1);
+        let mut extras = 0;
+        for row in rows {
+            let lines = self.band_claim(&band(row, body.width), body).lines;
+            spare = spare.saturating_sub(lines.saturating_add(1));
+            extras += match row[0] {
+                Markers if self.usage.log_lines > 0 => CHART,
+                Markers if self.wants.lanes > 0 => OFFSETS,
+                Wait => (self.usage.charts.div_ceil(2).min(2) * CHART).saturating_sub(lines),
+                _ => 0,
             };
-            let short =
-                neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));
-            let next = short.or_else(|| neediest(&|it| claims[it].stretch));
-            heights[next.unwrap_or(0)] += 1;
         }
-        let mut rest = area;
-        let mut slots = Vec::new();
-        for ((panes, percent), height) in bands.iter().zip(heights) {
-            let [band, below] = rows(rest, height + 2);
-            rest = below;
-            let outlines = columns(band, *percent);
-            slots.extend(
-                outlines
-                    .into_iter()
-                    .zip(panes)
-                    .map(|(it, panes)| one(it, panes)),
-            );
-        }
-        slots
+        spare.saturating_sub(extras)
+    }
+
+    /// The rows of the hidden main panes that fit in the lines which `rows` would leave empty.
+    fn fillers(self, body: Rect, rows: &[Vec<Pane>]) -> Vec<Vec<Pane>> {
+        let is_hidden = |pane: &Pane| !rows.iter().flatten().any(|it| it == pane);
+        let mut hidden: Vec<Vec<_>> = [&[Fill, Wait][..], &[Partitions], &[Markers]]
+            .iter()
+            .map(|panes| panes.iter().copied().filter(is_hidden).collect())
+            .collect();
+        hidden.retain(|row| !row.is_empty() && body.width >= WIDTH_FULL);
+        hidden.truncate((self.spare(body, rows) / (FILLER_LINES + 1)).into());
+        hidden
+    }
+
+    fn band_claim(self, (slots, percent): &Band, area: Rect) -> Claim {
+        let panes = slots
+            .iter()
+            .map(|it| shown(it, self.usage.focus, self.usage.shared));
+        let claims = panes
+            .zip(columns(area, *percent))
+            .map(|(pane, outline)| self.claim(pane, outline.width));
+        claims.fold(
+            Claim {
+                weight: 1,
+                lines: 1,
+                stretch: 0,
+            },
+            |a, b| Claim {
+                weight: a.weight.max(b.weight),
+                lines: a.lines.max(b.lines),
+                stretch: a.stretch.max(b.stretch),
+            },
+        )
+    }
+
+    fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
+        let claims: Vec<_> = bands.iter().map(|it| self.band_claim(it, area)).collect();
+        stack(area, bands, &claims)
     }
 
     /// Whether pane 4 has lanes or a log that need the whole width.
@@ -317,4 +357,34 @@ impl Demand {
             }
         }
     }
+}
+
+/// Stacks bands, each as high as its claim, as far as there are lines.
+fn stack(area: Rect, bands: &[Band], claims: &[Claim]) -> Vec<Slot> {
+    let mut heights = vec![1_u16; bands.len()];
+    for _ in 0..area.height.saturating_sub(2 * bands.len() as u16 + 1) {
+        let neediest = |weight: &dyn Fn(usize) -> u16| {
+            let growable = (0..bands.len()).filter(|&it| weight(it) > 0);
+            growable.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
+        };
+        let short = neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));
+        let next = short
+            .or_else(|| neediest(&|it| u16::from(heights[it] < claims[it].lines)))
+            .or_else(|| neediest(&|it| claims[it].stretch));
+        heights[next.unwrap_or(0)] += 1;
+    }
+    let mut rest = area;
+    let mut slots = Vec::new();
+    for ((panes, percent), height) in bands.iter().zip(heights) {
+        let [band, below] = rows(rest, height + 2);
+        rest = below;
+        let outlines = columns(band, *percent);
+        slots.extend(
+            outlines
+                .into_iter()
+                .zip(panes)
+                .map(|(it, panes)| one(it, panes)),
+        );
+    }
+    slots
 }

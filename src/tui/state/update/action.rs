@@ -74,7 +74,19 @@ fn open_row(model: &mut Model, session: &Session) -> Option<Task> {
         Some(key @ RowKey::Event(..)) => return Some(Task::OpenEvent(key)),
         Some(RowKey::Warning(index)) => {
             let warning = session.insight().warnings().all().get(index)?;
-            let text = format!("{}. Fix: {}", warning.text, session.advice_for(warning)?);
+            let mut text = format!("{}.", warning.text);
+            text.extend(session.advice_for(warning).map(|it| format!(" Fix: {it}")));
+            // One headline stands for all producers of a service.
+            let service = warning.service(session.simulation());
+            for other in session.insight().warnings().active() {
+                if other.name == warning.name
+                    && other.subject != warning.subject
+                    && service.is_some()
+                    && other.service(session.simulation()) == service
+                {
+                    text.extend(["\n\n", &other.text, "."]);
+                }
+            }
             model.open_titled("Warning".to_owned(), Sheet::Hint(text));
         }
         Some(_) => return forward(model, Msg::AskWhy),

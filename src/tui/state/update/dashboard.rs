@@ -25,6 +25,10 @@ pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Effect> {
     match msg {
         Msg::Quit => cancel_or_quit(model),
         Msg::Close => close(model),
+        Msg::OpenPrompt => {
+            open_prompt(model);
+            None
+        }
         Msg::TogglePause
         | Msg::Step
         | Msg::StepBack
@@ -136,6 +140,9 @@ fn close(model: &mut Model) -> Option<Effect> {
 fn set_pace(model: &mut Model, msg: &Msg) -> Option<Effect> {
     match msg {
         Msg::TogglePause => {
+            if let Some(before) = &mut model.view_mut().before_tour {
+                before.was_running = false;
+            }
             model.pace.motion = match model.pace.motion {
                 Motion::Running | Motion::Seeking(_) => Motion::Paused,
                 Motion::Paused => Motion::Running,
@@ -223,6 +230,18 @@ pub(super) fn pause(model: &mut Model) {
     model.pace.motion = Motion::Paused;
     model.pace.forget();
     model.seek = None;
+}
+
+/// The prompt replaces whatever is open. After a briefing, the rehearsal begins.
+fn open_prompt(model: &mut Model) {
+    if matches!(model.layer, Layer::Sheet(_)) {
+        close(model);
+    }
+    if let Some(console) = model.console_mut() {
+        console.resumes_prompt = false;
+    }
+    model.forget_copied_step();
+    model.layer = Layer::Prompt;
 }
 
 fn close_prompt(model: &mut Model) {

@@ -8,7 +8,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::tour;
-use crate::tui::state::view::{Files, TimeSource, View};
+use crate::tui::state::view::{Files, SaveRequest, TimeSource, View};
 use crate::tui::style::theme::Charset;
 
 pub(crate) enum FrontEndMsg {
@@ -19,6 +19,12 @@ pub(crate) enum FrontEndMsg {
     Caption(String),
     /// Replace the prompt, for example to bring the history of earlier runs.
     Prompt(Box<Prompt>),
+    /// Replace the input at the prompt.
+    Input(String),
+    /// A person operates the dashboard from now on.
+    Attend,
+    /// The file that the front end is to write; `None` once it has.
+    Save(Option<SaveRequest>),
     /// The credentials that the prompt must mask.
     Secrets(Secrets),
     /// The descriptions beside the words that the prompt offers.
@@ -47,6 +53,9 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Notice(notice) => model.notice = Some(notice),
         FrontEndMsg::Caption(text) => model.caption = Some(text),
         FrontEndMsg::Prompt(prompt) => model.prompt = *prompt,
+        FrontEndMsg::Input(text) => model.prompt.set(&text),
+        FrontEndMsg::Attend => model.view_mut().is_attended = true,
+        FrontEndMsg::Save(request) => model.view_mut().save = request,
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
         FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,
         FrontEndMsg::Files(files) => model.view_mut().files = files,

@@ -16,10 +16,11 @@ use crate::tui::widget::timeline::Mark;
 /// Fractions of a cell, in which the width of a quiet bin is measured.
 const CELL: usize = 32;
 /// Each level of detail, with the least width of a quiet bin that it may leave.
-const DETAILS: [(Detail, usize); 4] = [
+const DETAILS: [(Detail, usize); 5] = [
     (Detail::Epochs, 10),
     (Detail::Words, 6),
     (Detail::Outcomes, 4),
+    (Detail::Aborts, 3),
     (Detail::Failures, 3),
 ];
 /// The joint with lines to the left, right and bottom.
@@ -31,6 +32,8 @@ struct Need {
     lane: usize,
     width: usize,
     at: SimTime,
+    /// Whether it starts after the words of all lanes, which would otherwise seem to follow it.
+    is_after_all: bool,
 }
 
 #[derive(Debug)]
@@ -54,7 +57,7 @@ impl Scale {
             event_times: Vec::new(),
         };
         for (detail, least) in DETAILS {
-            let mut needs = needs(strips, detail);
+            let mut needs = needs(strips, detail, bins);
             let layout = |quiet| layout(&needs, strips.len(), count, quiet);
             let widths: Vec<_> = (least..=CELL).collect();
             let fitting = widths.partition_point(|&quiet| layout(quiet).is_some());
@@ -127,7 +130,7 @@ impl Scale {
 }
 
 /// In the order of bins, and within each in time order.
-fn needs(strips: &[Strip], detail: Detail) -> Vec<Need> {
+fn needs(strips: &[Strip], detail: Detail, axis: Bins) -> Vec<Need> {
     let mut needs = Vec::new();
     for (lane, strip) in strips.iter().enumerate() {
         let events = strip.events(detail);
@@ -136,16 +139,29 @@ fn needs(strips: &[Strip], detail: Detail) -> Vec<Need> {
             let bin = events[0].bin;
             let at = events[0].at;
             let mut width = events.iter().map(|event| event.width(detail)).sum();
-            if let Some(next) = bins.peek().filter(|_| detail < Detail::Failures) {
+            if let Some(next) = bins.peek().filter(|_| detail < Detail::Aborts) {
                 width += strip.pause_width(bin, next[0].bin);
             }
+            let is_after_all = events.iter().any(|event| event.ends_process());
             needs.push(Need {
                 bin,
                 lane,
                 width,
                 at,
+                is_after_all,
             });
         }
+    }
+    // No word covers the present state.
+    let now = axis.window.column(axis.now, axis.count).map(usize::from);
+    if let Some(bin) = now.filter(|now| !needs.is_empty() && needs.iter().all(|it| it.bin < *now)) {
+        needs.push(Need {
+            bin,
+            lane: 0,
+            width: 1,
+            at: axis.now,
+            is_after_all: true,
+        });
     }
     needs.stable_sort_by_key(|need| (need.bin, need.at));
     needs
@@ -163,6 +179,9 @@ fn layout(mut needs: &[Need], lanes: usize, count: usize, quiet: usize) -> Optio
         x = here
             .iter()
             .fold(x, |x, need| (free[need.lane] * CELL).max(x));
+        if here.iter().any(|need| need.is_after_all) {
+            x = free.iter().fold(x, |x, end| (end * CELL).max(x));
+        }
         columns.push(x / CELL);
         for need in here {
             free[need.lane] = x / CELL + need.width;

@@ -49,7 +49,9 @@ pub(super) enum Detail {
     Words,
     /// All but `init`, `begin` and `error`.
     Outcomes,
-    /// Exits, timeouts and fencing. From here on, a bin shows only its most important event.
+    /// Aborts and failures. From here on, a bin shows only its most important event.
+    Aborts,
+    /// Exits, timeouts and fencing.
     Failures,
     Glyphs,
 }
@@ -92,11 +94,16 @@ impl Event {
         })
     }
 
+    pub(super) const fn ends_process(self) -> bool {
+        matches!(self.symbol, Symbol::Exit | Symbol::Crash)
+    }
+
     /// The cells that it is guaranteed, including the one after a word.
     pub(super) fn width(self, detail: Detail) -> usize {
         let is_spelled = match detail {
             Detail::Epochs | Detail::Words => true,
             Detail::Outcomes => self.symbol >= Symbol::Commit && self.symbol != Symbol::Error,
+            Detail::Aborts => self.symbol >= Symbol::Abort,
             Detail::Failures => self.symbol >= Symbol::Exit,
             Detail::Glyphs => false,
         };
@@ -208,7 +215,7 @@ impl Strip {
 
     /// The events that are drawn, in time order.
     pub(super) fn events(&self, detail: Detail) -> Vec<Event> {
-        if detail < Detail::Failures {
+        if detail < Detail::Aborts {
             return self.events.clone();
         }
         let bins = self.events.chunk_by(|a, b| a.bin == b.bin);
@@ -255,10 +262,18 @@ impl Strip {
             let before = cells.get(end..start).unwrap_or_default();
             push_background(&mut line, before, theme, legend);
             let next = placed.get(index + 1).map_or(width + 1, |next| next.0);
-            // Only a failure or a word with its own room may hide frequent events.
-            let hides_nothing = |length| {
-                let mut covered = cells.iter().skip(start).take(length);
-                covered.all(|&cell| cell <= Some(Symbol::Write))
+            // Only a failure or a word with its own room may hide frequent events or a blocked
+            // partition. Where commits have no room, one of them must not look more important than
+            // an abort.
+            let hides_nothing = |length: usize| {
+                let covered = &cells[start.min(width)..(start + length).min(width)];
+                let is_routine = event.symbol == Symbol::Commit;
+                !is_routine
+                    && covered.iter().all(|&cell| cell <= Some(Symbol::Write))
+                    && !covered
+                        .iter()
+                        .skip(1)
+                        .any(|&cell| cell == Some(Symbol::Blocked))
             };
             let may_hide = event.symbol >= Symbol::Exit || event.width(detail) > 1;
             let span = match event.word(detail) {

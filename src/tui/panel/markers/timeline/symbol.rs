@@ -53,7 +53,7 @@ impl Symbol {
             Self::Init => (either("○", ":"), "init", text.plain),
             Self::Commit => (glyphs.held, "commit", tone.good),
             Self::Error => (either("✗", "?"), "error", tone.bad),
-            Self::Abort => (glyphs.because, "abort", tone.warn),
+            Self::Abort => (either("■", "%"), "abort", tone.warn),
             Self::Exit => (either("┤", "|"), "exit", tone.bad),
             Self::Crash => (either("┫", "]"), "crash", tone.bad),
             Self::Timeout => ("@", "timeout", tone.bad),

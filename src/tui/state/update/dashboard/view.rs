@@ -42,10 +42,7 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
             let producers = model.producers.max(1);
             model.pin((model.producer + producers - 1) % producers);
         }
-        Msg::OpenPrompt => {
-            model.forget_copied_step();
-            model.layer = Layer::Prompt;
-        }
+
         Msg::OpenFilter => open_filter(model),
         Msg::Sort => {
             let pane = model.focus.index();

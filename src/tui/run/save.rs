@@ -1,0 +1,65 @@
+//! The dashboard's `save`. An attended run leaves the writing to its front end, so rendering a
+//! saved session writes no file again.
+
+use std::path::PathBuf;
+
+use super::Run;
+use crate::os::output::has_extension;
+use crate::tui::state::model::{Layer, Notice};
+use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::update::Message;
+use crate::tui::state::update::console::ConsoleMsg;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::view::SaveRequest;
+
+/// Formats that a user may expect of a demo. A scenario of such a name would mislead.
+const OTHER_MEDIA: [&str; 5] = ["png", "svg", "mp4", "webm", "webp"];
+
+pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Message {
+    let request = SaveRequest { file };
+    if run.model.view().is_attended {
+        return FrontEndMsg::Save(Some(request)).into();
+    }
+    Msg::Answered(run.save_scenario(&request)).into()
+}
+
+impl Run {
+    /// Writes the run as a scenario, and returns the confirmation.
+    pub(crate) fn save_scenario(&self, request: &SaveRequest) -> Result<String, Trouble> {
+        if request.demo().is_some() {
+            return Err(Trouble::with_hint(
+                "this session cannot be saved as a demo",
+                "that needs a person at the dashboard, and no real clients",
+            ));
+        }
+        let file = request.file.as_deref();
+        if let Some(format) = OTHER_MEDIA
+            .iter()
+            .find(|it| file.is_some_and(|file| has_extension(file, it)))
+        {
+            return Err(Trouble::with_hint(
+                &format!("`save` cannot write a .{format} file"),
+                "the supported extensions are toml, cast, gif and keys",
+            ));
+        }
+        match self.session.save(file) {
+            Ok(path) => Ok(format!(
+                "saved: replay with `kdrill run {}`",
+                path.display()
+            )),
+            Err(error) => Err(Trouble::new(error.to_string())),
+        }
+    }
+
+    /// Shows the result of a write that the front end has made.
+    pub(crate) fn answer(&mut self, result: Result<String, Trouble>) {
+        self.send(FrontEndMsg::Save(None));
+        if self.model.is_at_console() {
+            self.send(ConsoleMsg::Reply(Msg::Answered(result), None));
+        } else if self.model.layer == Layer::Prompt {
+            self.send(Msg::Answered(result));
+        } else {
+            self.notify(result.map_or_else(Notice::Failed, Notice::Done));
+        }
+    }
+}
