@@ -9,16 +9,15 @@ mod catalog;
 mod class;
 mod diagnosis;
 mod evidence;
-mod passage;
+
 mod phrases;
 mod platform;
 mod scan;
 mod search;
 
-use catalog::Rank;
-pub(crate) use diagnosis::{Diagnosis, Revealed, Suspect, Verdict};
+pub(crate) use diagnosis::{Basis, Diagnosis, Revealed, Suspect, Verdict};
 pub(crate) use evidence::Settings;
-pub(crate) use platform::{spell_for_client, spell_setting, unread_client};
+pub(crate) use platform::{ClientLibrary, spell_setting, unread_client};
 use scan::{Finding, findings};
 pub(crate) use search::{Symptom, has_words, symptoms};
 
@@ -32,27 +31,18 @@ pub(crate) struct Recognized {
     pub(crate) others: Vec<Symptom>,
 }
 
-/// Finds the errors in `text`, and up to `symptoms_max` of the symptoms that it describes.
+/// Finds the errors in `text`, or else up to `symptoms_max` of the symptoms that it describes.
 pub(crate) fn recognize(text: &str, symptoms_max: usize) -> Recognized {
     let mut found = findings(text);
-    let has_failure = found.iter().any(|it| it.error.rank < Rank::Wrapper);
-    let mut prose = text;
-    if let Some(first) = found.iter().map(|it| it.line).min() {
-        // An error's own wording is no symptom, so only a report's opening is searched.
-        let opening = text.lines().next().unwrap_or_default();
-        let sentence = opening.split(". ").next().unwrap_or_default();
-        let is_prose = first > 1 || findings(sentence).is_empty();
-        prose = if is_prose { sentence } else { "" };
-    }
-    let mut others = symptoms(prose);
-    others.retain(|it| !has_failure || it.entry.rank != Rank::Wrapper);
-    let is_sure =
-        !others.is_empty() && (!found.is_empty() || search::is_about_kafka(prose, &others));
-    let count = others.len().min(if is_sure { symptoms_max } else { 0 });
-    // A symptom says more than a notice, and less than any other error.
-    let at = found.partition_point(|it| it.error.rank < Rank::Notice);
-    let symptom = others[..count].first().filter(|_| at == 0).map(|it| it.id);
-    found.splice(at..at, others.drain(..count).map(|it| it.finding(text)));
+    let mut others = if found.is_empty() {
+        symptoms(text)
+    } else {
+        Vec::new()
+    };
+    let is_kafka = !others.is_empty() && search::is_about_kafka(text, &others);
+    let count = others.len().min(if is_kafka { symptoms_max } else { 0 });
+    let symptom = others[..count].first().map(|it| it.id);
+    found.extend(others.drain(..count).map(|it| it.finding(text)));
     if found.is_empty() && others.is_empty() && symptoms_max > 0 {
         found.extend(class::finding(text));
     }
@@ -63,9 +53,9 @@ pub(crate) fn recognize(text: &str, symptoms_max: usize) -> Recognized {
     }
 }
 
-/// The ids of all symptoms.
-pub(crate) fn symptom_ids() -> Vec<&'static str> {
-    catalog::symptoms().iter().map(|it| &*it.id).collect()
+/// The title of the symptom with this id.
+pub(crate) fn symptom_title(id: &str) -> Option<&'static str> {
+    Some(&catalog::symptoms().iter().find(|it| it.id == id)?.title)
 }
 
 /// The `kdrill` arguments of the scenarios that show these causes, most likely first.

@@ -14,6 +14,7 @@ pub mod continued;
 pub(crate) mod document;
 mod extend;
 mod fields;
+pub(crate) mod guesses;
 mod instant;
 mod key_tracking;
 pub(crate) mod lesson;
@@ -252,6 +253,8 @@ fn open_with(
     let document = Document(whole.table).with(&flags);
     Ok(Loaded {
         changes: whole.ancestry.changes(&document, &lowered.setup),
+        guesses: guesses::of(&document.0, &sources),
+        routine_notes: notes.iter().map(|it| it.is_routine).collect(),
         document: Arc::new(document),
         snapshot: sources.snapshot.clone(),
         optional_history: lowered.optional_history,

@@ -139,7 +139,6 @@ impl Server {
             session.set_timeline_start(TimelineStart::OnRequest);
         }
         self.shared.traffic = Some(Traffic::new(trigger));
-        self.shared.deleted.by_topic.get_or_insert_default();
     }
 
     /// What has been recorded since [`Server::observe`].

@@ -80,6 +80,12 @@ def python(_kdrill: Path, name: str) -> list[str]:
     return [str(folder / "bin/python"), str(HERE / "apps.py"), name]
 
 
+def example(kdrill: Path, name: str) -> list[str]:
+    """A script of the manual."""
+    interpreter = python(kdrill, name)[0]
+    return [interpreter, str(HERE.parent.parent / "docs/serve-example" / name)]
+
+
 def go(_kdrill: Path, name: str) -> list[str]:
     build = ["go", "build", "-buildvcs=false", "-o", "apps", "."]
     folder = install("go", lambda folder: subprocess.check_call(build, cwd=folder))
@@ -118,6 +124,7 @@ APPLICATIONS = {
     "go-emails": Application(
         go, "emails", "leader-pause too-few-replicas long-outage", "application-resend"
     ),
+    "service": Application(example, "load.py"),
     "spring": Application(java, "Shipments"),
     "streams": Application(java, "OrderCounts"),
 }

@@ -102,7 +102,6 @@ impl ExplainOptions {
         let text = match self.format {
             Format::Text if explanation.recognized => {
                 escaped_lines(&text::explanation(&explanation, self.all))
-                    + &symptoms::others(&explanation.other_symptoms)
             }
             Format::Text => symptoms::not_recognized(&self.input, &explanation.other_symptoms),
             Format::Json => {

@@ -191,7 +191,7 @@ fn one(
         Ok(scenario) => scenario,
         Err(problems) => return Ok(unloadable(name, rendered(&problems))),
     };
-    for note in &scenario.notes {
+    for note in scenario.run_notes() {
         print_error(&note.rendered);
     }
     let mut session = Session::open(scenario, Memory::ForwardsOnly);

@@ -17,6 +17,7 @@ use crate::import::cluster::{Cluster, Outcome};
 use crate::os::input::{self, FileKind};
 use crate::os::output::{Destination, folder_of};
 use crate::os::{Exit, print_error};
+use crate::scenario::guesses::MARK;
 use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
@@ -177,7 +178,7 @@ impl Writer {
 
     fn guess(&mut self, key: &str, value: impl Display, hint: &str) {
         self.line(format_args!(
-            "{:<39} # guessed: {hint}",
+            "{:<39} {MARK}: {hint}",
             format!("{key} = {value}")
         ));
     }
@@ -218,7 +219,8 @@ const HEAD: &str = r#"# What happens when the link from the application to one b
 # The first line is the question that this scenario answers. Change anything, then:
 #   kdrill check FILE    validate this file        kdrill FILE               dashboard
 #   kdrill schema        list all keys             kdrill FILE --headless    report
-# Values marked "guessed" came from none of your files. The timeline is an example.
+# Values marked "guessed" came from none of your files, and reports name them until you remove
+# the mark. The timeline is an example.
 
 [scenario]
 format = 1

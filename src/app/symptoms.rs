@@ -11,6 +11,10 @@ use crate::text::wrap::{labelled, wrapped};
 const COLUMNS: usize = 80;
 /// The most symptoms, causes or scenarios in a short list.
 const LISTED_MAX: usize = 3;
+/// The symptoms that producers most often have.
+const COMMON: &str = "missing-records nothing-arrives duplicates wrong-order split-key \
+    uneven-partitions cannot-connect failed-sends blocked-send high-latency low-throughput \
+    growing-memory";
 
 /// An error or symptom with the titles of its first causes.
 pub(super) fn summary(found: &Diagnosis) -> String {
@@ -27,25 +31,30 @@ pub(super) fn summary(found: &Diagnosis) -> String {
     text + "   `kdrill explain` with the same words gives all causes, checks and fixes.\n"
 }
 
-/// The symptoms that match besides the explained one.
-pub(super) fn others(symptoms: &[Symptom]) -> String {
-    commands(
-        "The text also fits these symptoms; --all explains them:",
-        symptoms,
-    )
-}
-
 /// What to try after nothing was recognized. `possible` match a text that may not be about Kafka.
 pub(super) fn suggestions(possible: &[Symptom]) -> String {
     if !possible.is_empty() {
-        return commands("If this is about Kafka, it may be:", possible);
+        let listed = possible
+            .iter()
+            .take(LISTED_MAX)
+            .map(|it| candidate(it.id, it.title, &it.matched));
+        return format!(
+            "\nIf this is about Kafka, it may be:\n{}",
+            listed.collect::<String>()
+        );
     }
-    let advice = format!(
-        "Give `kdrill explain` the whole stack trace with its `Caused by:` lines, the client's \
-         log, or one of these symptoms: {}.",
-        explain::symptom_ids().join(", ")
-    );
-    format!("\n{}\n", wrapped(&advice, COLUMNS).trim_end())
+    let mut text =
+        "\nGive `kdrill explain` the whole stack trace, the client's log, or a symptom:\n"
+            .to_owned();
+    for id in COMMON.split(' ') {
+        labelled(
+            &mut text,
+            &format!("  {id}"),
+            22..COLUMNS,
+            explain::symptom_title(id).unwrap_or_default(),
+        );
+    }
+    text
 }
 
 pub(super) fn not_recognized(arguments: &[String], possible: &[Symptom]) -> String {
@@ -72,17 +81,15 @@ pub(super) fn not_recognized(arguments: &[String], possible: &[Symptom]) -> Stri
     text + &suggestions(possible)
 }
 
-fn commands(heading: &str, symptoms: &[Symptom]) -> String {
-    let mut text = symptoms
-        .first()
-        .map_or_else(String::new, |_| format!("\n{heading}\n"));
-    for symptom in symptoms.iter().take(LISTED_MAX) {
-        let item = format!("{} (matched \"{}\")", symptom.title, symptom.matched);
-        labelled(&mut text, "", 2..COLUMNS, &item);
-        append(
-            &mut text,
-            format_args!("    $ kdrill explain {}\n", symptom.id),
-        );
-    }
+/// A problem that some words suggest, and the command that explains it.
+pub(super) fn candidate(id: &str, title: &str, matched: &str) -> String {
+    let mut text = String::new();
+    labelled(
+        &mut text,
+        "",
+        2..COLUMNS,
+        &format!("{title} (matched \"{matched}\")"),
+    );
+    text.extend(explain::symptom_title(id).map(|_| format!("    $ kdrill explain {id}\n")));
     text
 }

@@ -70,7 +70,7 @@ pub(super) fn browse(
         && !session.scenario().is_blind()
         && extras.lesson.is_none()
     {
-        for note in &session.scenario().notes {
+        for note in session.loaded().run_notes() {
             print_error(&note.rendered);
         }
     }

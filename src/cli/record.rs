@@ -88,8 +88,9 @@ pub(super) struct Record {
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,
-    /// After the problem, play its key moment again with a fix, and compare the runs; implies --auto.
-    /// CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first that helps.
+    /// After the problem, play its key moment again with a fix, and compare the runs; implies
+    /// --auto. CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first
+    /// that helps.
     #[arg(long, value_name = "CHANGE", num_args = 0..=1, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter", "script", "to"])]
     fix: Option<Vec<String>>,

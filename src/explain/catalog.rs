@@ -36,9 +36,9 @@ pub(super) struct Error {
     /// Whether a symptom's matches count half, because most reports could be described so.
     #[serde(default)]
     pub(super) vague: bool,
-    /// Whether any failure to deliver can look like this, so that every [`Cue`] applies.
+    /// Whether the message itself shows its only cause.
     #[serde(default)]
-    pub(super) unspecific: bool,
+    pub(super) decisive: bool,
     /// A pattern for the starts of words that suggest this class of problem. Its matches are shown,
     /// so it must not match arbitrary text.
     keywords: Option<String>,
@@ -61,6 +61,10 @@ pub(super) struct Error {
 }
 
 impl Error {
+    pub(super) const fn is_symptom(&self) -> bool {
+        !self.phrasings.is_empty()
+    }
+
     /// The different keywords that `text` has, in lower case.
     pub(super) fn keywords_in(&self, text: &str) -> Vec<String> {
         let Some(keywords) = &self.keywords else {
@@ -190,7 +194,9 @@ pub(super) struct Cause {
     pub(super) related: Option<String>,
     #[serde(default)]
     pub(super) rules: Vec<Rule>,
-    pub(super) cue: Option<Cue>,
+    /// A pattern for words of an error message that leave no other cause. They are quoted, so it
+    /// has no wildcards.
+    pub(super) proof: Option<String>,
 }
 
 impl Cause {
@@ -206,16 +212,6 @@ impl Cause {
         }
         self
     }
-}
-
-/// Words of a report that put a cause among the first of an unspecific error or symptom, also if
-/// that does not list the cause.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Cue {
-    /// A case-insensitive regular expression.
-    pub(super) pattern: String,
-    pub(super) why: String,
 }
 
 /// Evidence for or against a cause.
@@ -248,6 +244,9 @@ pub(super) struct Condition {
     pub(super) text: Option<String>,
     /// A pattern for the message and the lines around it.
     pub(super) nearby: Option<String>,
+    /// Whether the patterns are about the user's own words, which count only for a symptom.
+    #[serde(default)]
+    pub(super) prose: bool,
     /// Platform ids, of which one must be recognized.
     #[serde(default)]
     pub(super) using: Vec<String>,
@@ -305,18 +304,4 @@ static CAUSES: LazyLock<SortedMap<String, Cause>> = LazyLock::new(|| {
 
 pub(super) fn cause(id: &str) -> &'static Cause {
     CAUSES.get(id).expect("a cause of the catalogue")
-}
-
-/// A link to each cause that has a [`Cue`].
-pub(super) fn cued() -> &'static [Link] {
-    static LINKS: LazyLock<Vec<Link>> = LazyLock::new(|| {
-        let cued = CAUSES.iter().filter(|(_, cause)| cause.cue.is_some());
-        let link = |(id, _): (&String, _)| Link {
-            id: id.clone(),
-            run: None,
-            rules: Vec::new(),
-        };
-        cued.map(link).collect()
-    });
-    &LINKS
 }

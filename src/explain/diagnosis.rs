@@ -16,8 +16,16 @@ use crate::text::pattern::{compiled, pattern};
 
 /// The explanation of one error. Its fields are those of `--format json`.
 #[derive(Serialize)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "two are released JSON fields"
+)]
 pub(crate) struct Diagnosis {
-    id: &'static str,
+    pub(crate) id: &'static str,
+    pub(crate) basis: Basis,
+    /// Whether it can be a consequence of the first error.
+    #[serde(skip)]
+    pub(crate) may_follow: bool,
     pub(crate) title: &'static str,
     /// The phrase in the input that identifies the error.
     pub(crate) matched: String,
@@ -42,6 +50,18 @@ pub(crate) struct Diagnosis {
     pub(crate) ruled_out: Vec<Suspect>,
 }
 
+/// What the order of the causes rests on.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Basis {
+    /// The message shows the first cause.
+    Message,
+    /// The message fits several causes.
+    UsualOrder,
+    /// There is no known message, and words suggest this problem.
+    Symptom,
+}
+
 /// A setting's value, as a number in the message implies it.
 #[derive(Serialize)]
 pub(crate) struct Revealed {
@@ -64,6 +84,8 @@ pub(crate) struct Suspect {
     pub(crate) verdict: Verdict,
     /// The evidence for a verdict other than `Possible`.
     pub(crate) reason: Option<String>,
+    /// The words of the message that show it.
+    pub(crate) shown_by: Option<String>,
     /// The number of rules and other errors that speak for it.
     #[serde(skip)]
     support: usize,
@@ -100,6 +122,16 @@ struct Lead {
     error: &'static str,
 }
 
+impl Basis {
+    fn of(finding: &Finding, causes: &[Suspect]) -> Self {
+        match causes.iter().filter(|it| it.shown_by.is_some()).count() {
+            _ if finding.entry.is_none() => Self::Symptom,
+            1 => Self::Message,
+            _ => Self::UsualOrder,
+        }
+    }
+}
+
 impl Diagnosis {
     /// `files` has at most one producer's and one consumer's settings.
     pub(crate) fn all(findings: &[Finding], files: &[Settings]) -> Vec<Self> {
@@ -122,7 +154,14 @@ impl Diagnosis {
         let others = findings.iter().filter(|it| !is_symptom(it));
         let leads: Vec<_> = others.filter_map(lead).collect();
         let each = |it| diagnose(it, if is_symptom(it) { &leads } else { &[] });
-        findings.iter().map(each).collect()
+        let mut all: Vec<_> = findings.iter().map(each).collect();
+        let first = all.first().and_then(|it| it.causes.first()).map(|it| it.id);
+        for other in &mut all {
+            let shares_cause = other.causes.iter().any(|it| Some(it.id) == first);
+            other.may_follow =
+                other.basis == Basis::UsualOrder && (other.may_follow || shares_cause);
+        }
+        all
     }
 
     fn new(finding: &Finding, leads: &[Lead], settings: Option<&Settings>) -> Self {
@@ -146,26 +185,28 @@ impl Diagnosis {
             }
         }
         let suspect = |link| Suspect::new(link, &evidence, leads);
-        let is_added = |link: &&Link| {
-            error.causes.iter().all(|it| it.id != link.id)
-                && evidence.cue(catalog::cause(&link.id)).is_some()
-        };
-        let links = error
-            .causes
-            .iter()
-            .chain(catalog::cued().iter().filter(is_added));
-        let mut causes: Vec<_> = links.filter_map(suspect).collect();
+
+        let mut causes: Vec<_> = error.causes.iter().filter_map(suspect).collect();
         // Another error in the same input is stronger evidence than a rule.
         let has_lead = |it: &Suspect| leads.iter().any(|lead| lead.cause == it.id);
-        causes.stable_sort_by_key(|it| (it.verdict, !has_lead(it), Reverse(it.support)));
+        causes.stable_sort_by_key(|it| {
+            (
+                it.verdict,
+                it.shown_by.is_none(),
+                !has_lead(it),
+                Reverse(it.support),
+            )
+        });
         let is_ruled_out = |it: &Suspect| it.verdict == Verdict::Impossible;
-        let (ruled_out, causes) = causes.into_iter().partition(is_ruled_out);
+        let (ruled_out, causes): (_, Vec<_>) = causes.into_iter().partition(is_ruled_out);
         let stored = cases
             .iter()
             .find_map(|it| it.0.stored.as_ref())
             .or(error.stored.as_ref());
         Self {
             id: &error.id,
+            basis: Basis::of(finding, &causes),
+            may_follow: error.rank != Rank::Root,
             title: cases
                 .iter()
                 .find_map(|it| it.0.title.as_ref())
@@ -196,7 +237,7 @@ fn revealed(finding: &Finding, settings: Option<&Settings>) -> Vec<Revealed> {
     let mut places = Vec::new();
     let read = |number: &'static Number| {
         let digits = compiled(&number.pattern)
-            .captures(&finding.context.text)?
+            .captures(&finding.context)?
             .get(1)?;
         if places.contains(&digits.start()) {
             return None;
@@ -244,7 +285,7 @@ impl Suspect {
         let cause = catalog::cause(&link.id);
         let stack = &evidence.stack;
         // An error's wording reveals its client, but a symptom can be of any.
-        let is_symptom = !evidence.finding.error.phrasings.is_empty();
+        let is_symptom = evidence.finding.error.is_symptom();
         let is_any_client = is_symptom && !stack.has_client();
         let applies = cause.only.is_empty() || stack.has_any(&cause.only);
         (applies || is_any_client).then_some(())?;
@@ -267,10 +308,10 @@ impl Suspect {
             (Verdict::Likely, reason)
         });
         let by_rules = link.rules.iter().chain(&cause.rules).filter_map(applied);
-        let by_cue = evidence
-            .cue(cause)
-            .map(|why| (Verdict::Common, why.to_owned()));
-        let reasons: Vec<_> = by_cue.into_iter().chain(by_rules).chain(by_leads).collect();
+        let proof = evidence.proof(cause);
+        let by_proof =
+            proof.map(|words| (Verdict::Likely, format!("The message says \"{words}\".")));
+        let reasons: Vec<_> = by_rules.chain(by_proof).chain(by_leads).collect();
         let is_for = |it: &&(Verdict, String)| matches!(it.0, Verdict::Likely | Verdict::Common);
         let support = reasons.iter().filter(is_for).count();
         (support > 0 || !cause.specific).then_some(())?;
@@ -284,7 +325,7 @@ impl Suspect {
         if is_shared && client == Client::Consumer {
             set.retain(|it| Component::Consumer.accepts(it.split('=').next().unwrap_or(it)));
         }
-        let topic = topic(&evidence.finding.context.text).unwrap_or("TOPIC");
+        let topic = topic(&evidence.finding.context).unwrap_or("TOPIC");
         Some(Self {
             id: &link.id,
             title: &cause.title,
@@ -294,6 +335,7 @@ impl Suspect {
                 Verdict::Unlikely
             }),
             reason,
+            shown_by: proof.map(str::to_owned),
             support,
             check: &cause.check,
             command: cause.command.as_ref().map(|it| it.replace("TOPIC", topic)),

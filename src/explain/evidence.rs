@@ -3,7 +3,6 @@
 use regex::Regex;
 
 use super::catalog::{Address, Cause, Condition};
-use super::passage::Passage;
 use super::platform::{self, Stack};
 use super::scan::Finding;
 use super::search;
@@ -74,6 +73,7 @@ impl<'a> Evidence<'a> {
             .client
             .is_none_or(|it| it == self.finding.client())
             .then_some(())?;
+        (!condition.prose || self.finding.error.is_symptom()).then_some(())?;
         let mut values = Vec::new();
         for (name, pattern) in &condition.settings {
             let value = self.setting(name)?;
@@ -82,27 +82,24 @@ impl<'a> Evidence<'a> {
         }
         if let Some(wanted) = condition.address {
             let servers = self.setting("bootstrap.servers")?;
-            (address(&self.finding.context.text, servers)? == wanted).then_some(())?;
+            (address(&self.finding.context, servers)? == wanted).then_some(())?;
             values.push(format!("bootstrap.servers={servers}"));
         }
-        let holds = |pattern: Option<&str>, text: &Passage| {
-            pattern.is_none_or(|it| text.affirms(&regex(it)))
-        };
+        let holds =
+            |pattern: Option<&str>, text: &str| pattern.is_none_or(|it| regex(it).is_match(text));
         (holds(condition.text.as_deref(), &self.finding.context)
             && holds(condition.nearby.as_deref(), &self.finding.nearby))
         .then_some(values)
     }
 
-    /// Why the reporter's words point to this cause, if they do.
-    pub(super) fn cue(&self, cause: &'static Cause) -> Option<&'static str> {
-        let cue = cause
-            .cue
-            .as_ref()
-            .filter(|_| self.finding.error.unspecific)?;
-        self.finding
-            .report
-            .affirms(&regex(&cue.pattern))
-            .then_some(&cue.why)
+    /// The words of the message that show this cause, if it has any.
+    pub(super) fn proof(&self, cause: &Cause) -> Option<&'a str> {
+        let finding = self.finding;
+        let entry = finding.entry.as_ref().filter(|_| !finding.assumes_kafka)?;
+        if finding.error.decisive {
+            return Some(&finding.matched);
+        }
+        Some(regex(cause.proof.as_ref()?).find(entry)?.as_str())
     }
 
     fn setting(&self, name: &str) -> Option<&'a str> {

@@ -101,7 +101,7 @@ pub(super) fn found_in(head: &str) -> Vec<&'static Platform> {
 }
 
 /// Whether the clients and frameworks cannot all belong to one application.
-pub(super) fn are_unrelated(platforms: &[&'static Platform]) -> bool {
+fn are_unrelated(platforms: &[&'static Platform]) -> bool {
     let stack = Stack::of(platforms);
     platforms
         .iter()
@@ -126,24 +126,44 @@ pub(crate) fn unread_client(text: &str) -> Option<&'static str> {
     all.find(|it| it.unread).map(|it| it.name.as_str())
 }
 
-/// A sentence that gives the Java client's producer settings as spelled by the client library that
-/// `names` identify. It is empty without settings.
-pub(crate) fn spell_for_client(names: &str, set: &[&str]) -> String {
-    let mut clients = mentioned(names);
-    clients.retain(|platform| platform.kind == Kind::Client);
-    let set: Vec<_> = set.iter().map(|setting| (*setting).to_owned()).collect();
-    let stack = Stack::of(&clients);
-    let spelled = stack.spell(&set, |_| "producer");
-    let settings = (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
-    let java_names = || "These names are the Java client's.".to_owned();
-    let note = spelled
-        .set_note
-        .map(|it| if stack.has_client() { it } else { java_names() });
-    settings
-        .into_iter()
-        .chain(note)
-        .collect::<Vec<_>>()
-        .join(" ")
+/// The library of a real client, as far as it is known.
+pub(crate) struct ClientLibrary(Stack);
+
+impl ClientLibrary {
+    pub(crate) fn named_in(names: &str) -> Self {
+        let mut clients = mentioned(names);
+        clients.retain(|platform| platform.kind == Kind::Client);
+        Self(Stack::of(&clients))
+    }
+
+    /// Whether it is unknown, or has one of these ids.
+    pub(crate) fn may_be(&self, ids: &[&str]) -> bool {
+        self.0
+            .0
+            .first()
+            .is_none_or(|it| ids.contains(&it.id.as_str()))
+    }
+
+    /// A sentence with the Java producer's settings in this library's spelling; empty without any.
+    pub(crate) fn spell(&self, set: &[&str]) -> String {
+        let set: Vec<_> = set.iter().map(|setting| (*setting).to_owned()).collect();
+        let spelled = self.0.spell(&set, |_| "producer");
+        let settings =
+            (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
+        let java_names = || "These names are the Java client's.".to_owned();
+        let note = spelled.set_note.map(|it| {
+            if self.0.has_client() {
+                it
+            } else {
+                java_names()
+            }
+        });
+        settings
+            .into_iter()
+            .chain(note)
+            .collect::<Vec<_>>()
+            .join(" ")
+    }
 }
 
 /// A Java producer's `name=value` for the client with this id; `None` if it has no such setting.

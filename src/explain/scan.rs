@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use super::catalog::{Client, Error, Rank};
-use super::passage::{self, Passage};
 use super::platform::{self, Platform};
 use super::{phrases, search};
 use crate::compact::Sort;
@@ -43,11 +42,11 @@ pub(crate) struct Finding {
     /// Whether the message, or else the whole input, shows a consumer and no producer.
     pub(super) shows_consumer: bool,
     /// The text around the first match. It is never shown.
-    pub(super) context: Passage,
+    pub(super) context: String,
     /// Like `context`, with the surrounding lines.
-    pub(super) nearby: Passage,
-    /// The reporter's own sentences, for cues. It is empty for a log. It is never shown.
-    pub(super) report: Passage,
+    pub(super) nearby: String,
+    /// The line of the first match and its stack trace; `None` without an error message.
+    pub(super) entry: Option<String>,
     /// The platforms that the input mentions, those nearest to the match first.
     pub(super) platforms: Vec<&'static Platform>,
 }
@@ -56,7 +55,7 @@ impl Finding {
     /// A symptom that the user's `text` describes. `matched` is shown, so it must hold no secret.
     pub(super) fn of_symptom(symptom: &'static Error, matched: String, text: &str) -> Self {
         let (platforms, shows_consumer) = clients_in(text);
-        let passage = Passage::new(text);
+        let passage = one_line(text);
         Self {
             error: symptom,
             line: 1,
@@ -67,7 +66,7 @@ impl Finding {
             shows_consumer,
             context: passage.clone(),
             nearby: passage,
-            report: claims(text),
+            entry: None,
             // Unlike an error's wording, a description does not show which client has the problem.
             platforms: platform::unambiguous(platforms),
         }
@@ -133,8 +132,8 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
             Some((finding, line, depth)) => {
                 // A report's title names the error, and a later line quotes it with its details.
                 if is_report && *line == 1 && hit.line > 1 && !is_log_entry(&text) {
-                    let both = format!("{}\n{}", hit.context(&text), finding.context.text);
-                    finding.context = Passage::new(&both);
+                    let both = format!("{}\n{}", hit.context(&text), finding.context);
+                    finding.context = one_line(&both);
                 }
                 finding.lines += usize::from(*line != hit.line);
                 *line = hit.line;
@@ -157,9 +156,7 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
         let (platforms, is_consumer) = whole.get_or_insert_with(|| clients_in(original));
         finding.platforms.extend(platforms.iter());
         finding.shows_consumer |= *is_consumer;
-        if is_report && finding.error.unspecific {
-            finding.report = claims(&text);
-        }
+
         finding.assumes_kafka |= assumes_kafka || is_guess;
     }
     found.into_iter().map(|it| it.0).collect()
@@ -167,15 +164,8 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
 
 /// The platforms that a text mentions, and whether it shows a consumer and no producer.
 fn clients_in(text: &str) -> (Vec<&'static Platform>, bool) {
-    let mut text = platform::searched(text);
-    let is_report = text.len() <= REPORT_BYTES_MAX;
-    if is_report {
-        text = passage::without(search::Pattern::Denial, &text);
-    }
-    let mut platforms = platform::found_in(&text);
-    if is_report && platform::are_unrelated(&platforms) {
-        platforms = platform::found_in(&passage::without(search::Pattern::Cleared, &text));
-    }
+    let text = platform::searched(text);
+    let platforms = platform::found_in(&text);
     let consumes =
         search::Pattern::Consumer.is_in(&text) || platform::Stack::of(&platforms).consumes();
     (
@@ -184,12 +174,8 @@ fn clients_in(text: &str) -> (Vec<&'static Platform>, bool) {
     )
 }
 
-/// The reporter's sentences, without those that rule something out.
-fn claims(text: &str) -> Passage {
-    let prose = search::prose(text);
-    let mut sentences: Vec<_> = pattern!(r"[.!] |\n| but ").split(&prose).collect();
-    sentences.retain(|it| !search::Pattern::Dismissal.is_in(it));
-    Passage::new(&sentences.join(". "))
+fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// The longest phrase at each word. One that lies within an earlier match is left out. With
@@ -242,11 +228,6 @@ fn hits_in(text: &str, is_all_kafka: bool) -> Vec<Hit> {
     hits
 }
 
-/// The byte ranges of the errors' phrases in `text`.
-pub(super) fn phrases_in(text: &str) -> impl Iterator<Item = Range<usize>> {
-    hits_in(text, true).into_iter().map(|it| it.bytes)
-}
-
 fn is_log_entry(line: &str) -> bool {
     line.starts_with(|it: char| it.is_ascii_digit() || "[{%".contains(it))
 }
@@ -292,6 +273,18 @@ impl Hit {
             && search::Pattern::DeniedError.is_in(&text[..self.bytes.start])
     }
 
+    /// The match's line, and the lines of a stack trace that follow it.
+    fn entry(&self, text: &str) -> String {
+        let bytes = text.as_bytes();
+        let from = self.bytes.start.saturating_sub(CONTEXT_BYTES);
+        let from =
+            memchr::memrchr(b'\n', &bytes[from..self.bytes.start]).map_or(from, |it| from + it + 1);
+        let rest =
+            String::from_utf8_lossy(&bytes[from..bytes.len().min(self.bytes.end + NEARBY_BYTES)]);
+        let entry = pattern!(r"^.*(?:\n(?:[ \t]|Caused by|(?:javax?|org|sun)\.).*)*").find(&rest);
+        one_line(entry.map_or("", |it| it.as_str()))
+    }
+
     /// Starts on the match's own line, and ends before the next log entry.
     fn context<'t>(&self, text: &'t str) -> Cow<'t, str> {
         let bytes = text.as_bytes();
@@ -309,20 +302,20 @@ impl Hit {
         let Range { start, end } = self.bytes.clone();
         let around = start.saturating_sub(NEARBY_BYTES)..bytes.len().min(end + NEARBY_BYTES);
         let matched = String::from_utf8_lossy(&bytes[start..end]);
-        let context = Passage::new(&self.context(text));
-        let (platforms, shows_consumer) = clients_in(&context.text);
+        let context = one_line(&self.context(text));
+        let (platforms, shows_consumer) = clients_in(&context);
         Finding {
             error: self.error,
             line: self.line,
             lines: 1,
-            matched: matched.split_whitespace().collect::<Vec<_>>().join(" "),
+            matched: one_line(&matched),
             is_by_class: false,
-            assumes_kafka: self.is_generic && search::Pattern::Handler.is_in(&context.text),
+            assumes_kafka: self.is_generic && search::Pattern::Handler.is_in(&context),
             shows_consumer,
             platforms,
             context,
-            nearby: Passage::new(&String::from_utf8_lossy(&bytes[around])),
-            report: Passage::default(),
+            nearby: one_line(&String::from_utf8_lossy(&bytes[around])),
+            entry: Some(self.entry(text)),
         }
     }
 }

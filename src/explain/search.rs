@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::ops::Range;
+
 use std::sync::{LazyLock, OnceLock};
 
 use regex::{Captures, Regex};
@@ -57,10 +57,7 @@ pub(super) enum Pattern {
     Error,
     LoggedError,
     HowTo,
-    Dismissal,
-    Denial,
-    Cleared,
-    Negation,
+
     DeniedError,
     Homonym,
     Handler,
@@ -389,15 +386,6 @@ impl Pattern {
     pub(super) fn regex(self) -> &'static Regex {
         let (pattern, regex) = &VOCABULARY.patterns[&self];
         regex.get_or_init(|| compiled(&format!("(?ix-u){}", with_terms(pattern))))
-    }
-
-    /// The byte ranges of the groups of every match.
-    pub(super) fn groups_in(self, text: &str) -> Vec<Range<usize>> {
-        let mut ranges = Vec::new();
-        for found in self.regex().captures_iter(text) {
-            ranges.extend(found.iter().skip(1).flatten().map(|it| it.range()));
-        }
-        ranges
     }
 }
 

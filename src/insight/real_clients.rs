@@ -90,17 +90,10 @@ impl Usage {
     }
 }
 
-/// The number of sorted checksums that equal their predecessor.
-pub(crate) fn repeats(records: &[u64]) -> u64 {
-    records.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64
-}
-
 /// The records of real clients, compared by topic, key and value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contents {
-    /// By topic, the sorted checksums of what a `read_committed` consumer gets, without the copies
-    /// from retries. Only the suite collects them.
-    pub(crate) readable: SortedMap<String, Vec<u64>>,
+    pub(crate) records: Followed,
     /// A broker received them, but neither they nor an equal record are in a log.
     pub(crate) unwritten: Count,
     /// The application never ended their transaction, and no equal record is committed.
@@ -198,4 +191,38 @@ impl RealClients {
     pub(crate) const fn series(&self, gauge: Gauge) -> &Series {
         &self.tracks[gauge as usize].series
     }
+}
+
+/// The checksums of a record's topic, key and value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ContentId {
+    pub(crate) topic: u32,
+    pub(crate) key: Option<u64>,
+    pub(crate) value: Option<u64>,
+}
+
+impl ContentId {
+    pub(crate) fn of_topic(name: &str) -> u32 {
+        crc32c::crc32c(name.as_bytes())
+    }
+}
+
+/// The records of real clients by outcome, without the copies from retries. After the audit, each
+/// list is sorted.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Followed {
+    /// What a `read_committed` consumer gets.
+    pub(crate) readable: Vec<ContentId>,
+    pub(crate) unwritten: Vec<ContentId>,
+    pub(crate) left_open: Vec<ContentId>,
+    pub(crate) aborted: Vec<ContentId>,
+    /// Those that are stored after a later record with the same key, or also without one.
+    pub(crate) overtaken: Vec<ContentId>,
+    /// The readable records before the committed offsets of the clients' group.
+    pub(crate) consumed: Vec<ContentId>,
+}
+
+/// How many of these sorted records equal the one before.
+pub(crate) fn repeats(records: &[ContentId]) -> u64 {
+    records.windows(2).filter(|pair| pair[0] == pair[1]).count() as u64
 }

@@ -9,6 +9,7 @@ use super::text::COLUMNS;
 use super::{Report, result};
 use crate::insight::triage::{Class, Role, Symptom};
 use crate::remedy;
+use crate::scenario::guesses::MARK;
 use crate::session::replay::causes::Conclusion;
 use crate::session::replay::findings::Problem;
 use crate::session::replay::fixes::Verdict;
@@ -25,6 +26,7 @@ const LINKS_MAX: usize = 4;
 pub(super) struct Answer {
     question: String,
     result: String,
+    guesses: String,
     lesson: String,
     pub(super) main: Section,
     others: Vec<Section>,
@@ -71,6 +73,14 @@ impl Answer {
         Self {
             question: one_line(&details.question),
             result: result::text(report, details, true),
+            guesses: if details.guesses.is_empty() {
+                String::new()
+            } else {
+                escaped(&format!(
+                    "{}. To confirm one, remove its `{MARK}`.",
+                    details.guesses.join(", ")
+                ))
+            },
             lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
             main,
             others,
@@ -102,6 +112,7 @@ impl Answer {
         let mut opening = [
             row("Asked", &self.question),
             row("Result", &self.result),
+            row("Guessed", &self.guesses),
             row("Lesson", &self.lesson),
             self.main.rows(),
         ]

@@ -32,6 +32,7 @@ pub(crate) struct Details {
 
     pub(super) findings: Findings,
     pub(super) caveats: Vec<Caveat>,
+    pub(super) guesses: Vec<String>,
     /// In the order in which the harm began.
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
@@ -109,6 +110,7 @@ impl Details {
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
+            guesses: session.loaded().guesses.clone(),
             caveats: session
                 .caveats()
                 .into_iter()
@@ -178,6 +180,9 @@ impl Details {
             {
                 expected["observed"] = json!(observed.remove(index).1);
             }
+        }
+        if !self.guesses.is_empty() {
+            report["guesses"] = json!(self.guesses);
         }
         if !self.caveats.is_empty() {
             report["caveats"] = json!(self.caveats);

@@ -123,6 +123,8 @@ impl From<Arc<Scenario>> for Loaded {
             naming: Naming::default(),
             served: None,
             caveats: Vec::new(),
+            guesses: Vec::new(),
+            routine_notes: Vec::new(),
             document: Arc::default(),
             changes: super::changes::Changes::default(),
             snapshot: super::snapshot::FileSnapshot::default(),

@@ -61,6 +61,10 @@ pub struct Loaded {
     pub(crate) changes: Changes,
     /// What moving the scenario to another cluster has left out or changed.
     pub(crate) caveats: Vec<Caveat>,
+    /// The values that are still marked as guessed, such as `partitions=12`.
+    pub(crate) guesses: Vec<String>,
+    /// For each note, whether it only says how a client's file was read.
+    pub(super) routine_notes: Vec<bool>,
     /// The topics that have record history only if a command may move their keys.
     pub(super) optional_history: Vec<TopicIndex>,
     /// By service: the library that the Java client stands in for.
@@ -99,6 +103,14 @@ impl Loaded {
         Ok(self
             .open_beside(&self.origin.source, overrides)?
             .with_caveats(&self.caveats))
+    }
+
+    /// The notes that each run repeats. `kdrill check` also shows the others.
+    pub(crate) fn run_notes(&self) -> impl Iterator<Item = &super::Note> {
+        let notes = self.notes.iter().enumerate();
+        notes
+            .filter(|(index, _)| self.routine_notes.get(*index) != Some(&true))
+            .map(|(_, note)| note)
     }
 
     pub(crate) fn with_caveats(mut self, caveats: &[Caveat]) -> Self {

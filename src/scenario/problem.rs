@@ -29,6 +29,8 @@ pub struct Problem {
     hints: Vec<String>,
     /// A key, name or path of `--set` does not exist, so the mistake is not in a quantity.
     pub(crate) is_about_path: bool,
+    /// A warning that only says how a client's file was read, which runs do not repeat.
+    pub(crate) is_routine: bool,
 }
 
 /// A labelled span to underline. A problem's first mark is its primary location.
@@ -45,6 +47,7 @@ impl Problem {
             marks: Vec::new(),
             hints: Vec::new(),
             is_about_path: false,
+            is_routine: false,
         }
     }
 
@@ -58,6 +61,13 @@ impl Problem {
         Self {
             is_about_path: true,
             ..Self::new(title)
+        }
+    }
+
+    pub(crate) fn routine(self) -> Self {
+        Self {
+            is_routine: true,
+            ..self
         }
     }
 

@@ -175,6 +175,10 @@ fn by_name(wanted: &Path) -> Result<Source, NothingThere> {
 
 /// The error for a word that names no scenario, but is one of `commands` with a typing mistake.
 pub(crate) fn misspelt_command(word: &str, commands: &[&str]) -> Option<NothingThere> {
+    if word == "import" && !Path::new(word).exists() {
+        let hint = "`kdrill new --properties FILE --describe FILE` imports a client and a cluster";
+        return Some(nothing(Path::new(word), "is not a subcommand", hint));
+    }
     let distance = |name: &str| strsim::osa_distance(&word.to_lowercase(), name);
     let near = commands.iter().min_by_key(|name| distance(name))?;
     let is_near = |name: &str| distance(name) <= distance(near);

@@ -8,14 +8,15 @@ use std::collections::BTreeMap;
 
 use super::batch::Batch;
 use super::context::Shared;
-use super::records::{ContentId, contents};
+use super::records::contents;
 use super::store::Store;
-use crate::compact::{Sort, SortedMap};
+use crate::compact::Sort;
 use crate::insight::interval::IntervalSet;
 use crate::insight::names;
-use crate::insight::real_clients::{Contents, Count, repeats};
+use crate::insight::real_clients::{ContentId, Contents, Count, Followed, repeats};
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
+use crate::sim::ids::GroupIndex;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 
@@ -27,15 +28,12 @@ const CONNECTED: &str = "clients were still connected when the run ended";
 #[derive(Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Census {
-    /// The records that a `read_committed` consumer gets, without the copies from retries.
-    readable: Vec<ContentId>,
-    /// The same by topic, if the clients' traffic is being recorded.
-    pub(super) by_topic: Option<SortedMap<String, Vec<ContentId>>>,
-    /// How many of those equal an earlier one that was in the topic at the same time.
+    records: Followed,
+    /// The group whose committed offsets count.
+    group: Option<GroupIndex>,
+    /// How many readable records equal an earlier one that was in the topic at the same time.
     repeats: u64,
-    unwritten: Vec<ContentId>,
-    left_open: Vec<ContentId>,
-    aborted: Vec<ContentId>,
+
     /// The records that were read from each log, with the copies from retries.
     copies: BTreeMap<PartitionIndex, u64>,
     /// Whether a written record could not be read, and whether it may be in a transaction.
@@ -54,26 +52,36 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
         return Contents::default();
     };
     let mut census = Census {
-        unwritten: store.refused.iter().copied().collect(),
+        group: shared
+            .traffic
+            .as_ref()
+            .and_then(|it| Some(it.group.as_ref()?.index)),
         lacks_unwritten: store.has_unread,
         ..shared.deleted.clone()
     };
+    census.records.unwritten.extend(&store.refused);
     census.add_logs(session, store, None);
     for &partition in &real.usage.partitions {
         census.add_missing(session, store, (producer, partition));
     }
-    census.readable.stable_sort();
-    let mut readable = census.by_topic.take().unwrap_or_default();
-    readable
-        .values_mut()
-        .for_each(|records| records.stable_sort());
+    let Followed {
+        readable,
+        unwritten,
+        left_open,
+        aborted,
+        overtaken,
+        consumed,
+    } = &mut census.records;
+    for records in [readable, unwritten, left_open, aborted, overtaken, consumed] {
+        records.stable_sort();
+    }
     let gap = |is_lacking: bool| is_lacking.then(|| NOT_KEPT.to_owned());
     let count = |records: &[ContentId], is_lacking| {
         census
             .without_copy(records, is_connected)
             .plus(Count::new(0, gap(is_lacking)))
     };
-    let unwritten = count(&census.unwritten, census.lacks_unwritten);
+    let unwritten = count(&census.records.unwritten, census.lacks_unwritten);
     let codes = real.batches_rejected.keys().filter(|_| unwritten.found > 0);
     let errors = codes.filter_map(|&it| ErrorCode::from_code(it));
     Contents {
@@ -81,11 +89,11 @@ pub(super) fn compare(session: &Session, shared: &Shared, is_connected: bool) ->
             .filter(|it| !it.is_retriable())
             .map(ErrorCode::name)
             .collect(),
-        readable,
         unwritten,
-        left_open: count(&census.left_open, census.lacks_transactional),
-        aborted: count(&census.aborted, census.lacks_transactional),
+        left_open: count(&census.records.left_open, census.lacks_transactional),
+        aborted: count(&census.records.aborted, census.lacks_transactional),
         repeated: Count::new(census.repeats, gap(census.lacks_written)),
+        records: census.records,
     }
 }
 
@@ -96,13 +104,13 @@ impl Census {
         let (Some(producer), Some(real)) = (producer, session.real_clients()) else {
             return;
         };
-        let first = self.readable.len();
+        let first = self.records.readable.len();
         for &partition in &real.usage.partitions {
             if only.is_none_or(|it| it == partition.name().topic) {
                 self.add_log(session, store, (producer, partition));
             }
         }
-        let added = &mut self.readable[first..];
+        let added = &mut self.records.readable[first..];
         added.stable_sort();
         self.repeats += repeats(added);
     }
@@ -121,7 +129,11 @@ impl Census {
             requested.is_some_and(|at| since <= *at)
         };
         let mut seen = IntervalSet::default();
-        let first = self.readable.len();
+        let committed = self
+            .group
+            .and_then(|it| simulation.committed_offset_of(it, partition));
+        // By key, the greatest ordinal so far.
+        let mut latest = BTreeMap::new();
         for entry in log.log.batches().filter(|it| it.producer == producer) {
             let Some((batch, records)) = store
                 .get(partition, &entry)
@@ -131,20 +143,29 @@ impl Census {
             };
             *self.copies.entry(partition).or_default() += u64::from(entry.records);
             let fate = log.transactions().and_then(|it| it.fate(entry.base_offset));
-            let list = match fate {
-                None | Some((_, Fate::Committed)) => &mut self.readable,
-                Some((_, Fate::Aborted)) if is_aborted_by_client(batch, entry.appended) => {
-                    &mut self.aborted
+            let is_readable = matches!(fate, None | Some((_, Fate::Committed)));
+            for (index, record) in (0..).zip(&records).filter(|_| is_readable) {
+                let ordinal = entry.first_ordinal + index;
+                if seen.count_within(ordinal, ordinal + 1) > 0 {
+                    continue;
                 }
-                Some(_) => &mut self.left_open,
+                let latest = latest.entry(record.key).or_insert(ordinal);
+                self.records
+                    .overtaken
+                    .extend((ordinal < *latest).then_some(record));
+                *latest = ordinal.max(*latest);
+                self.records
+                    .consumed
+                    .extend((Some(entry.base_offset + index) < committed).then_some(record));
+            }
+            let list = match fate {
+                None | Some((_, Fate::Committed)) => &mut self.records.readable,
+                Some((_, Fate::Aborted)) if is_aborted_by_client(batch, entry.appended) => {
+                    &mut self.records.aborted
+                }
+                Some(_) => &mut self.records.left_open,
             };
             take_new(list, records, entry.first_ordinal, &mut seen);
-        }
-        if let Some(by_topic) = &mut self.by_topic {
-            by_topic
-                .entry(topic.to_owned())
-                .or_default()
-                .extend(&self.readable[first..]);
         }
     }
 
@@ -175,7 +196,7 @@ impl Census {
             if seen.count_within(first, end) < end - first
                 && let Some(records) = contents(batch, topic)
             {
-                take_new(&mut self.unwritten, records, first, &mut seen);
+                take_new(&mut self.records.unwritten, records, first, &mut seen);
             }
         }
         self.lacks_unwritten |= seen.intervals().len() > 1 || seen.count_within(0, 1) == 0;
@@ -185,8 +206,8 @@ impl Census {
     fn without_copy(&self, records: &[ContentId], is_connected: bool) -> Count {
         let mut count = Count::default();
         for record in records {
-            let first = self.readable.partition_point(|it| it < record);
-            let equal = self.readable[first..]
+            let first = self.records.readable.partition_point(|it| it < record);
+            let equal = self.records.readable[first..]
                 .iter()
                 .take(2)
                 .filter(|it| *it == record);

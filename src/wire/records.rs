@@ -7,6 +7,7 @@ use bytes::{Buf, BufMut};
 
 use super::batch::Batch;
 use super::decode::varint;
+use crate::insight::real_clients::ContentId;
 use crate::kafka::settings::CompressionType;
 
 /// A batch that decompresses to more is not read.
@@ -16,9 +17,6 @@ const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";
 
 /// A record's timestamp, and the checksum of its key, value and headers.
 pub(super) type RecordId = (i64, u32);
-
-/// Equal for records with the same topic, key and value.
-pub(super) type ContentId = u64;
 
 /// The fields of a record that validation checks.
 pub(super) struct Summary {
@@ -38,18 +36,19 @@ impl Record<'_> {
         (timestamp, crc32c::crc32c(self.body))
     }
 
-    /// Two checksums with different polynomials over the topic, the key and the value.
-    fn content(&self, topic: &str) -> ContentId {
+    fn content(&self, topic: u32) -> ContentId {
         let mut rest = self.body;
-        for _key_then_value in 0..2 {
-            let length = zigzag(&mut rest).map_or(0, |it| it.max(0) as usize);
-            rest = rest.get(length..).unwrap_or_default();
+        // Two checksums with different polynomials. A null field has the length -1.
+        let mut field = || {
+            let length = usize::try_from(zigzag(&mut rest)?).ok()?;
+            let bytes = rest.split_off(..length)?;
+            Some(u64::from(crc32c::crc32c(bytes)) << 32 | u64::from(crc32fast::hash(bytes)))
+        };
+        ContentId {
+            topic,
+            key: field(),
+            value: field(),
         }
-        let content = &self.body[..self.body.len() - rest.len()];
-        let seed = crc32c::crc32c(topic.as_bytes());
-        let mut low = crc32fast::Hasher::new_with_initial(seed);
-        low.update(content);
-        u64::from(crc32c::crc32c_append(seed, content)) << 32 | u64::from(low.finalize())
     }
 
     fn summary(&self, first_timestamp: i64) -> Summary {
@@ -82,6 +81,7 @@ pub(super) fn summarize(batch: &Batch) -> Option<Vec<Summary>> {
 
 /// `None` if the records are malformed or too large.
 pub(super) fn contents(batch: &Batch, topic: &str) -> Option<Vec<ContentId>> {
+    let topic = ContentId::of_topic(topic);
     read(batch, |it| it.content(topic))
 }
 
@@ -119,7 +119,7 @@ pub(super) fn check_records(bytes: &[u8]) {
         let plain = decompress(codec, bytes).unwrap_or_default();
         for record in split(&plain).unwrap_or_default() {
             assert_eq!(record.summary(i64::MAX).timestamp, record.id(i64::MAX).0);
-            record.content("t");
+            record.content(0);
             record.write(record.id(i64::MAX).0, &mut Vec::new());
         }
     }

@@ -11,7 +11,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use bytes::Bytes;
 
 use super::batch::Batch;
-use super::records::{ContentId, contents, cut};
+use super::records::{contents, cut};
+use crate::insight::real_clients::ContentId;
 use crate::sim::external::Part;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::log::batches::LogBatch;

@@ -10,6 +10,7 @@ use crate::kafka::error::ErrorCode;
 use crate::scenario::served::placeholders;
 use crate::sim::Simulation;
 use crate::sim::external::{ConsumerRequest, ExternalRequest, TxnAsk};
+use crate::sim::ids::GroupIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The resolution of [`Writer::slots`].
@@ -35,7 +36,7 @@ pub(crate) struct Traffic {
     pub(crate) trigger: Option<Trigger>,
     /// Set when the trigger has fired.
     pub(crate) victims: Option<Victims>,
-    last_ack: Option<SimTime>,
+    pub(crate) last_ack: Option<SimTime>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -48,6 +49,10 @@ pub(crate) struct TopicTraffic {
     pub(crate) errors: Vec<ErrorCode>,
     /// By partition number.
     last_acks: SortedMap<i32, SimTime>,
+    /// Whether an idempotent producer gave new records a sequence number that it had used.
+    pub(crate) has_reused_sequence: bool,
+    /// The greatest first sequence number, by partition number, producer id and epoch.
+    sequences: SortedMap<(i32, i64, i16), i32>,
 }
 
 /// The traffic to one topic from all producers with the same [`Guarantee`].
@@ -82,6 +87,7 @@ pub(crate) enum Guarantee {
 /// The latest active group, and the time in which any group was active.
 #[derive(Clone, Debug)]
 pub(crate) struct GroupUse {
+    pub(crate) index: GroupIndex,
     pub(crate) name: String,
     pub(crate) first: SimTime,
     pub(crate) last: SimTime,
@@ -173,6 +179,7 @@ impl Traffic {
             _ => return,
         };
         self.group = Some(GroupUse {
+            index: group,
             name: config.groups[group.index()].name.clone(),
             first: self.group.as_ref().map_or(now, |group| group.first),
             last: now,
@@ -191,6 +198,15 @@ impl Traffic {
         if topic.writers.is_empty() {
             let records = summarize(arrival.batch).unwrap_or_default();
             topic.is_keyed = records.first().is_some_and(|record| record.has_key);
+        }
+        let batch = arrival.batch;
+        if batch.producer_id >= 0 && new_records == u64::from(batch.records) {
+            let greatest = topic
+                .sequences
+                .entry((arrival.partition, batch.producer_id, batch.epoch))
+                .or_insert(-1);
+            topic.has_reused_sequence |= batch.base_sequence <= *greatest;
+            *greatest = batch.base_sequence.max(*greatest);
         }
         let after_records = topic.records();
         let guarantee = arrival.guarantee();
@@ -266,6 +282,10 @@ impl TopicTraffic {
     /// Excludes retries.
     pub(crate) fn records(&self) -> u64 {
         self.writers.values().map(|writer| writer.records).sum()
+    }
+
+    pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
+        self.writers.values().flat_map(|writer| &writer.slots)
     }
 
     /// The weakest settings of the topic's producers.

@@ -135,11 +135,11 @@ fn the_next_lesson_links_visit_every_lesson_exactly_once() {
         let (_, table) = lessons.iter().find(|(other, _)| other == name)?;
         table.get("next")?.as_str()
     };
-    let chain = std::iter::successors(Some("full-buffer"), next);
+    let chain = std::iter::successors(Some("tour"), next);
     let mut chain: Vec<_> = chain.take(lessons.len() + 1).collect();
     assert_eq!(
         chain[..5],
-        ["full-buffer", "hot-key", "acks-1-loss", "zombie", "tour"]
+        ["tour", "full-buffer", "hot-key", "acks-1-loss", "zombie"]
     );
     assert_eq!(chain.len(), lessons.len());
     chain.sort_unstable();
@@ -335,17 +335,18 @@ fn a_scenario_chooses_its_panes_and_the_main_panes_stay_one_key_away() {
     let text = "extends = 'acks-1-loss'\nnarration = []\nview.panes = ['log', 'warnings ledger']";
     let stage = own(text)
         .shows("4 Partition log")
-        .lacks("1 Accumulator")
-        .shows("1 Fill 2 Wait 3 Load");
-    let stage = stage
-        .type_in("1")
         .shows("1 Accumulator")
+        .lacks("3 Per-partition")
+        .shows("3 Load");
+    let stage = stage
+        .type_in("3")
+        .shows("3 Per-partition")
         .shows("4 Partition log");
     let stage = stage
         .type_in("0")
         .shows("2 bufferpool")
         .shows("3 Per-partition");
-    stage.type_in("40").lacks("2 bufferpool");
+    stage.type_in("40").lacks("3 Per-partition");
 
     // A file that was written against a lesson's preset keeps its own.
     own("extends = 'acks-1-loss'\nview.preset = 'cluster'")

@@ -1,8 +1,8 @@
 //! Tests looking up Kafka error messages with `kdrill explain`, `kdrill list TERM` and the picker's
 //! search.
 
+mod basis;
 mod catalog;
-mod denials;
 mod evidence;
 mod messages;
 mod misleading;

@@ -96,7 +96,7 @@ fn the_focused_pane_is_copied_with_its_title() {
 #[test]
 fn the_tour_has_five_captions_which_fit_the_smallest_screen() {
     let mut stage = Stage::new("full-buffer", SMALL).type_in("T");
-    for (place, last_word) in (1..).zip(["speed.", "pane.", "panes.", "tools.", "settings."]) {
+    for (place, last_word) in (1..).zip(["pane.", "pane.", "settings.", "tools.", "keys."]) {
         stage = stage
             .shows(&format!("Tour {place}/5"))
             .shows(last_word)

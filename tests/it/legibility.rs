@@ -230,7 +230,7 @@ fn panes_default_to_the_affected_producer_and_the_ledger_lists_all_producers() {
         ["producer", "refused"],
         ["fine", "0"],
         ["big", "5"],
-        ["refused", "5"],
+        ["▓", "refused"],
     ];
     assert_eq!(rows, expected, "{screen}");
     for (name, faulty) in [

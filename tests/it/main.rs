@@ -37,6 +37,7 @@ mod import_clients;
 mod import_clusters;
 mod import_data;
 mod import_deployments;
+mod import_guesses;
 mod incident_evidence;
 mod incidents;
 mod infrastructure;

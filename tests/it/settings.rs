@@ -85,7 +85,8 @@ fn a_rebound_key_replaces_the_default_and_is_shown_in_hints() {
         .type_in("p")
         .shows("paused")
         .type_in("T")
-        .shows("p pauses or resumes, and < and Ctrl+F");
+        .press(&[KeyCode::Enter; 4])
+        .shows("p pauses, ");
 }
 
 #[test]

@@ -310,3 +310,44 @@ fn check_accepts_a_fault_but_not_a_scenario_that_lacks_its_cluster() {
         sandbox.run("check fault.toml", code).has(message);
     }
 }
+
+#[test]
+fn a_stopped_run_shows_its_output_and_fails_only_for_a_test_runner() {
+    let tested = |bootstrap: &str| format!("echo asserting; [ {} = 9 ]", produce(bootstrap, -1));
+    for (flag, expected, row) in [("", 0, "stopped "), (" --require-success", 1, "FAILED ")] {
+        let (code, report) = suite(
+            &Sandbox::empty(),
+            &format!("--only rejected-records{flag}"),
+            tested,
+        );
+        assert_eq!(code, expected, "{report}");
+        assert!(
+            report.contains(&format!("rejected records       {row}")),
+            "{report}"
+        );
+        assert!(report.contains("Output  asserting"), "{report}");
+    }
+}
+
+#[test]
+fn a_service_that_is_ended_by_sigterm_is_tested() {
+    let service = |bootstrap: &str| format!("echo {}; kill $$", produce(bootstrap, -1));
+    let (_, report) = suite(
+        &Sandbox::empty(),
+        "--only retriable-errors,rejected-records --format json",
+        service,
+    );
+    let expected = json!([
+        ["failed", "unwritten", "ignored-error"],
+        ["survived", null, null]
+    ]);
+    assert_eq!(verdicts(&report), expected, "{report}");
+}
+
+#[test]
+fn piped_input_reaches_a_command_that_writes_nothing_without_it() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("app.sh", "cat >> received");
+    sandbox.pipe("a\nb\n", "serve --suite -- sh app.sh", 3);
+    assert_eq!(sandbox.read("received"), "a\nb\n");
+}

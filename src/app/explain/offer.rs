@@ -34,7 +34,7 @@ pub(crate) struct Opening {
 
 impl Offer {
     pub(super) fn new(diagnosis: &Diagnosis, files: Vec<Settings>) -> Option<Self> {
-        let causes = ('1'..='3').zip(&diagnosis.causes);
+        let causes = ('1'..='3').zip(super::text::leading(diagnosis));
         let causes = causes.filter_map(|(key, it)| Some((key, it.title, it.run.or(it.related)?)));
         let offer = Self {
             causes: causes.collect(),

@@ -1,7 +1,8 @@
 //! Renders the diagnoses of `kdrill explain` as text for 80 columns.
 
 use super::Explanation;
-use crate::explain::{self, Diagnosis, Revealed, Suspect};
+use crate::app::symptoms::candidate;
+use crate::explain::{Basis, Diagnosis, Revealed, Suspect};
 use crate::insight::events::message::count;
 use crate::text::strings::append;
 use crate::text::wrap::{labelled, wrapped_command};
@@ -9,33 +10,59 @@ use crate::text::wrap::{labelled, wrapped_command};
 const COLUMNS: usize = 80;
 /// The column at which the text after a label starts.
 const MARGIN: usize = 10;
-/// The number of errors in a log that are explained without `--all`.
-const EXPLAINED_MAX: usize = 3;
-/// The number of causes of one error that are shown in full without `--all`.
+/// The further errors that get a line without `--all`.
+const OTHERS_MAX: usize = 5;
+/// The causes or symptoms that are shown without `--all`.
 const DETAILED_MAX: usize = 3;
+
+/// How much is said about a cause.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Depth {
+    /// A fix for a wrongly guessed symptom can do harm.
+    Check,
+    Fix,
+    Scenario,
+}
 
 pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> String {
     let errors = &explanation.errors;
     let mut text = String::new();
-    let shown = if is_complete {
-        errors.len()
-    } else {
-        EXPLAINED_MAX
-    };
-    if errors.len() > 1 {
-        text.push_str("Errors found, the most specific first:\n");
-        for error in errors {
-            let lines = count(error.count as u64, "line");
-            let item = format!("{} ({lines})", error.title);
-            labelled(&mut text, "  -", 4..COLUMNS, &item);
+    let first = &errors[0];
+    let is_guess = first.basis == Basis::Symptom && first.matched != first.id;
+    let mut depth = Depth::Scenario;
+    if is_guess {
+        text.push_str("The input has no error message that kdrill knows. Closest symptoms:\n");
+        let explained = errors
+            .iter()
+            .map(|it| candidate(it.id, it.title, &it.matched));
+        let others = explanation
+            .other_symptoms
+            .iter()
+            .map(|it| candidate(it.id, it.title, &it.matched));
+        text.extend(explained.chain(others).take(DETAILED_MAX));
+        text.push_str("This is a guess from single words. If the first is what you see:\n\n");
+        if !explanation.other_symptoms.is_empty() {
+            depth = Depth::Check;
         }
-        if errors.len() > shown {
-            text.push_str("The first three follow; --all explains the others too.\n");
+    }
+    for (index, error) in errors
+        .iter()
+        .enumerate()
+        .take(if is_complete { usize::MAX } else { 1 })
+    {
+        diagnosis(error, is_guess, &mut text);
+        if !error.causes.is_empty() {
+            text.push('\n');
+            labelled(&mut text, "", 0..COLUMNS, heading(error, index > 0));
+        }
+        causes(error, (!is_complete).then_some(depth), &mut text);
+        if is_complete || !explanation.notes.is_empty() {
+            ruled_out(error, &mut text);
         }
         text.push('\n');
-    }
-    for error in errors.iter().take(shown) {
-        diagnosis(error, is_complete, &mut text);
+        if index == 0 && first.basis != Basis::Symptom {
+            others(&errors[1..], &mut text);
+        }
     }
     if !explanation.notes.is_empty() {
         text.push_str("About your file\n");
@@ -46,19 +73,70 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
     text.trim_end().to_owned() + "\n"
 }
 
-fn diagnosis(error: &Diagnosis, is_complete: bool, text: &mut String) {
+/// One line for each further error of the input.
+fn others(errors: &[Diagnosis], text: &mut String) {
+    for (may_follow, heading) in [
+        (true, "Also found, and can follow from it:\n"),
+        (
+            false,
+            "Also found, and may have another cause; --all explains them:\n",
+        ),
+    ] {
+        let group: Vec<_> = errors
+            .iter()
+            .filter(|it| it.may_follow == may_follow)
+            .collect();
+        if group.is_empty() {
+            continue;
+        }
+        text.push_str(heading);
+        for error in group.iter().take(OTHERS_MAX) {
+            let stored = error
+                .stored
+                .map(|it| format!("; stored? {}", it.answer).to_lowercase());
+            let item = format!(
+                "{} ({}{})",
+                error.title,
+                count(error.count as u64, "line"),
+                stored.unwrap_or_default()
+            );
+            labelled(text, "-", 3..COLUMNS, &item);
+        }
+        if group.len() > OTHERS_MAX {
+            append(
+                text,
+                format_args!("-  and {} more\n", group.len() - OTHERS_MAX),
+            );
+        }
+        text.push('\n');
+    }
+}
+
+/// What the list of causes rests on.
+const fn heading(error: &Diagnosis, is_further: bool) -> &'static str {
+    match error.basis {
+        Basis::Message => "The message shows the cause.",
+        Basis::UsualOrder if is_further && error.may_follow => {
+            "If it remains after the first error is fixed, check these in order."
+        }
+        Basis::UsualOrder => {
+            "The message does not show the cause. Check these in order. It is the usual order for \
+             such log lines and your platform; what you say you have ruled out is not used."
+        }
+        Basis::Symptom => "A symptom does not show its cause. Check these in order.",
+    }
+}
+
+fn diagnosis(error: &Diagnosis, is_guess: bool, text: &mut String) {
     let rule = "=".repeat(error.title.len());
     append(text, format_args!("{}\n{rule}\n", error.title));
-    if error.by_class {
-        let doubt = "Only the words under Found suggest this, and they may miss the point.";
-        labelled(text, "Unsure", MARGIN..COLUMNS, doubt);
-    }
+
     if error.assumes_kafka {
         let assumed = "Other systems use these words too. kdrill assumes that Kafka is meant.";
         labelled(text, "Assumed", MARGIN..COLUMNS, assumed);
     }
     labelled(text, "Meaning", MARGIN..COLUMNS, error.meaning);
-    if let Some(stored) = error.stored {
+    if let Some(stored) = error.stored.filter(|_| !is_guess) {
         let answer = format!("{}. {}", stored.answer, stored.why);
         labelled(text, "Stored?", MARGIN..COLUMNS, &answer);
     }
@@ -85,38 +163,46 @@ fn diagnosis(error: &Diagnosis, is_complete: bool, text: &mut String) {
         None => String::new(),
     };
     let found = format!("\"{}\"{place}", error.matched);
-    labelled(text, "Found", MARGIN..COLUMNS, &found);
-    causes(error, is_complete, text);
-    text.push('\n');
+    if error.basis != Basis::Symptom {
+        labelled(text, "Found", MARGIN..COLUMNS, &found);
+    }
 }
 
-/// The likely causes, the other causes, and those that are ruled out.
-fn causes(error: &Diagnosis, is_complete: bool, text: &mut String) {
-    if !error.causes.is_empty() {
-        text.push_str("\nLikely causes\n");
-    }
-    let shown = if is_complete {
-        usize::MAX
+/// The causes that are shown without `--all`.
+pub(super) fn leading(error: &Diagnosis) -> &[Suspect] {
+    let most = if error.basis == Basis::Message {
+        1
     } else {
         DETAILED_MAX
     };
-    let (detailed, others) = error.causes.split_at(shown.min(error.causes.len()));
-    for (number, cause) in (1..).zip(detailed) {
-        suspect(number, cause, text);
+    &error.causes[..most.min(error.causes.len())]
+}
+
+/// `brief` is the depth of the first cause, and `None` shows all that the message leaves possible.
+fn causes(error: &Diagnosis, brief: Option<Depth>, text: &mut String) {
+    let is_shown = error.basis == Basis::Message;
+    let listed = if brief.is_some() || is_shown {
+        leading(error)
+    } else {
+        &error.causes
+    };
+    for (number, cause) in (1..).zip(listed) {
+        let depth = brief.map_or(Depth::Scenario, |it| {
+            if number == 1 { it } else { it.min(Depth::Fix) }
+        });
+        suspect(number, cause, depth, text);
     }
-    if !others.is_empty() {
-        text.push_str("\nOther causes; --all shows their checks and fixes\n");
-    }
-    for (number, cause) in (detailed.len() + 1..).zip(others) {
-        let label = format!("{number}. ");
-        labelled(text, &label, label.len()..COLUMNS, cause.title);
-    }
-    let mut runs = detailed.iter().filter_map(|it| it.run);
-    if runs.any(|run| !explain::overrides_of(run).is_empty()) {
-        text.push_str(
-            "\nWith --set, a scenario's own expectations may fail; they describe it unchanged.\n",
+    if brief == Some(Depth::Check) {
+        text.push_str("\n--all explains each of the symptoms, with its fixes.\n");
+    } else if !is_shown && listed.len() < error.causes.len() {
+        append(
+            text,
+            format_args!("\n--all shows all {} causes.\n", error.causes.len()),
         );
     }
+}
+
+fn ruled_out(error: &Diagnosis, text: &mut String) {
     if !error.ruled_out.is_empty() {
         text.push_str("\nRuled out by the message, or by your file if the client uses it\n");
     }
@@ -150,17 +236,22 @@ fn revealed(setting: &Revealed) -> String {
     text
 }
 
-fn suspect(number: usize, cause: &Suspect, text: &mut String) {
+fn suspect(number: usize, cause: &Suspect, depth: Depth, text: &mut String) {
     text.push('\n');
     let label = format!("{number}. ");
     labelled(text, &label, label.len()..COLUMNS, cause.title);
-    if let Some(reason) = &cause.reason {
-        labelled(text, "   Why", MARGIN..COLUMNS, reason);
+    match (&cause.shown_by, &cause.reason) {
+        (Some(words), _) => labelled(text, "   Shown", MARGIN..COLUMNS, &format!("\"{words}\"")),
+        (None, Some(reason)) => labelled(text, "   Hint", MARGIN..COLUMNS, reason),
+        (None, None) => {}
     }
     labelled(text, "   Check", MARGIN..COLUMNS, cause.check);
     if let Some(command) = &cause.command {
         let command = wrapped_command(&format!("$ {command}"), MARGIN);
         append(text, format_args!("{command}\n"));
+    }
+    if depth < Depth::Fix {
+        return;
     }
     labelled(text, "   Fix", MARGIN..COLUMNS, cause.fix);
     for setting in &cause.spelled.set {
@@ -170,12 +261,10 @@ fn suspect(number: usize, cause: &Suspect, text: &mut String) {
         labelled(text, "", MARGIN..COLUMNS, note);
     }
     let see = match (cause.run, cause.related) {
+        _ if depth < Depth::Scenario => return,
         (Some(run), _) => wrapped_command(&format!("$ kdrill {run}"), MARGIN),
-        (None, Some(name)) => format!(
-            "$ kdrill {name}\n{:MARGIN$}A related scenario, which may not show exactly this.",
-            ""
-        ),
-        (None, None) => "No scenario shows this.".to_owned(),
+        (None, Some(name)) => format!("$ kdrill {name}   # related, but not exactly this"),
+        (None, None) => return,
     };
     append(
         text,

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use crate::app::focus_options::VICTIMS;
 use crate::insight::metrics::path::resolve;
+use crate::insight::warning::Subject;
 use crate::scenario::transplant::{
     BYSTANDERS, Host, PartitionLoad, changes_host, first_rate, generated_cluster,
 };
@@ -100,7 +101,16 @@ pub(super) fn survey(setting: &Setting<'_>) -> Result<Host, String> {
         })
     });
     let acked = acked.iter().zip(acked_before);
+    let warnings = session.insight().warnings();
+    let obstacle = warnings
+        .active()
+        .filter(|it| matches!(it.subject, Subject::Producer(_)))
+        .min_by_key(|it| {
+            it.kind()
+                .is_none_or(|kind| kind.definition().cause.is_empty())
+        });
     Ok(Host {
+        obstacle: obstacle.map(|it| it.text.clone()),
         producer_rates: acked
             .map(|(now, then)| per_second(now.saturating_sub(then)))
             .collect(),

@@ -326,6 +326,12 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
     }
     if let Some(version) = version {
         out.set("version", quoted(&version));
+    } else if let Some(file) = file.filter(|_| !is_python) {
+        out.guess(
+            "version",
+            quoted(&file.version()),
+            "the client library's; defaults depend on it",
+        );
     }
     let Some(ProducerFile { imported, .. }) = file else {
         return out.guess("config.linger.ms", 5, "use Kafka's configuration names");

@@ -1,5 +1,5 @@
-//! Renders dashboard cells as pixels for GIF and PNG files, with an embedded font and the colours and
-//! shapes of SVG screenshots.
+//! Renders dashboard cells as pixels for GIF and PNG files, with an embedded font and the colours
+//! and shapes of SVG screenshots.
 
 use ab_glyph::{Font, FontRef, point};
 use ratatui::buffer::Cell;

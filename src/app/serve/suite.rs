@@ -3,16 +3,21 @@
 
 #![expect(clippy::disallowed_methods, reason = "applications run in real time")]
 
+mod account;
 mod aim;
 mod baseline;
 mod finding;
+mod follow;
 mod healthy;
+mod input;
 mod output;
+mod pace;
 mod report;
 #[cfg(test)]
 mod tests;
 mod trial;
 mod verdict;
+mod worker;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -52,6 +57,7 @@ const RECOVERY_LIMIT: Duration = Duration::from_secs(90);
 
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Suite")]
+#[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub(crate) struct SuiteOptions {
     /// Run COMMAND through a suite of faults, and report which it survives. A SCENARIO is optional,
     /// and gives only the cluster.
@@ -69,6 +75,9 @@ pub(crate) struct SuiteOptions {
     /// Do not fail for these.
     #[arg(long, value_name = "WHAT", value_delimiter = ',', requires = "suite")]
     allow: Vec<Allowed>,
+    /// Fail any exit code but 0, as for a test runner.
+    #[arg(long, requires = "suite")]
+    require_success: bool,
     /// Run this many copies of COMMAND at once, each with its own cluster [default: 1].
     #[arg(short, long, value_name = "N", requires = "suite")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -203,6 +212,7 @@ impl<'a> Suite<'a> {
             command: self.command,
             termination,
             secrets: self.secrets(),
+            input: std::sync::OnceLock::new(),
         };
         Ok(Checked {
             suite: self,
@@ -282,7 +292,17 @@ impl Checked<'_> {
 
     /// Adds the healthy row, and returns the healthy runs if the application can be tested.
     fn learn(&self, table: &mut Table) -> Result<Option<Vec<Observed>>, Exit> {
-        let runs = table.progress().during("healthy", || self.healthy_runs())?;
+        let runs = table.progress().during("healthy", || {
+            let runs = self.healthy_runs()?;
+            // Input that the command does not need may belong to the script around kdrill.
+            if runs.iter().all(|run| run.topics.is_empty())
+                && let Some(input) = input::Input::read(self.healthy_limit(), self.pool().stop)?
+            {
+                self.trials.input.get_or_init(|| input);
+                return self.healthy_runs();
+            }
+            Ok(runs)
+        })?;
         table.insert(0, self.healthy_row(&runs)?);
         Ok((table.verdict() == Verdict::Survived).then_some(runs))
     }
@@ -324,9 +344,13 @@ impl Checked<'_> {
         Ok(())
     }
 
+    fn healthy_limit(&self) -> Duration {
+        self.suite.options.time_limit.unwrap_or(HEALTHY_LIMIT)
+    }
+
     /// Stops after a run that shows that the application cannot be tested.
     fn healthy_runs(&self) -> Result<Vec<Observed>, Exit> {
-        let limit = self.suite.options.time_limit.unwrap_or(HEALTHY_LIMIT);
+        let limit = self.healthy_limit();
         let mut runs = Vec::new();
         let is_broken = AtomicBool::new(false);
         let run = |_| {
@@ -346,7 +370,10 @@ impl Checked<'_> {
     }
 
     fn healthy_row(&self, runs: &[Observed]) -> Result<Row, Exit> {
-        let (judgement, run) = healthy::judge(runs, &self.suite.options.allow);
+        let (mut judgement, run) = healthy::judge(runs, &self.suite.options.allow);
+        if self.suite.options.require_success && run.ending.is_termination() {
+            judgement = healthy::unsuccessful(run);
+        }
         if let Some(topic) = &self.suite.options.topic
             && judgement.verdict == Verdict::Survived
             && !aim::ranked(run).contains(&topic.as_str())
@@ -410,7 +437,12 @@ impl Checked<'_> {
             Some(_) => verdict::judge_every_step,
             None => verdict::judge,
         };
-        let mut judgement = judge(&run, baseline, &self.suite.options.allow);
+        let rules = verdict::Rules {
+            allowed: &self.suite.options.allow,
+            is_routine: job.fault.is_routine(),
+            requires_success: self.suite.options.require_success,
+        };
+        let mut judgement = judge(&run, baseline, rules);
         if job.is_one_of_several {
             judgement.summary = format!("in {topic}: {}", judgement.summary);
         }

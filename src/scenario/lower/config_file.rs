@@ -57,14 +57,21 @@ pub(super) fn import(
     } else {
         ""
     };
+    let about = |note: &String| Problem::new(format!("{path}: {note}"));
     let summary = match &imported.mismatch {
         // Not an error, because format 1 loads such a scenario.
-        Some(why) => Some(format!("NOT APPLIED, using the defaults: {why}")),
-        None => (!is_expected).then(|| format!("read as {}{client}", imported.format)),
+        Some(why) => Some(about(&format!("NOT APPLIED, using the defaults: {why}"))),
+        None => {
+            (!is_expected).then(|| about(&format!("read as {}{client}", imported.format)).routine())
+        }
     };
-    for note in summary.iter().chain(&imported.notes) {
-        world.findings.note(Problem::new(format!("{path}: {note}")));
+    for note in summary.into_iter().chain(imported.notes.iter().map(about)) {
+        world.findings.note(note);
     }
+    let keys = imported.settings.iter().map(|it| it.key.clone());
+    settings.without_effect = keys
+        .filter(|key| !imported.component.simulates(key))
+        .collect();
     Some(imported)
 }
 
@@ -200,6 +207,13 @@ pub(crate) struct ProducerFile {
 }
 
 impl ProducerFile {
+    pub(crate) fn version(&self) -> String {
+        match &self.client {
+            ClientConfig::Java(settings) => settings.version.to_string(),
+            ClientConfig::Rdkafka(settings) => settings.version.to_string(),
+        }
+    }
+
     pub(crate) fn client_name(&self) -> String {
         if let Some(python) = self.imported.python {
             return format!("{python} (simulated by the Java client)");

@@ -2,7 +2,7 @@
 //! validation errors and warnings can point at the offending key.
 
 use crate::command::units;
-use crate::kafka::config::{ConfigProblem, Note, shown};
+use crate::kafka::config::{ConfigProblem, Note, NoteKind, shown};
 
 use crate::scenario::problem::{Findings, Problem};
 use crate::scenario::read::Fields;
@@ -21,6 +21,8 @@ pub(super) struct Setting {
 #[derive(Clone, Default)]
 pub(super) struct Settings {
     pub(super) list: Vec<Setting>,
+    /// The keys of a client's file that are not simulated.
+    pub(super) without_effect: Vec<String>,
 }
 
 impl Settings {
@@ -126,7 +128,14 @@ impl Settings {
                 .get(&note.key)
                 .map_or(otherwise, |setting| setting.key_place);
             let text = note.text.trim_end_matches('.');
-            findings.note(Problem::new(format!("`{}`: {text}", note.key)).at(place, ""));
+            let problem = Problem::new(format!("`{}`: {text}", note.key)).at(place, "");
+            let is_routine =
+                note.kind == NoteKind::NotModelled && self.without_effect.contains(&note.key);
+            findings.note(if is_routine {
+                problem.routine()
+            } else {
+                problem
+            });
         }
     }
 }

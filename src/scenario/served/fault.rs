@@ -158,6 +158,17 @@ pub(crate) fn load(paths: &[PathBuf]) -> Result<Vec<Fault>, String> {
 }
 
 impl Fault {
+    /// Whether clusters have this in normal operation, so that an application should keep running.
+    pub(crate) fn is_routine(&self) -> bool {
+        const EXCEPTIONAL: [&str; 4] = [
+            "too-few-replicas",
+            "long-outage",
+            "rejected-records",
+            "fencing",
+        ];
+        self.path.is_none() && !EXCEPTIONAL.contains(&self.name.as_str())
+    }
+
     fn read(name: String, source: &Source, path: Option<PathBuf>) -> Result<Self, String> {
         let document = merged::checked_document(source).map_err(|problems| problems.to_string())?;
         let text = |key| {

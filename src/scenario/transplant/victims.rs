@@ -22,6 +22,8 @@ pub(crate) struct Host {
     pub(crate) shown: String,
     /// Acknowledged records per second, by producer.
     pub(crate) producer_rates: Vec<f64>,
+    /// Why a producer cannot deliver even without a fault.
+    pub(crate) obstacle: Option<String>,
     /// The partitions that have a leader.
     pub(crate) partitions: Vec<PartitionLoad>,
     /// The services and groups that are exact beside the victims and bystanders; `None` for all.
@@ -162,7 +164,12 @@ impl Host {
     fn lack(&self, needs: &[Need]) -> String {
         let shown = &self.shown;
         if self.candidates().next().is_none() {
-            return format!("it needs a producer with a steady load; {shown} has none");
+            return match &self.obstacle {
+                Some(why) => {
+                    format!("it needs a producer that delivers records; in {shown}, {why}")
+                }
+                None => format!("it needs a producer with a steady load; {shown} has none"),
+            };
         }
         let alone = |it: &&Need| self.suitable(&[**it]).next().is_none();
         let unmet: Vec<_> = needs.iter().filter(alone).map(|it| it.text()).collect();

@@ -119,7 +119,7 @@ impl Launch<'_> {
             .path
             .as_ref()
             .filter(|_| !scenario.is_blind() && self.settings.lesson.is_none())
-            .map_or(0, |_| scenario.notes.len());
+            .map_or(0, |_| session.loaded().run_notes().count());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
         run.send(FrontEndMsg::Prompt(Box::new(Prompt::after(
             self.state.history(),

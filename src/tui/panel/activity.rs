@@ -1,5 +1,6 @@
-//! The dashboard's activity pane: a headline for each warning of a service, then the important events, newest first and
-//! untruncated. The latest error moves up as far as it takes to be on the first page.
+//! The dashboard's activity pane: a headline for each warning of a service, then the important
+//! events, newest first and untruncated. The latest error moves up as far as it takes to be on the
+//! first page.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

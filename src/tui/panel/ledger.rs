@@ -1,5 +1,5 @@
-//! The dashboard's ledger pane: one bar of the outcomes of all records, and their counts. Harm comes
-//! first.
+//! The dashboard's ledger pane: one bar of the outcomes of all records, and their counts. Harm
+//! comes first.
 
 mod by_producer;
 mod totals;

@@ -249,38 +249,11 @@ fn three_causes_are_shown_in_full_unless_all_are_asked_for() {
     ] {
         let (_, text) = kdrill(arguments, b"");
         assert_eq!(text.matches("\n   Fix ").count(), detailed, "{text}");
-        assert!(titles.iter().all(|it| text.contains(it)), "{text}");
-    }
-}
-
-#[test]
-fn a_users_description_adds_a_cause_to_an_unspecific_error() {
-    let has = |text: &str, id| causes(&first(text), "id").contains(&id);
-    for (words, id) in [
-        ("The user has no ACLs yet.", "write-acl"),
-        ("We use an invalid topic name.", "topic-name"),
-        ("It began when one broker was killed.", "leader-dead"),
-    ] {
-        assert!(!has(NO_METADATA, id), "{id}");
-        let report = format!("{words}\n{NO_METADATA}");
-        assert_eq!(causes(&first(&report), "id")[0], id);
-        // Neither a specific error nor a log takes the cue.
-        assert!(!has(&format!("{words}\n{TOO_LARGE}"), id), "{id}");
-        assert!(!has(&format!("12:00:01 INFO {report}"), id), "{id}");
-        assert!(!has(&format!("{report}\n").repeat(100), id), "{id}");
-    }
-    for words in [
-        "We do not use ACLs.",
-        "It is not an ACL problem.",
-        "I checked the ACLs and they are fine.",
-        "# ACLs for production",
-    ] {
         assert!(
-            !has(&format!("{words}\n{NO_METADATA}"), "write-acl"),
-            "{words}"
+            titles[..detailed].iter().all(|it| text.contains(it)),
+            "{text}"
         );
     }
-    assert!(!has("1/1 brokers are down", "leader-dead"));
 }
 
 #[test]
@@ -289,4 +262,64 @@ fn the_details_of_an_error_count_when_the_title_names_it_too() {
                 peer (after 600003ms in state UP)";
     let report = format!("Connection reset by peer in our producer\n{line}");
     assert_eq!(causes(&first(&report), "id")[0], "idle-close");
+}
+
+/// The platforms, and the causes with their reasons.
+fn answer(text: &str) -> [Value; 2] {
+    let first = explained(text).remove(0);
+    [first["platforms"].clone(), first["causes"].clone()]
+}
+
+#[test]
+fn a_stated_absence_of_keys_or_commits_counts_as_evidence_for_a_cause() {
+    for (text, id) in [
+        (
+            "Kafka partitions are uneven. We don't use a key.",
+            "sticky-partitioner",
+        ),
+        (
+            "Kafka lag keeps growing, offsets are not committed",
+            "no-commits",
+        ),
+    ] {
+        let [_, causes] = answer(text);
+        assert_eq!(causes[0]["id"], id, "{text}");
+        assert!(causes[0]["reason"].is_string(), "{text}");
+    }
+}
+
+#[test]
+fn a_description_with_two_clients_assumes_neither() {
+    let [platforms, _] = answer("Compared to kafka-go, Sarama has high latency");
+    assert_eq!(platforms, Value::Array(Vec::new()));
+}
+
+#[test]
+fn a_client_name_that_contains_another_clients_name_is_detected_as_librdkafka() {
+    for name in [
+        "confluent-kafka-python",
+        "confluent-kafka-go",
+        "node-rdkafka",
+    ] {
+        let [platforms, _] = answer(&format!("With {name}, messages are lost"));
+        assert_eq!(platforms[1]["id"], "librdkafka", "{name}");
+    }
+}
+
+#[test]
+fn a_sink_connector_gets_no_producers_tuning() {
+    let [platforms, causes] = answer("Our Kafka Connect S3 sink is slow");
+    assert_eq!(platforms[0]["id"], "connect-sink");
+    let ids = column(causes.as_array().unwrap(), "id");
+    assert_eq!(ids[0], "sink-target");
+    assert!(!ids.contains(&"long-linger"), "{ids:?}");
+    let error =
+        explained("WorkerSinkTask{id=a-0} SslAuthenticationException: PKIX path building failed")
+            .remove(0);
+    assert!(error["stored"].is_null());
+    let setting = error["causes"][0]["set"][0].as_str().unwrap();
+    assert!(setting.starts_with("consumer.override."), "{setting}");
+    // Flink's sink is a producer.
+    let [_, causes] = answer("Our Flink Kafka sink connector is slow");
+    assert_ne!(causes[0]["id"], "sink-target");
 }

@@ -148,18 +148,10 @@ fn generic_phrases_in_a_long_log_or_about_other_software_match_no_error() {
 }
 
 #[test]
-fn a_failed_remedy_or_a_vaguer_log_line_leaves_the_first_cause_only_possible() {
-    for text in [
-        "Records are out of order. Lowering max.in.flight.requests.per.connection did not help.",
-        "[Producer clientId=a] Node 1 disconnected.\n\
-         [Producer clientId=a] Got error produce response on a-0. Error: NETWORK_EXCEPTION",
-    ] {
-        assert_eq!(
-            causes(&explained(text)[0], "verdict")[0],
-            "possible",
-            "{text}"
-        );
-    }
+fn a_vaguer_log_line_leaves_the_first_cause_only_possible() {
+    let text = "[Producer clientId=a] Node 1 disconnected.\n\
+         [Producer clientId=a] Got error produce response on a-0. Error: NETWORK_EXCEPTION";
+    assert_eq!(causes(&explained(text)[0], "verdict")[0], "possible");
 }
 
 #[test]

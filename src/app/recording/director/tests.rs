@@ -167,7 +167,7 @@ fn a_script_acts_at_its_exact_time_and_the_recording_ends_on_schedule() {
 }
 
 #[test]
-fn alerts_and_steps_become_markers_but_a_hidden_cause_does_not() {
+fn the_question_and_steps_become_markers_but_a_hidden_cause_does_not() {
     let request = Request {
         scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         to: Some(SimSpan::from_seconds(27)),
@@ -175,10 +175,7 @@ fn alerts_and_steps_become_markers_but_a_hidden_cause_does_not() {
     };
     let step = "OrdersWait fires. Find the broker that everybody waits for.";
     let markers = markers(&request);
-    assert!(
-        markers[0].starts_with("alert OrdersWait is firing"),
-        "{markers:?}"
-    );
+    assert!(markers[0].ends_with("What is to be done?"), "{markers:?}");
     assert_eq!(markers[1..], [step]);
     assert!(
         screens(&mut director(&request))
@@ -213,7 +210,8 @@ fn presenter_mode_pauses_two_seconds_at_a_marker_and_resumes() {
 fn a_replayed_journal_is_typed_on_screen_and_reproduces_the_saved_run() {
     let folder = tempfile::tempdir().unwrap();
     let mut live = director(&request(
-        "at 9s press space\ntype \":rate trips 77\"\npress Enter\ntype \":producer clone trips\"\npress Enter space",
+        "at 9s press space\ntype \":rate trips 77\"\npress Enter\ntype \":producer clone \
+         trips\"\npress Enter space",
     ));
     takes(&mut live);
     let saved = live.run.session.save(Some(&folder.path().join("saved")));

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::trial::Observed;
+use super::trial::{Observed, in_topic};
 use crate::compact::Sort;
 use crate::scenario::served::fault::{Fault, Sizes};
 use crate::scenario::served::placeholders;
@@ -32,7 +32,8 @@ pub(super) fn of(
     let needs_transaction = fault.names(placeholders::TRANSACTIONAL_ID);
     let traffic = &healthy.traffic;
     let mut topics = ranked(healthy);
-    topics.retain(|name| only.is_none_or(|only| only == *name));
+    let seeds = seeds(healthy);
+    topics.retain(|name| only.map_or(!seeds.contains(name), |only| only == *name));
     let subject = only.map_or("the application", |_| "that topic's producer");
     if needs_transaction {
         topics.retain(|name| traffic.topics[*name].has_transactions());
@@ -88,7 +89,8 @@ pub(super) fn of(
 }
 
 /// The topics to aim at: those with the weakest producer settings first, and then the busiest. An
-/// output counts twice as much as a topic that may be the application's own input.
+/// output counts twice as much as a topic that may be the application's own input. Seed data is
+/// last.
 pub(super) fn ranked(healthy: &Observed) -> Vec<&str> {
     let traffic = &healthy.traffic;
     let mut topics: Vec<_> = traffic.topics.iter().collect();
@@ -101,16 +103,50 @@ pub(super) fn ranked(healthy: &Observed) -> Vec<&str> {
     if topics.iter().any(|(name, _)| !is_streams_internal(name)) {
         topics.retain(|(name, _)| !is_streams_internal(name));
     }
+    let seeds = seeds(healthy);
     topics.stable_sort_by_key(|(name, topic)| {
         let is_output = topic.has_transactions() || !traffic.fetched.contains(*name);
-        let slots = topic.writers.values().flat_map(|writer| &writer.slots);
-        let activity = slots.map(weight).sum::<u64>() * if is_output { 2 } else { 1 };
+
+        let activity = topic.slots().map(weight).sum::<u64>() * if is_output { 2 } else { 1 };
         (
+            seeds.contains(&name.as_str()),
             topic.guarantee().min(Guarantee::Idempotent),
             Reverse(activity),
         )
     });
     topics.into_iter().map(|(name, _)| name.as_str()).collect()
+}
+
+/// The topics that the command fills as the input of its own consumer: it reads them, and began to
+/// write them before any topic that it does not consume.
+pub(super) fn seeds(healthy: &Observed) -> Vec<&str> {
+    let traffic = &healthy.traffic;
+    let consumed = &healthy.contents.records.consumed;
+    let is_read = |name: &str| {
+        if consumed.is_empty() {
+            traffic.fetched.contains(name)
+        } else {
+            !in_topic(consumed, name).is_empty()
+        }
+    };
+    let starts = traffic
+        .topics
+        .iter()
+        .filter(|(name, _)| !is_streams_internal(name));
+    let mut starts: Vec<_> = starts
+        .filter_map(|(name, topic)| Some((topic.slots().map(|it| it.start).min()?, name.as_str())))
+        .collect();
+    starts.stable_sort();
+    let first_output = starts
+        .iter()
+        .position(|(_, name)| !is_read(name) || traffic.topics[*name].has_transactions());
+    // Later ones that begin after the group has are stages of a pipeline.
+    let joined = traffic.group.as_ref().map(|it| it.first);
+    let seeds = starts[..first_output.unwrap_or(0)]
+        .iter()
+        .enumerate()
+        .filter(|(index, (start, _))| *index == 0 || Some(*start) < joined);
+    seeds.map(|(_, (_, name))| *name).collect()
 }
 
 /// Kafka Streams decides by the clock what it writes to these topics, and purges them.

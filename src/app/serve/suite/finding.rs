@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use super::baseline::Basis;
 use super::trial::Observed;
 use crate::explain;
 use crate::insight::outcome::RecordOutcome::{
@@ -21,6 +20,29 @@ pub(super) enum Kind {
     Hang,
     /// One of the fault's own expectations failed.
     Expectation,
+    /// The application's group committed the record's offset, and no output is stored.
+    SkippedInput,
+    /// The application exited with an error.
+    Stopped(Stop),
+}
+
+/// Why an exit with an error fails a run, if it does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stop {
+    Tolerated,
+    Routine,
+    Signal,
+    /// With `--require-success`.
+    Unsuccessful,
+}
+
+/// How absent records are known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Basis {
+    Statement,
+    HealthyRuns,
+    /// A broker received them.
+    Brokers,
 }
 
 impl Serialize for Kind {
@@ -29,6 +51,8 @@ impl Serialize for Kind {
             Self::Records(outcome) => outcome.suite_kind(),
             Self::Missing => "missing",
             Self::Hang => "hang",
+            Self::SkippedInput => "skipped-input",
+            Self::Stopped(_) => "stopped",
             Self::Expectation => "expectation",
         })
     }
@@ -54,6 +78,10 @@ pub(super) enum Cause {
     TransactionNotRedone,
     Fenced,
     Hang,
+    SequenceReused,
+    CommittedEarly,
+    RoutineFault,
+    Signal,
     Unknown,
 }
 
@@ -69,6 +97,8 @@ pub(super) struct Finding {
     /// The cause in a few words.
     #[serde(skip)]
     pub(super) hint: String,
+    #[serde(skip)]
+    pub(super) basis: Option<Basis>,
     pub(super) explanation: String,
     pub(super) fix: String,
 }
@@ -115,27 +145,9 @@ impl Finding {
             );
         }
         if let (Cause::IgnoredError, [error]) = (cause, &errors[..]) {
-            hint = format!("{error} was ignored");
+            hint = format!("{error}, not reported to kdrill");
         }
-        let software = run.traffic.software.iter().map(String::as_str);
-        let writer = traffic.and_then(|topic| topic.writers.values().next());
-        let clients = writer
-            .map(|writer| writer.client_id.as_str())
-            .into_iter()
-            .chain(software);
-        let set: Vec<_> = advice
-            .remedies
-            .iter()
-            .flat_map(|it| it.settings())
-            .collect();
-        let settings = explain::spell_for_client(&clients.collect::<Vec<_>>().join("\n"), &set);
-        let mut fix: Vec<_> = advice
-            .remedies
-            .iter()
-            .map(|it| it.plain_advice())
-            .chain([advice.fix.to_owned(), settings])
-            .collect();
-        fix.retain(|it| !it.is_empty());
+
         Self {
             kind,
             records,
@@ -143,19 +155,18 @@ impl Finding {
             topics: topics.iter().map(|name| (*name).to_owned()).collect(),
             cause,
             hint,
+            basis: None,
             explanation,
-            fix: fix.join(" "),
+            fix: fix(cause, traffic, run),
         }
     }
 
     /// States how the missing records are known, and when that can mislead.
     pub(super) fn based_on(mut self, basis: Basis) -> Self {
+        self.basis = Some(basis);
         self.explanation.push_str(match basis {
             Basis::Statement => " The application stated that it had delivered them.",
-            Basis::Brokers => {
-                " No equal record was stored later. If the application sent them with other \
-                 values, or gave them up on purpose, make it print `kdrill: delivered N`."
-            }
+            Basis::Brokers => " No topic has them by their bytes or by a unique key.",
             Basis::HealthyRuns => {
                 " Both healthy runs wrote them. If the application writes fewer on purpose, as \
                  when it runs for a fixed time, make it print `kdrill: delivered N`."
@@ -163,6 +174,39 @@ impl Finding {
         });
         self
     }
+}
+
+const WITHOUT_IDEMPOTENCE: &str = "With kafka-go or KafkaJS, use --allow duplicates, and let \
+    consumers drop them: kafka-go has no idempotence, and that of KafkaJS can lose records. With \
+    another client:";
+
+/// The advice for a cause, with its settings as the topic's client spells them.
+fn fix(cause: Cause, traffic: Option<&TopicTraffic>, run: &Observed) -> String {
+    let advice = advice(cause);
+    let software = run.traffic.software.iter().map(String::as_str);
+    let writer = traffic.and_then(|topic| topic.writers.values().next());
+    let names: Vec<_> = writer
+        .map(|writer| writer.client_id.as_str())
+        .into_iter()
+        .chain(software)
+        .collect();
+    let client = explain::ClientLibrary::named_in(&names.join("\n"));
+    let set: Vec<_> = advice
+        .remedies
+        .iter()
+        .flat_map(|it| it.settings())
+        .collect();
+    // These two do not tell the broker their names.
+    let may_lack_idempotence =
+        cause == Cause::NoIdempotence && client.may_be(&["kafka-go", "kafkajs"]);
+    let warning = may_lack_idempotence.then(|| WITHOUT_IDEMPOTENCE.to_owned());
+    let mut parts: Vec<_> = warning
+        .into_iter()
+        .chain(advice.remedies.iter().map(|it| it.plain_advice()))
+        .chain([advice.fix.to_owned(), client.spell(&set)])
+        .collect();
+    parts.retain(|it| !it.is_empty());
+    parts.join(" ")
 }
 
 fn summary(kind: Kind, records: u64) -> String {
@@ -176,7 +220,8 @@ fn summary(kind: Kind, records: u64) -> String {
         Kind::Records(OpenTransaction) => format!("{number} never committed"),
         Kind::Records(other) => format!("{number} {}", other.terms().description),
         Kind::Missing => format!("{number} {noun} missing"),
-        Kind::Hang | Kind::Expectation => String::new(),
+        Kind::SkippedInput => format!("{number} committed without an output"),
+        Kind::Hang | Kind::Expectation | Kind::Stopped(_) => String::new(),
     }
 }
 
@@ -193,8 +238,16 @@ pub(super) fn cause_of(kind: Kind, topic: Option<&str>, run: &Observed) -> Cause
         run.traffic.group.is_some() && !topic.is_some_and(|it| run.traffic.fetched.contains(it));
     match kind {
         Kind::Records(AcknowledgedLoss) if guarantee == Guarantee::Acks1 => Cause::Acks1,
+        Kind::Records(AcknowledgedLoss | Duplicate | Repeat)
+            if traffic.is_some_and(|it| it.has_reused_sequence) =>
+        {
+            Cause::SequenceReused
+        }
+        Kind::SkippedInput => Cause::CommittedEarly,
+        Kind::Stopped(Stop::Routine) => Cause::RoutineFault,
+        Kind::Stopped(Stop::Signal) => Cause::Signal,
         Kind::Records(AcknowledgedLoss) if has_one_copy => Cause::TooFewReplicas,
-        Kind::Records(AcknowledgedLoss) | Kind::Expectation => Cause::Unknown,
+        Kind::Records(AcknowledgedLoss) | Kind::Expectation | Kind::Stopped(_) => Cause::Unknown,
         Kind::Records(Duplicate | Reorder) if guarantee < Guarantee::Idempotent => {
             Cause::NoIdempotence
         }
@@ -250,28 +303,30 @@ const fn advice(cause: Cause) -> Advice {
         ),
         Cause::ApplicationResend => (
             "the application sent them again",
-            "Records with the same key and value arrived as new ones, which idempotence does not \
-             cover. A send that fails or times out may still have been stored.",
+            "Records with the same bytes or unique key arrived as new ones, which idempotence does \
+             not cover. A send that fails or times out may still have been stored.",
             "Leave retries to an idempotent client and wait for its result, or use transactions.",
             &[],
         ),
         Cause::ReprocessedInput => (
             "input was processed again",
-            "Records with the same key and value arrived as new ones. Probably the consumer read \
-             its input again from the last committed offset; or the application sent them again.",
+            "Records with the same bytes or unique key arrived as new ones. Probably the consumer \
+             read its input again from the last committed offset; or the application sent them \
+             again.",
             "Or use --allow duplicates.",
             &[Remedy::ExactlyOnce],
         ),
         Cause::Restarted => (
             "sent again after the restart",
-            "The fault restarted the application, and records with the same key and value arrived \
-             as new ones. Idempotence does not cover a new process.",
+            "The fault restarted the application, and records with the same bytes or unique key \
+             arrived as new ones. Idempotence does not cover a new process.",
             "Resume from saved progress, or use --allow duplicates.",
             &[],
         ),
         Cause::IgnoredError => (
-            "an error was ignored",
-            "Clients do not retry that error, and the application went on without the records.",
+            "an error, not reported to kdrill",
+            "Clients do not retry that error. kdrill cannot see whether the application told its \
+             own callers.",
             "Check the result of every send before you commit offsets or exit with 0. If it has \
              handled the error, make it print `kdrill: delivered N`.",
             &[],
@@ -310,9 +365,38 @@ const fn advice(cause: Cause) -> Advice {
         ),
         Cause::Hang => (
             "it hangs",
-            "The application had not exited at the time limit. Its output may show what it waits for.",
+            "The application had not exited at the time limit. Its output may show what it waits \
+             for.",
             "Count failed sends as finished, and give every wait a timeout. If it is only slow, \
              raise --time-limit.",
+            &[],
+        ),
+        Cause::SequenceReused => (
+            "the client reused a sequence number",
+            "The idempotent producer gave other records a sequence number that it had used. The \
+             leader then acknowledges them as duplicates without storing them, and stores the real \
+             retry again. KafkaJS does this after a failed request.",
+            "Use another client. Or turn its idempotence off, and use --allow duplicates.",
+            &[],
+        ),
+        Cause::CommittedEarly => (
+            "a restart skips them",
+            "In healthy runs, each committed record of this topic has an output. These have none, \
+             and the group will not read them again.",
+            "Commit offsets only after the output is acknowledged, or in its transaction.",
+            &[],
+        ),
+        Cause::RoutineFault => (
+            "this fault is routine",
+            "Clusters have this in normal operation, and clients can retry through it.",
+            "Keep running after a retriable error. If a supervisor restarts the application, use \
+             --allow stopping.",
+            &[],
+        ),
+        Cause::Signal => (
+            "it died of a signal",
+            "That is a crash, and not a report of an error.",
+            "Its output may show where. If that is intended, use --allow stopping.",
             &[],
         ),
         Cause::Unknown => ("", "", "", &[]),

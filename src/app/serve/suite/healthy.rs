@@ -1,8 +1,8 @@
 //! Judges the healthy runs of the suite, without which no fault can be judged.
 
 use super::aim::{self, TOPICS_MAX};
-use super::baseline::{Agreement, Baseline, covers};
-use super::trial::{Ending, Observed, Topic};
+use super::baseline::{Baseline, covers};
+use super::trial::{Ending, Observed, Topic, ending};
 use super::verdict::{self, Allowed, Judgement, Verdict};
 use crate::text::number::{self, count, plural};
 use crate::text::strings::{abridged, escaped};
@@ -11,13 +11,10 @@ const STATEMENT: &str = "`kdrill: delivered N` or `kdrill: delivered N to TOPIC`
 
 /// Why an application cannot be tested after this run.
 pub(super) fn problem(run: &Observed) -> Option<Judgement> {
-    let ending = verdict::ending(run.ending);
+    let ending = ending(run.ending);
     let reason = match run.ending {
-        Ending::Exited(status) if !status.success() => {
-            return Some(Judgement::new(
-                Verdict::Failed,
-                format!("{ending} without any fault"),
-            ));
+        Ending::Exited(status) if !status.success() && !run.ending.is_termination() => {
+            return Some(unsuccessful(run));
         }
         Ending::Hung(_) => format!(
             "{ending}. The command must end by itself: raise --time-limit, or stop a service as \
@@ -37,13 +34,20 @@ pub(super) fn problem(run: &Observed) -> Option<Judgement> {
     Some(Judgement::new(Verdict::Inconclusive, reason))
 }
 
+pub(super) fn unsuccessful(run: &Observed) -> Judgement {
+    Judgement::new(
+        Verdict::Failed,
+        format!("{} without any fault", ending(run.ending)),
+    )
+}
+
 /// A statement of too few records would hide as many lost ones.
 fn wrong_statement(run: &Observed) -> Option<Judgement> {
     let baseline = Baseline::of(std::slice::from_ref(run));
     run.output.statements.iter().find_map(|(topic, &stated)| {
         let stored = baseline.stored(run, topic.as_deref());
         let place = topic.as_deref().unwrap_or("all topics");
-        let is_unknown = topic.is_some() && baseline.topics().all(|(name, ..)| name != place);
+        let is_unknown = topic.is_some() && !baseline.topics.contains_key(place);
         let reason = format!(
             "it stated {} delivered records, but {} were stored in {}. The last line {STATEMENT} \
              must give the total",
@@ -57,8 +61,12 @@ fn wrong_statement(run: &Observed) -> Option<Judgement> {
 
 /// The judgement of all healthy runs, and the run that shows it.
 pub(super) fn judge<'a>(runs: &'a [Observed], allowed: &[Allowed]) -> (Judgement, &'a Observed) {
+    let rules = verdict::Rules {
+        allowed,
+        ..verdict::Rules::default()
+    };
     let alone = |run| {
-        let judged = || verdict::judge(run, &Baseline::of(std::slice::from_ref(run)), allowed);
+        let judged = || verdict::judge(run, &Baseline::of(std::slice::from_ref(run)), rules);
         let judgement = problem(run).unwrap_or_else(judged);
         (judgement.verdict != Verdict::Survived).then_some((judgement, run))
     };
@@ -95,14 +103,11 @@ pub(super) fn judge<'a>(runs: &'a [Observed], allowed: &[Allowed]) -> (Judgement
 
 /// The limits of what the suite can find in this application. `only` is the value of `--topic`.
 pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> {
-    let healthy = baseline.healthy;
+    let healthy = baseline.healthy();
     let mut notes = Vec::new();
     let stated = &healthy.output.statements;
-    let varying: Vec<_> = baseline
-        .topics()
-        .filter(|(name, _, agreement)| *agreement == Agreement::Nothing && !covers(stated, name))
-        .map(|(name, ..)| name)
-        .collect();
+    let mut varying = baseline.names(|it| it.count.is_none());
+    varying.retain(|name| !covers(stated, name));
     if !varying.is_empty() {
         notes.push(format!(
             "The number of records in {} varies between healthy runs, so records that never reach \
@@ -141,19 +146,33 @@ pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> 
             abridged(&weak)
         ));
     }
-    if topics.len() > 1 && only.is_none() {
-        let others = (topics.len() > TOPICS_MAX).then(|| {
-            format!(
-                ", and the other faults at {}",
-                abridged(&topics[..TOPICS_MAX])
-            )
-        });
-        notes.push(format!(
-            "Faults on brokers are aimed at {} and timed by its progress{}. Use --topic to aim at \
-             another topic.",
-            topics[0],
-            others.unwrap_or_default()
-        ));
-    }
+    notes.extend(only.is_none().then(|| aim_note(healthy)).flatten());
     notes
+}
+
+/// Which topics the faults leave out.
+fn aim_note(healthy: &Observed) -> Option<String> {
+    let seeds = aim::seeds(healthy);
+    let mut topics = aim::ranked(healthy);
+    (topics.len() > 1).then_some(())?;
+    topics.retain(|it| !seeds.contains(it));
+    let seeded = (!seeds.is_empty()).then(|| {
+        format!(
+            " The command consumes {} itself, which counts as seed data.",
+            abridged(&seeds)
+        )
+    });
+    let others = (topics.len() > TOPICS_MAX).then(|| {
+        format!(
+            ", and the other faults at {}",
+            abridged(&topics[..TOPICS_MAX])
+        )
+    });
+    Some(format!(
+        "Faults on brokers are aimed at {} and timed by its progress{}.{} Use --topic to aim at \
+         another topic.",
+        topics.first()?,
+        others.unwrap_or_default(),
+        seeded.unwrap_or_default()
+    ))
 }

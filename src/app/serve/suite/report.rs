@@ -116,13 +116,16 @@ impl Row {
     }
 
     fn has_details(&self) -> bool {
-        self.judgement.verdict >= Verdict::Inconclusive
+        self.judgement.verdict >= Verdict::Inconclusive || self.judgement.is_stopped()
     }
 
     /// The row of the table. A healthy run that went well has no verdict.
     fn line(&self, is_healthy: bool, paint: Paint) -> String {
         let (word, style) = match self.judgement.verdict {
             Verdict::Survived if is_healthy => ("", Style::new()),
+            Verdict::Survived if self.judgement.is_stopped() => {
+                ("stopped", AnsiColor::Yellow.on_default())
+            }
             Verdict::Survived => ("survived", AnsiColor::Green.on_default()),
             Verdict::Skipped => ("skipped", Style::new().dimmed()),
             Verdict::Inconclusive => ("inconclusive", AnsiColor::Yellow.on_default()),
@@ -335,10 +338,21 @@ impl Table {
             (Verdict::Inconclusive, "inconclusive"),
             (Verdict::Skipped, "skipped"),
         ];
-        let counts = verdicts.map(|(verdict, word)| {
-            let rows = self.faults().filter(|row| row.judgement.verdict == verdict);
-            format!("{} {word}", rows.count())
-        });
+        let (stopped, others): (Vec<_>, Vec<_>) = self
+            .faults()
+            .map(|row| &row.judgement)
+            .partition(|it| it.is_stopped());
+        let mut counts = verdicts
+            .map(|(verdict, word)| {
+                format!(
+                    "{} {word}",
+                    others.iter().filter(|it| it.verdict == verdict).count()
+                )
+            })
+            .to_vec();
+        if !stopped.is_empty() {
+            counts.insert(1, format!("{} stopped", stopped.len()));
+        }
         if self.faults().next().is_none() {
             return text + "No fault was run.\n";
         }

@@ -4,16 +4,18 @@
 use std::time::Duration;
 
 use super::baseline::Baseline;
-use super::finding::{Cause, Kind};
+use super::finding::{Cause, Kind, Stop};
 use super::trial::{Ending, Observed, Topic};
-use super::verdict::{Allowed, Judgement, Verdict, judge};
+use super::verdict::{Allowed, Judgement, Rules, Verdict, judge};
 use super::{aim, fault, healthy};
 use crate::compact::Sort;
 use crate::insight::ledger::Tally;
 use crate::insight::outcome::RecordOutcome::{
     AcknowledgedLoss, Duplicate, Reorder, Repeat, Unwritten,
 };
+use crate::insight::real_clients::ContentId;
 use crate::kafka::error::ErrorCode;
+use crate::sim::ids::GroupIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::traffic::{GroupUse, Guarantee, SLOT, Slot, Trigger};
 
@@ -35,9 +37,44 @@ fn run(records: impl IntoIterator<Item = u64>) -> Observed {
     run
 }
 
+fn ids(topic: &str, values: impl IntoIterator<Item = u64>) -> Vec<ContentId> {
+    let id = |value| ContentId {
+        topic: ContentId::of_topic(topic),
+        key: None,
+        value: Some(value),
+    };
+    values.into_iter().map(id).collect()
+}
+
+/// Gives each record the last two digits of its value as its key.
+fn keyed(mut run: Observed) -> Observed {
+    let records = &mut run.contents.records;
+    for list in [
+        &mut records.readable,
+        &mut records.unwritten,
+        &mut records.consumed,
+    ] {
+        for record in list.iter_mut() {
+            record.key = record.value.map(|it| it % 100);
+        }
+        list.stable_sort();
+    }
+    run
+}
+
+fn rejecting(mut run: Observed, values: impl IntoIterator<Item = u64>) -> Observed {
+    run.contents.records.unwritten = ids("orders", values);
+    run.traffic
+        .topics
+        .get_mut("orders")
+        .unwrap()
+        .errors
+        .push(ErrorCode::InvalidRecord);
+    run
+}
+
 fn write(run: &mut Observed, topic: &str, records: impl IntoIterator<Item = u64>) {
-    let mut records = Vec::from_iter(records);
-    records.stable_sort();
+    let records = ids(topic, records);
     let traffic = run.traffic.topics.entry(topic.to_owned()).or_default();
     let traffic = traffic.writers.entry(Guarantee::Idempotent).or_default();
     traffic.records = records.len() as u64;
@@ -54,7 +91,8 @@ fn write(run: &mut Observed, topic: &str, records: impl IntoIterator<Item = u64>
         ..Topic::default()
     };
     run.topics.insert(topic.to_owned(), shape);
-    run.contents.readable.insert(topic.to_owned(), records);
+    run.contents.records.readable.extend(records);
+    run.contents.records.readable.stable_sort();
 }
 
 /// Gives a topic's producer other settings.
@@ -89,7 +127,7 @@ fn varying() -> [Observed; 2] {
 }
 
 fn judged(healthy: &[Observed], run: &Observed) -> Judgement {
-    judge(run, &Baseline::of(healthy), &[])
+    judge(run, &Baseline::of(healthy), Rules::default())
 }
 
 fn found(healthy: &[Observed], run: &Observed) -> Vec<(Kind, u64, Cause)> {
@@ -168,6 +206,8 @@ fn extra_records_in_an_existing_dead_letter_topic_may_explain_missing_ones() {
     for (run, verdict) in [
         (with_letters(28, 10), Verdict::Inconclusive),
         (with_letters(28, 9), Verdict::Failed),
+        (rejecting(with_letters(28, 10), 108..110), Verdict::Survived),
+        (rejecting(with_letters(28, 10), 28..30), Verdict::Failed),
         (stating(with_letters(28, 10), 38), Verdict::Survived),
         (stating(with_letters(28, 10), 40), Verdict::Failed),
     ] {
@@ -192,7 +232,13 @@ fn an_acknowledged_loss_is_found_once_whatever_the_exit_status() {
         tally(&mut lossy, "orders").acknowledged_lost = 6;
         weaken(&mut lossy, "orders", Guarantee::Acks1);
         let expected = [(Kind::Records(AcknowledgedLoss), 6, Cause::Acks1)];
-        assert_eq!(found(&repeatable(), &lossy), expected);
+        let found = found(&repeatable(), &lossy);
+        assert_eq!(found[..1], expected);
+        assert_eq!(
+            found.len(),
+            1 + usize::from(code),
+            "the other says that it stopped"
+        );
     }
 }
 
@@ -203,8 +249,17 @@ fn each_flag_allows_only_its_own_harm() {
     let tally = tally(&mut retried, "orders");
     tally.duplicated = 2;
     tally.reordered = 3;
+    retried.contents.records.overtaken = ids("orders", 0..3);
     let kinds = |allowed| {
-        let findings = judge(&retried, &Baseline::of(&healthy), allowed).findings;
+        let findings = judge(
+            &retried,
+            &Baseline::of(&healthy),
+            Rules {
+                allowed,
+                ..Rules::default()
+            },
+        )
+        .findings;
         findings.iter().map(|it| it.kind).collect::<Vec<_>>()
     };
     assert_eq!(kinds(&[Allowed::Duplicates]), [Kind::Records(Reorder)]);
@@ -216,16 +271,16 @@ fn each_flag_allows_only_its_own_harm() {
 }
 
 #[test]
-fn a_rejected_record_that_was_replaced_by_another_is_not_missing() {
-    let rejected = |stored| {
-        let mut run = run(0..stored);
-        run.contents.unwritten.found = 2;
-        let errors = &mut run.traffic.topics.get_mut("orders").unwrap().errors;
-        errors.push(ErrorCode::InvalidRecord);
-        run
-    };
+fn a_total_never_cancels_a_rejected_record() {
+    let rejected = |stored| rejecting(run(0..stored), 50..52);
     let ignored = [(Kind::Records(Unwritten), 2, Cause::IgnoredError)];
-    assert_eq!(found(&unique(), &rejected(30)), []);
+    assert_eq!(
+        judged(&unique(), &rejected(30)).verdict,
+        Verdict::Inconclusive
+    );
+    assert_eq!(found(&unique().map(keyed), &keyed(rejected(34))), ignored);
+    let resent = keyed(rejecting(run(0..30), 110..112));
+    assert_eq!(found(&unique().map(keyed), &resent), []);
     assert_eq!(found(&unique(), &rejected(28)), ignored);
     assert_eq!(found(&varying(), &rejected(28)), ignored);
     // Healthy runs agree on their count, but have lost records too.
@@ -326,6 +381,7 @@ fn coordinator_loss_is_planned_only_while_a_group_is_active() {
     assert!(aims("fencing", &healthy).is_err());
     let mut joined_after = |slots| {
         healthy.traffic.group = Some(GroupUse {
+            index: GroupIndex(0),
             name: "billing".to_owned(),
             first: SimTime::ZERO + SLOT.times(slots),
             last: SimTime::ZERO + SimSpan::from_seconds(60),
@@ -343,4 +399,74 @@ fn a_single_replica_skips_only_the_faults_that_need_followers() {
     healthy.topics.get_mut("orders").unwrap().replicas = 1;
     assert!(aims("too-few-replicas", &healthy).is_err());
     assert!(aims("leader-crash", &healthy).is_ok());
+}
+
+#[test]
+fn a_unique_key_shows_a_copy_with_another_value() {
+    let resent = || stating(run((0..30).chain([103, 104])), 30);
+    assert_eq!(
+        found(&unique().map(keyed), &keyed(resent())),
+        [(Kind::Records(Repeat), 2, Cause::ApplicationResend)]
+    );
+    assert_eq!(judged(&unique(), &resent()).verdict, Verdict::Inconclusive);
+}
+
+#[test]
+fn order_does_not_matter_between_keys() {
+    let mut retried = keyed(run(0..30));
+    tally(&mut retried, "orders").reordered = 3;
+    assert_eq!(found(&unique().map(keyed), &retried), []);
+}
+
+#[test]
+fn stopping_fails_after_a_routine_fault_or_a_signal_unless_it_is_allowed() {
+    const SEGMENTATION_FAULT: u8 = 128 + 11;
+    let plain = Rules::default();
+    let routine = Rules {
+        is_routine: true,
+        ..plain
+    };
+    let allowing = Rules {
+        allowed: &[Allowed::Stopping],
+        ..routine
+    };
+    let strict = Rules {
+        requires_success: true,
+        ..plain
+    };
+    for (code, rules, stop) in [
+        (1, plain, Stop::Tolerated),
+        (1, routine, Stop::Routine),
+        (SEGMENTATION_FAULT, plain, Stop::Signal),
+        (SEGMENTATION_FAULT, allowing, Stop::Tolerated),
+        (1, strict, Stop::Unsuccessful),
+    ] {
+        let mut stopped = run(0..25);
+        stopped.ending = exited(code);
+        let judgement = judge(&stopped, &Baseline::of(&repeatable()), rules);
+        assert_eq!(judgement.findings[0].kind, Kind::Stopped(stop));
+        assert_eq!(
+            judgement.verdict == Verdict::Survived,
+            stop == Stop::Tolerated
+        );
+    }
+}
+
+#[test]
+fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
+    let worker = |committed: u64, stored: u64, code| {
+        let mut run = run(100..100 + stored);
+        write(&mut run, "input", 0..30);
+        weaken(&mut run, "input", Guarantee::Acks1);
+        run.contents.records.consumed = ids("input", 0..committed);
+        run.ending = exited(code);
+        keyed(run)
+    };
+    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
+    assert!(judged(&healthy, &worker(10, 12, 1)).is_stopped());
+    assert_eq!(
+        found(&healthy, &worker(15, 12, 1))[0],
+        (Kind::SkippedInput, 15 - 12, Cause::CommittedEarly)
+    );
+    assert_eq!(aims("leader-crash", &healthy[0]).unwrap()[0].0, "orders");
 }

@@ -4,10 +4,13 @@
 
 use std::ffi::OsString;
 use std::process::{ExitStatus, Stdio};
-use std::sync::Once;
 use std::sync::atomic::Ordering;
+use std::sync::{Once, OnceLock};
 use std::time::{Duration, Instant};
 
+use signal_hook::consts::{SIGINT, SIGTERM};
+
+use super::input::Input;
 use super::output::{Capture, Output};
 use crate::app::refuse;
 use crate::app::serve::application::{self, Application, Termination};
@@ -15,7 +18,7 @@ use crate::app::serve::{STEP, ServerOptions};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::Tally;
 use crate::insight::names;
-use crate::insight::real_clients::Contents;
+use crate::insight::real_clients::{ContentId, Contents};
 use crate::os::{Exit, print_error};
 use crate::report::{Expected, Report};
 use crate::scenario::{Overrides, Source};
@@ -37,6 +40,8 @@ pub(super) struct Trials<'a> {
     pub(super) termination: &'a Termination,
     /// The credentials in the command and its environment.
     pub(super) secrets: Secrets,
+    /// Set if the command needs kdrill's standard input.
+    pub(super) input: OnceLock<Input>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -82,9 +87,51 @@ pub(super) struct Topic {
 }
 
 impl Observed {
-    /// The checksums of a topic's readable records, sorted.
-    pub(super) fn readable(&self, topic: &str) -> &[u64] {
-        self.contents.readable.get(topic).map_or(&[], Vec::as_slice)
+    /// A topic's readable records, sorted.
+    pub(super) fn readable(&self, topic: &str) -> &[ContentId] {
+        in_topic(&self.contents.records.readable, topic)
+    }
+}
+
+/// Those of the sorted `records` that are in `topic`.
+pub(super) fn in_topic<'a>(records: &'a [ContentId], topic: &str) -> &'a [ContentId] {
+    let topic = ContentId::of_topic(topic);
+    let first = records.partition_point(|it| it.topic < topic);
+    &records[first..records.partition_point(|it| it.topic <= topic)]
+}
+
+pub(super) fn ending(ending: Ending) -> String {
+    match ending {
+        Ending::Exited(status) => match status.code() {
+            Some(code) => format!("it exited with {code}"),
+            None => format!("it ended by {status}"),
+        },
+        Ending::LeftRunning => {
+            "the command exited, but its child processes were still connected".to_owned()
+        }
+        Ending::Hung(limit) => format!("still running after {} s", limit.as_secs_f64().round()),
+        Ending::Down => "the fault left it paused or dead".to_owned(),
+    }
+}
+
+impl Ending {
+    /// The signal that ended the command, also if a shell reports it as 128 more.
+    pub(super) fn signal(self) -> Option<i32> {
+        let Self::Exited(status) = self else {
+            return None;
+        };
+        #[cfg(unix)]
+        if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
+            return Some(signal);
+        }
+        Some(status.code()? - 128).filter(|it| (1..32).contains(it))
+    }
+
+    /// Whether it is how a harness ends a service: by SIGINT, SIGTERM or `timeout`.
+    pub(super) fn is_termination(self) -> bool {
+        const TIMED_OUT: i32 = 124;
+        matches!(self.signal(), Some(SIGINT | SIGTERM))
+            || matches!(self, Self::Exited(status) if status.code() == Some(TIMED_OUT))
     }
 }
 
@@ -129,7 +176,12 @@ impl Trials<'_> {
         let (capture, pipe) = Capture::start().map_err(unreadable)?;
         let command = application::command(self.command, &server.bootstrap(), true);
         let mut command = command.expect("the suite has a command");
-        command.stdin(Stdio::null());
+        command.stdin(
+            self.input
+                .get()
+                .map_or(Ok(Stdio::null()), Input::replay)
+                .map_err(unreadable)?,
+        );
         command
             .stdout(pipe.try_clone().map_err(unreadable)?)
             .stderr(pipe);

@@ -56,8 +56,24 @@ impl<'a> Proof<'a> {
         match (state, &spec.expectation.check) {
             (State::Metric(state), _) => self.of_metric(state, spec.options.across),
             (State::Event(state), Check::Event(check)) => self.of_event(spec, check, state.count),
-            _ => Some(self.unsettled(&spec.forbidden, &|_| true)?.reason),
+            _ => self
+                .unsettled(&spec.forbidden, &|_| true)
+                .map(|it| it.reason)
+                .or_else(|| self.nothing_stored()),
         }
+    }
+
+    /// No record can be lost or stored wrongly if none is stored.
+    fn nothing_stored(&self) -> Option<String> {
+        let simulation = self.records.simulation;
+        let has_producer = simulation.exact_producers().next().is_some();
+        let is_empty = simulation
+            .exact_producers()
+            .all(|it| simulation.producer_totals(it).records_acked == 0)
+            && simulation
+                .partitions()
+                .all(|it| simulation.partition_state(it).records_in == 0);
+        (has_producer && is_empty).then(|| "no record was stored".to_owned())
     }
 
     fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {

@@ -80,6 +80,19 @@ impl Simulation {
         self.cluster.committed(group).map(|it| it.0).collect()
     }
 
+    pub(crate) fn committed_offset_of(
+        &self,
+        group: GroupIndex,
+        partition: PartitionIndex,
+    ) -> Option<u64> {
+        Some(
+            self.cluster
+                .committed(group)
+                .find(|it| it.0 == partition)?
+                .1,
+        )
+    }
+
     /// The consumer that stands for a real member in events and views. It never starts.
     pub(super) fn reserve_slot(
         &mut self,

@@ -16,7 +16,7 @@ const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
 /// The lines for notes below the brokers or the consumers.
 const NOTE_LINES: u16 = 3;
-/// The least lines for which a hidden pane is added.
+/// The lines for which a hidden pane is added; one of them can have a line less.
 const FILLER_LINES: u16 = 5;
 /// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
@@ -246,18 +246,20 @@ impl Demand {
 
     /// The lines that `rows` would leave empty.
     fn spare(self, body: Rect, rows: &[Vec<Pane>]) -> u16 {
-        /// A pane's second picture, such as the log below the lanes, and one row of charts.
-        const OFFSETS: u16 = 13;
-        const CHART: u16 = 7;
+        /// The lines of the offsets below the lanes, and of a log with its second scale.
+        const OFFSETS: u16 = 11;
+        const LOG: u16 = 13;
+        /// The lines of three charts above each other.
+        const CHART_STACK: u16 = 18;
         let mut spare = body.height.saturating_sub(1);
         let mut extras = 0;
         for row in rows {
             let lines = self.band_claim(&band(row, body.width), body).lines;
             spare = spare.saturating_sub(lines.saturating_add(1));
             extras += match row[0] {
-                Markers if self.usage.log_lines > 0 => CHART,
+                Markers if self.usage.log_lines > 0 => LOG.saturating_sub(lines),
                 Markers if self.wants.lanes > 0 => OFFSETS,
-                Wait => (self.usage.charts.div_ceil(2).min(2) * CHART).saturating_sub(lines),
+                Wait if self.usage.charts > 2 => CHART_STACK.saturating_sub(lines),
                 _ => 0,
             };
         }
@@ -272,7 +274,7 @@ impl Demand {
             .map(|panes| panes.iter().copied().filter(is_hidden).collect())
             .collect();
         hidden.retain(|row| !row.is_empty() && body.width >= WIDTH_FULL);
-        hidden.truncate((self.spare(body, rows) / (FILLER_LINES + 1)).into());
+        hidden.truncate(((self.spare(body, rows) + 1) / (FILLER_LINES + 1)).into());
         hidden
     }
 

@@ -1,0 +1,204 @@
+//! Finds the records of a run that are absent. One that a broker saw is followed by its identity,
+//! also into a dead-letter topic. Totals add only those that never arrived.
+
+use super::baseline::{Baseline, Identity, covers};
+use super::finding::{Basis, Finding, Kind};
+use super::trial::{Observed, in_topic};
+use crate::compact::{SortedMap, SortedSet};
+use crate::insight::outcome::RecordOutcome::{self, Aborted, OpenTransaction, Unwritten};
+use crate::insight::real_clients::ContentId;
+
+/// A number of records in a topic.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Records<'a> {
+    pub(super) topic: &'a str,
+    pub(super) count: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Absence<'a> {
+    /// The records that were never acknowledged, and that nothing accounts for.
+    pub(super) findings: Vec<Finding>,
+    /// By dead-letter topic, the records that were found there.
+    pub(super) dead_letters: SortedMap<&'a str, u64>,
+    /// The absent records that a stated count leaves out.
+    pub(super) admitted: u64,
+    /// Rejected records without a unique key, which may have been sent again with another value.
+    pub(super) untraced: u64,
+    /// The records beyond the expected number that are not known to be copies or dead letters.
+    pub(super) extra: Vec<Records<'a>>,
+}
+
+impl<'a> Absence<'a> {
+    pub(super) fn of(run: &'a Observed, baseline: &Baseline<'a>) -> Self {
+        let mut absence = Self::default();
+        let stated = &run.output.statements;
+        // What is absent according to the statements, beyond the acknowledged losses.
+        let mut denied: SortedMap<Option<&str>, u64> = SortedMap::new();
+        for (topic, count) in stated.iter().rev() {
+            let topic = topic.as_deref();
+            let of_single_topics: u64 = denied.values().filter(|_| topic.is_none()).sum();
+            denied.insert(
+                topic,
+                count.saturating_sub(
+                    baseline.stored(run, topic) + lost(run, topic) + of_single_topics,
+                ),
+            );
+        }
+        for &name in baseline.topics.keys() {
+            for mut finding in absence.follow_topic(name, run, baseline) {
+                if covers(stated, name) {
+                    let statement = denied.contains_key(&Some(name)).then_some(name);
+                    let left = denied.entry(statement).or_default();
+                    let claimed = finding.records.min(*left);
+                    *left -= claimed;
+                    absence.admitted += finding.records - claimed;
+                    finding = Finding::new(finding.kind, claimed, &[name], run)
+                        .based_on(Basis::Statement);
+                }
+                absence.findings.push(finding);
+            }
+        }
+        for (topic, count) in denied {
+            absence.findings.push(
+                Finding::new(Kind::Missing, count, topic.as_slice(), run)
+                    .based_on(Basis::Statement),
+            );
+        }
+        absence.findings.retain(|it| it.records > 0);
+        let counted = baseline.topics.iter().filter_map(|(&name, topic)| {
+            Some((
+                name,
+                baseline
+                    .stored(run, Some(name))
+                    .saturating_sub(topic.count?),
+            ))
+        });
+        let new = baseline
+            .new_topics(run)
+            .into_iter()
+            .map(|name| (name, run.readable(name).len() as u64));
+        for (topic, count) in new.chain(counted) {
+            let count = count.saturating_sub(absence.dead_letters.get(topic).copied().unwrap_or(0));
+            absence
+                .extra
+                .extend((count > 0).then_some(Records { topic, count }));
+        }
+        absence
+    }
+
+    pub(super) fn count(&self) -> u64 {
+        self.findings.iter().map(|it| it.records).sum()
+    }
+
+    fn follow_topic(
+        &mut self,
+        name: &str,
+        run: &'a Observed,
+        baseline: &Baseline<'a>,
+    ) -> Vec<Finding> {
+        let topic = &baseline.topics[name];
+        let records = &run.contents.records;
+        let stored = baseline.stored(run, Some(name)) + lost(run, Some(name));
+        let mut shortfall = topic.count.map(|count| count.saturating_sub(stored));
+        let mut known: SortedSet<_> = run
+            .readable(name)
+            .iter()
+            .map(|it| topic.identity.of(it))
+            .collect();
+        let letters = Letters::of(name, run, baseline);
+        let aborted = if baseline.aborts {
+            &[][..]
+        } else {
+            &records.aborted
+        };
+        let mut findings = Vec::new();
+        let lists: [(RecordOutcome, &[ContentId]); 3] = [
+            (Unwritten, &records.unwritten),
+            (OpenTransaction, &records.left_open),
+            (Aborted, aborted),
+        ];
+        for (outcome, list) in lists {
+            let mut absent = 0;
+            for record in in_topic(list, name)
+                .iter()
+                .filter(|it| known.insert(topic.identity.of(it)))
+            {
+                let is_short = shortfall != Some(0);
+                shortfall = shortfall.map(|it| it.saturating_sub(1));
+                match letters.topic_of(record) {
+                    Some(other) => *self.dead_letters.entry(other).or_default() += 1,
+                    None if is_short || topic.identity == Identity::Key => absent += 1,
+                    // A transaction that is redone computes its records again.
+                    None => {
+                        self.untraced += u64::from(
+                            outcome == Unwritten && !covers(&run.output.statements, name),
+                        );
+                    }
+                }
+            }
+            findings.push(
+                Finding::new(Kind::Records(outcome), absent, &[name], run).based_on(Basis::Brokers),
+            );
+        }
+        findings.extend(shortfall.map(|count| {
+            Finding::new(Kind::Missing, count, &[name], run).based_on(Basis::HealthyRuns)
+        }));
+        findings
+    }
+}
+
+/// The acknowledged records that one topic or all have lost.
+pub(super) fn lost(run: &Observed, only: Option<&str>) -> u64 {
+    let topics = run
+        .topics
+        .iter()
+        .filter(|(name, _)| only.is_none_or(|only| only == *name));
+    topics.map(|(_, topic)| topic.tally.acknowledged_lost).sum()
+}
+
+/// Where the keys and values of one topic's records would be dead letters.
+#[derive(Default)]
+struct Letters<'a> {
+    by_key: SortedMap<u64, &'a str>,
+    by_value: SortedMap<u64, &'a str>,
+}
+
+impl<'a> Letters<'a> {
+    /// A topic that shares keys or values with `name` in a healthy run is its input or another
+    /// output, and has them whether or not `name` does.
+    fn of(name: &str, run: &'a Observed, baseline: &Baseline<'_>) -> Self {
+        let healthy = baseline.healthy();
+        let mut letters = Self::default();
+        let index = |field: fn(&ContentId) -> Option<u64>, index: &mut SortedMap<u64, &'a str>| {
+            let own: SortedSet<_> = healthy.readable(name).iter().filter_map(field).collect();
+            for other in run.topics.keys().filter(|it| *it != name) {
+                if !healthy
+                    .readable(other)
+                    .iter()
+                    .filter_map(field)
+                    .any(|it| own.contains(&it))
+                {
+                    index.extend(
+                        run.readable(other)
+                            .iter()
+                            .filter_map(field)
+                            .map(|it| (it, other.as_str())),
+                    );
+                }
+            }
+        };
+        index(|it| it.value, &mut letters.by_value);
+        if baseline.topics[name].identity == Identity::Key {
+            index(|it| it.key, &mut letters.by_key);
+        }
+        letters
+    }
+
+    fn topic_of(&self, record: &ContentId) -> Option<&'a str> {
+        let by_key = record.key.and_then(|it| self.by_key.get(&it));
+        by_key
+            .or_else(|| self.by_value.get(&record.value?))
+            .copied()
+    }
+}

@@ -1,0 +1,78 @@
+//! Compares the input that an application's group has committed with the output that it has stored.
+
+use super::baseline::Baseline;
+use super::finding::{Finding, Kind};
+use super::follow::lost;
+use super::trial::{Observed, in_topic};
+use crate::compact::SortedMap;
+
+/// In healthy runs, each committed record of `input` has a record in one of the `outputs`.
+struct Link<'a> {
+    input: &'a str,
+    outputs: Vec<&'a str>,
+    /// Whether that record has the same key.
+    keeps_keys: bool,
+}
+
+impl Link<'_> {
+    /// The committed records without an output, or a record in one of the `others`.
+    fn unanswered(&self, run: &Observed, others: &[&str]) -> u64 {
+        let mut open = SortedMap::<_, u64>::new();
+        for record in in_topic(&run.contents.records.consumed, self.input) {
+            *open
+                .entry(record.key.filter(|_| self.keeps_keys))
+                .or_default() += 1;
+        }
+        for record in self.outputs.iter().flat_map(|name| run.readable(name)) {
+            if let Some(count) = open.get_mut(&record.key.filter(|_| self.keeps_keys)) {
+                *count = count.saturating_sub(1);
+            }
+        }
+        let elsewhere: usize = others.iter().map(|name| run.readable(name).len()).sum();
+        open.values().sum::<u64>().saturating_sub(elsewhere as u64)
+    }
+
+    /// Without keys, only an equal number shows that the topics are related.
+    fn holds_in(&self, run: &Observed) -> bool {
+        let consumed = in_topic(&run.contents.records.consumed, self.input);
+        let stored: usize = self
+            .outputs
+            .iter()
+            .map(|name| run.readable(name).len())
+            .sum();
+        let is_related = consumed
+            .first()
+            .is_some_and(|it| (self.keeps_keys && it.key.is_some()) || stored == consumed.len());
+        is_related && self.unanswered(run, &[]) == 0
+    }
+}
+
+/// The committed input without an output, which a restart would skip.
+pub(super) fn skipped_input(run: &Observed, baseline: &Baseline<'_>) -> Option<Finding> {
+    let is_input =
+        |name: &&str| !in_topic(&baseline.healthy().contents.records.consumed, name).is_empty();
+    let (inputs, outputs): (Vec<_>, Vec<_>) = baseline.topics.keys().copied().partition(is_input);
+    let dead_letters = baseline.new_topics(run);
+    // An application writes each input to every output, or chooses one.
+    let choices = outputs.chunks(1).chain([&outputs[..]]);
+    let links = inputs.iter().flat_map(|input| {
+        choices.clone().flat_map(move |outputs| {
+            [true, false].map(|keeps_keys| Link {
+                input,
+                outputs: outputs.to_vec(),
+                keeps_keys,
+            })
+        })
+    });
+    let (count, input) = links
+        .filter(|link| baseline.runs.iter().all(|run| link.holds_in(run)))
+        .map(|link| {
+            (
+                link.unanswered(run, &dead_letters)
+                    .saturating_sub(lost(run, None)),
+                link.input,
+            )
+        })
+        .max()?;
+    (count > 0).then(|| Finding::new(Kind::SkippedInput, count, &[input], run))
+}

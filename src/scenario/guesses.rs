@@ -1,0 +1,75 @@
+//! The values of a scenario that `kdrill new` has marked as guessed, and that nobody has confirmed
+//! since, by removing the mark or by overriding the value.
+
+use super::secrets::redact_override;
+use super::shape::written;
+use super::sources::Sources;
+use super::tree::{Entry, Table, Value};
+
+/// It begins the comment on the line of such a value.
+pub(crate) const MARK: &str = "# guessed";
+
+struct Guess<'a> {
+    key: &'a str,
+    /// `None` for a list or a table, and if the key has several values.
+    value: Option<String>,
+}
+
+/// Each guessed key once, such as `partitions=12`.
+pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
+    let mut guesses = Vec::new();
+    if sources.texts().any(|text| text.contains(MARK)) {
+        collect(document, sources, &mut guesses);
+    }
+    let shown = |guess: Guess<'_>| match guess.value {
+        Some(value) => redact_override(&format!("{}={value}", guess.key)),
+        None => guess.key.to_owned(),
+    };
+    guesses.into_iter().map(shown).collect()
+}
+
+fn collect<'a>(table: &Table, sources: &'a Sources, guesses: &mut Vec<Guess<'a>>) {
+    for entry in &table.entries {
+        match (marked(entry, sources), &entry.node.value) {
+            (Some(guess), _) => match guesses.iter_mut().find(|it| it.key == guess.key) {
+                Some(known) => drop(known.value.take_if(|it| Some(&*it) != guess.value.as_ref())),
+                None => guesses.push(guess),
+            },
+            (None, Value::Table(table)) => collect(table, sources, guesses),
+            (None, Value::Array(items)) => {
+                for table in items.iter().filter_map(|it| it.as_table()) {
+                    collect(table, sources, guesses);
+                }
+            }
+            (None, _) => {}
+        }
+    }
+}
+
+/// The entry, if it is the whole value of a marked line.
+fn marked<'a>(entry: &Entry, sources: &'a Sources) -> Option<Guess<'a>> {
+    let place = entry.node.place;
+    let (before, after) = sources
+        .text(place.source)
+        .split_at(sources.range(place).start);
+    let key = before
+        .rsplit('\n')
+        .next()?
+        .trim_end()
+        .strip_suffix('=')?
+        .trim();
+    (!key.contains('=') && after.lines().next()?.contains(MARK)).then_some(())?;
+    let value = match &entry.node.value {
+        Value::Table(table)
+            if table
+                .entries
+                .iter()
+                .any(|it| it.node.place.source != place.source) =>
+        {
+            return None;
+        }
+        Value::Table(_) | Value::Array(_) => None,
+        value => Some(written(value)),
+    };
+    Some(Guess { key, value })
+}

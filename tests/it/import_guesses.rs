@@ -1,0 +1,51 @@
+//! Tests that what `kdrill new` guesses reaches the report of its scenario.
+
+use crate::sandbox::Sandbox;
+
+fn imported(protocol: &str) -> Sandbox {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "application.properties",
+        "spring.kafka.bootstrap-servers=kafka:9092\nspring.kafka.producer.retries=10\n",
+    );
+    sandbox.write(
+        "compose.yml",
+        format!(
+            "services:\n  kafka:\n    image: confluentinc/cp-kafka:7.5.0\n    environment:\n      \
+             KAFKA_NODE_ID: 1\n      KAFKA_LISTENERS: {protocol}://:9092\n"
+        ),
+    );
+    sandbox.run(
+        "new --properties application.properties --describe compose.yml --rate 20 -o ours.toml",
+        0,
+    );
+    sandbox
+}
+
+#[test]
+fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
+    let sandbox = imported("PLAINTEXT");
+    let guesses = |more: &str| {
+        sandbox
+            .run(&format!("run ours.toml --format json{more}"), 0)
+            .json()["guesses"]
+            .to_string()
+    };
+    assert!(guesses("").contains("version=4.3.0"), "{}", guesses(""));
+    assert!(!guesses(" --set producer.app.version=4.3.0").contains("version="));
+    sandbox.run("run ours.toml", 0).has("\nGuessed ");
+    sandbox.write(
+        "ours.toml",
+        sandbox.read("ours.toml").replace("# guessed", "#"),
+    );
+    assert_eq!(guesses(""), "null");
+}
+
+#[test]
+fn a_run_that_stores_nothing_does_not_pass() {
+    let sandbox = imported("SSL");
+    sandbox.run("run ours.toml", 3).has("no record was stored");
+    sandbox
+        .run("rolling-restart --on ours.toml", 2)
+        .has("a producer that delivers records");
+}
