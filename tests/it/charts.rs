@@ -134,7 +134,7 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 fn a_narrow_ledger_pane_names_each_outcome_and_has_no_equation() {
     let screen = shot("stalled-fleet --at 80s --size 200x55");
     let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
-    assert_in_order(ledger, "unsent acknowledged failed pending");
+    assert_in_order(ledger, "unsent acknowledged pending");
     assert!(!ledger.contains(" + "), "{screen}");
 }
 

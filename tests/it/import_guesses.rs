@@ -33,7 +33,7 @@ fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
     };
     assert!(guesses("").contains("version=4.3.0"), "{}", guesses(""));
     assert!(!guesses(" --set producer.app.version=4.3.0").contains("version="));
-    sandbox.run("run ours.toml", 0).has("\nGuessed ");
+    sandbox.run("run ours.toml", 0).has("  Guessed ");
     sandbox.write(
         "ours.toml",
         sandbox.read("ours.toml").replace("# guessed", "#"),
@@ -46,6 +46,6 @@ fn a_run_that_stores_nothing_does_not_pass() {
     let sandbox = imported("SSL");
     sandbox.run("run ours.toml", 3).has("no record was stored");
     sandbox
-        .run("rolling-restart --on ours.toml", 2)
+        .run("full-buffer --on ours.toml", 2)
         .has("a producer that delivers records");
 }

@@ -177,7 +177,7 @@ fn a_failure_has_its_count_cause_fix_output_and_command() {
         "rejected records       FAILED   1 sent but not stored",
         "fencing                skipped  the application uses no transactions",
         "inject INVALID_RECORD --partition orders-1",
-        "Set: enable.idempotence=true; acks=all.",
+        "enable.idempotence=true; acks=all.",
         "Output  8 sent with password=[hidden]",
         "Repeat  kdrill serve --suite --only rejected-records --watch -- sh app.sh",
         "Faults: 0 survived, 2 failed, 0 inconclusive, 1 skipped",

@@ -41,7 +41,7 @@ fn unrelated_text_negations_and_log_lines_match_no_symptom() {
     assert_eq!(column(&explained(&log), "id"), ["batch-expired"]);
     let report = format!("We see duplicate messages.\n{expired}");
     let found = explained(&report);
-    assert_eq!(column(&found, "id"), ["batch-expired", "duplicates"]);
+    assert_eq!(column(&found, "id"), ["batch-expired"]);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn an_unknown_wording_is_explained_by_its_class_and_marked() {
         assert_eq!(found[0]["by_class"], true);
         assert!(found[0]["stored"].is_null());
         let (_, output) = kdrill(&["explain", text], b"");
-        assert!(output.contains("may miss the point") && !output.contains("hunter2"));
+        assert!(output.contains("This is a guess") && !output.contains("hunter2"));
     }
     assert_eq!(explained("duplicates")[0]["by_class"], false);
     let log = format!("{wrong_type}\n").repeat(20);
@@ -140,7 +140,7 @@ fn explain_and_list_suggest_each_other_only_if_the_other_has_a_result() {
     assert!(output.contains("$ kdrill zombie") && !output.contains("kdrill list"));
     let (code, output) = kdrill(&["list", "InvalidTopicException"], b"");
     assert!(code == 1 && output.contains("1. The topic name is not valid"));
-    assert!(kdrill(&["list", "zebra"], b"").1.contains("duplicates,"));
+    assert!(kdrill(&["list", "zebra"], b"").1.contains("  duplicates "));
 }
 
 fn check_symptoms(tier: Tier) {

@@ -70,7 +70,8 @@ impl Cast {
 
     /// Adds a marker, to which players can jump.
     pub(super) fn marker(&mut self, at_micros: u64, label: &str) {
-        self.event(at_micros, "m", label);
+        // asciinema-player does not pause on a marker at 0.
+        self.event(at_micros.max(1_000), "m", label);
     }
 
     /// The contents of the file.
@@ -79,6 +80,7 @@ impl Cast {
     }
 
     fn event(&mut self, at_micros: u64, kind: &str, data: &str) {
+        let at_micros = at_micros.max(self.last_micros);
         let micros = match self.format {
             Asciicast::V2 => at_micros,
             Asciicast::V3 => at_micros.saturating_sub(self.last_micros),

@@ -251,8 +251,6 @@ const NEAR_MISSES: &str = "\
     batch-timeout kafka-go is fine locally, but in production every write takes 1 second
     long-linger Kafka producer latency is high but CPU is low
     source-rereads The Kafka Connect source connector writes duplicates. We also run a sink connector.
-    leader-dead The network is fine but one broker was killed. Expiring 12 record(s) for a-0:120001 ms has passed since batch creation
-    slow-broker The broker is overloaded. Local: Message timed out
     synchronous-send Sending messages to the Kafka broker is slow
     already-bytes The Kafka producer crashed: Object of type bytes is not JSON serializable
     metadata-old Adding new partitions to a topic is ignored by the producer

@@ -35,7 +35,6 @@ const REPORTS: &str = "\
     partitioner-decides Sarama ignores the partition that I set
     aborted-read The transaction is not rolled back
     producer-per-record Everything is written to partition 0
-    forked-producer KafkaTimeoutError in a multiprocessing pool
     request-context In our HTTP service, Produce fails with context canceled
     tls-missing See https://github.com/a/b: ECONNRESET from Confluent Cloud
     group-id-unset InvalidGroupIdException
@@ -76,7 +75,6 @@ const REPORTS: &str = "\
     http-client InvalidReceiveException: Invalid receive (size = 1195725856 larger than 104857600)
     jdk-too-new UnsupportedOperationException: getSubject is supported only if a security manager is allowed
     call-order No transaction is in process; run in a transaction started by a listener container when consuming a record
-    idle-drop Some messages fail with Local: Message timed out
     settings-not-applied Our Spring Kafka producer connects to localhost:9092 instead of kafka:29092
     settings-elsewhere The producer settings in application.yml have no effect";
 

@@ -147,7 +147,7 @@ fn a_connect_task_stops_at_a_failed_send_unless_it_tolerates_errors() {
             &format!("new --properties c.properties {load} {new} -o c.toml"),
             0,
         );
-        let short = "--set scenario.duration=2s --set timeline=[]";
+        let short = "--set scenario.duration=2s --set timeline=[] --set expect=[]";
         let run = format!("run c.toml --headless --format json {short} {set}");
         let report = sandbox.run(&run, 0).json();
         std::fs::remove_file(sandbox.path("c.toml")).unwrap();

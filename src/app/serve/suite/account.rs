@@ -161,13 +161,20 @@ fn written(records: u64, topic: &str) -> String {
 fn beyond_statement(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
     let unkeyed = baseline.names(|it| it.identity != Identity::Key);
     run.output.statements.iter().find_map(|(topic, &stated)| {
-let topic = topic.as_deref();
-let stored = baseline.stored(run, topic);
-let is_unkeyed = unkeyed.iter().any(|name| topic.is_none_or(|it| it == *name));
-let is_counted = baseline.names(|it| it.count.is_none()).is_empty();
-let are_failed_sends = is_counted && stored <= baseline.stored(baseline.healthy(), topic);
-(stated < stored && is_unkeyed && !are_failed_sends).then(|| {
-format!("it stated {}, but {} are stored. Unique keys would show whether the others are copies", count(stated), count(stored))
-})
-})
+        let topic = topic.as_deref();
+        let stored = baseline.stored(run, topic);
+        let is_unkeyed = unkeyed
+            .iter()
+            .any(|name| topic.is_none_or(|it| it == *name));
+        let is_counted = baseline.names(|it| it.count.is_none()).is_empty();
+        let are_failed_sends = is_counted && stored <= baseline.stored(baseline.healthy(), topic);
+        (stated < stored && is_unkeyed && !are_failed_sends).then(|| {
+            format!(
+                "it stated {}, but {} are stored. Unique keys would show whether the others are \
+                 copies",
+                count(stated),
+                count(stored)
+            )
+        })
+    })
 }

@@ -355,8 +355,9 @@ fn a_fault_trigger_counts_records_of_the_weaker_of_two_producers_of_a_topic() {
 #[test]
 fn a_finding_names_every_topic_with_its_cause() {
     let mut retried = run(0..30);
+    write(&mut retried, "a", 0..30);
+    write(&mut retried, "b", 0..30);
     for topic in ["a", "b", "orders"] {
-        write(&mut retried, topic, 0..30);
         tally(&mut retried, topic).duplicated = 2;
     }
     weaken(&mut retried, "a", Guarantee::AcksAll);

@@ -112,9 +112,11 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
         ..of_ending(Kind::Stopped(it))
     }));
     if has_failed {
+        let harms = findings.len() - usize::from(stop.is_some());
         let all: Vec<_> = findings
             .iter()
-            .map(|finding| finding.summary.as_str())
+            .take(harms.max(1))
+            .map(|it| it.summary.as_str())
             .collect();
         let hint = Some(&findings[0].hint)
             .filter(|it| !it.is_empty())

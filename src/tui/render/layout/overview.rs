@@ -257,8 +257,10 @@ impl Demand {
             let lines = self.band_claim(&band(row, body.width), body).lines;
             spare = spare.saturating_sub(lines.saturating_add(1));
             extras += match row[0] {
-                Markers if self.usage.log_lines > 0 => LOG.saturating_sub(lines),
-                Markers if self.wants.lanes > 0 => OFFSETS,
+                Markers if self.usage.log_lines == 0 && self.wants.lanes > 0 => OFFSETS,
+                Markers if self.usage.log_lines > 0 || self.wants.consumers == 0 => {
+                    LOG.saturating_sub(lines)
+                }
                 Wait if self.usage.charts > 2 => CHART_STACK.saturating_sub(lines),
                 _ => 0,
             };
