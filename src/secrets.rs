@@ -234,7 +234,9 @@ impl Secrets {
     }
 
     fn insert(&mut self, text: &str, label_bytes: usize, is_data: bool) -> Result<(), TooMany> {
-        if text.contains(MASK) || text.len() <= label_bytes {
+        // A value is also learned without its closing bracket.
+        let is_masked = text.contains(MASK) || MASK.strip_suffix(']') == Some(text);
+        if is_masked || text.len() <= label_bytes {
             return Ok(());
         }
         let bytes = text.to_ascii_lowercase().into_bytes();

@@ -114,12 +114,17 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
     let is_own = is_report && !search::names_other_system(&text);
     let mut hits = hits_in(&text, is_own && is_excerpt(&text));
     // So is a report with code, probably, if any of its lines is.
-    let is_guess = hits.is_empty() && is_own && !is_excerpt(&text) && names_kafka(original);
+    let mut is_guess = hits.is_empty() && is_own && !is_excerpt(&text) && names_kafka(original);
     if is_guess {
         hits = hits_in(&text, true);
     }
     if is_report {
         hits.retain(|it| !it.is_denied(&text));
+        if hits.iter().all(|it| it.is_of_another_logger(&text)) {
+            is_guess = true;
+        } else {
+            hits.retain(|it| !it.is_of_another_logger(&text));
+        }
     }
     // Each finding, with its last line and its greatest `Caused by` depth.
     let mut found: Vec<(Finding, usize, usize)> = Vec::new();
@@ -265,6 +270,18 @@ impl Hit {
         let wraps = self.entry_line == other.entry_line && self.depth < other.depth;
         (self.line == other.line || gap <= WRAP_BYTES || wraps)
             && self.error.refines.contains(&other.error.id)
+    }
+
+    /// Whether it is a generic phrase in a log entry that does not name Kafka.
+    fn is_of_another_logger(&self, text: &str) -> bool {
+        let mut entry = text
+            .lines()
+            .take(self.line)
+            .skip(self.entry_line - 1)
+            .peekable();
+        self.is_generic
+            && entry.peek().is_some_and(|it| is_log_entry(it))
+            && !entry.any(names_kafka)
     }
 
     /// Whether the text says that the class or code of this name did not occur.

@@ -37,6 +37,8 @@ pub(crate) struct Details {
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
     pub(super) records_aborted: u64,
+    /// Acknowledged records that are not known to be lost, but may be.
+    pub(super) records_at_risk: u64,
     /// Offsets that consumer groups passed over without reading them.
     pub(super) offsets_skipped: u64,
     /// Those with late records first.
@@ -49,6 +51,15 @@ pub(crate) struct Details {
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
     pub(super) real_clients: Option<RealClients>,
+}
+
+fn records_at_risk(session: &Session) -> u64 {
+    let simulation = session.simulation();
+    let ledger = session.insight().ledger();
+    simulation
+        .partitions()
+        .map(|it| ledger.at_risk(simulation, it, |_| true))
+        .sum()
 }
 
 fn offsets_skipped(session: &Session) -> u64 {
@@ -110,6 +121,7 @@ impl Details {
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
+            records_at_risk: records_at_risk(session),
             guesses: session.loaded().guesses.clone(),
             caveats: session
                 .caveats()

@@ -30,7 +30,7 @@ pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) 
         count(report.totals.records_acked, "record")
     )];
     // Brokers cannot see the records that a real client drops.
-    if harms.is_empty() && details.real_clients.is_none() {
+    if harms.is_empty() && details.real_clients.is_none() && details.records_at_risk == 0 {
         let is_delayed = details
             .services
             .iter()
@@ -48,6 +48,12 @@ pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) 
         records.push(clause.to_owned());
     }
     records.extend(harms.iter().cloned());
+    if details.records_at_risk > 0 {
+        records.push(format!(
+            "{} possibly lost",
+            number::count(details.records_at_risk)
+        ));
+    }
     let waiting = [
         (details.unsent().total(), "never sent"),
         (report.totals.records_under_way, "pending"),

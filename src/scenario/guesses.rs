@@ -63,8 +63,8 @@ fn marked<'a>(entry: &Entry, sources: &'a Sources) -> Option<Guess<'a>> {
         Value::Table(table)
             if table
                 .entries
-                .iter()
-                .any(|it| it.node.place.source != place.source) =>
+                .first()
+                .is_some_and(|it| it.node.place.source != place.source) =>
         {
             return None;
         }

@@ -16,7 +16,7 @@ use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
 use crate::support::{rejection, seconds};
 use crate::tier::Tier;
 
-const BROKEN: &str = "which this run does not show";
+const BROKEN: &str = "was already 0 without this change";
 
 pub fn stage_of(source: Source, set: &[&str], size: (u16, u16)) -> Stage {
     let overrides = Overrides {

@@ -33,7 +33,7 @@ fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
     };
     assert!(guesses("").contains("version=4.3.0"), "{}", guesses(""));
     assert!(!guesses(" --set producer.app.version=4.3.0").contains("version="));
-    sandbox.run("run ours.toml", 0).has("  Guessed ");
+    sandbox.run("run ours.toml", 0).has("Guessed partitions=");
     sandbox.write(
         "ours.toml",
         sandbox.read("ours.toml").replace("# guessed", "#"),

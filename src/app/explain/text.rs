@@ -116,6 +116,9 @@ fn others(errors: &[Diagnosis], text: &mut String) {
 const fn heading(error: &Diagnosis, is_further: bool) -> &'static str {
     match error.basis {
         Basis::Message => "The message shows the cause.",
+        Basis::UsualOrder if error.causes.len() == 1 && !is_further => {
+            "The message does not prove the cause, but this is the usual one."
+        }
         Basis::UsualOrder if is_further && error.may_follow => {
             "If it remains after the first error is fixed, check these in order."
         }

@@ -36,8 +36,6 @@ const EVENT_SPACING: u64 = 12;
 
 /// Clients have connected by this time.
 const STARTED: SimTime = SimTime::from_seconds(4);
-/// The most events that get a caption beside those of findings.
-const EVENTS_MAX: usize = 4;
 /// The screen time for replaying a fix up to the key moment, and for reading its comparison.
 const REPLAYING: f64 = 5.0;
 const COMPARING: SimSpan = SimSpan::from_seconds(6);
@@ -95,9 +93,19 @@ pub(super) fn script(
         .map(|it| it.map_or_else(|| fix::tested(&dry), Ok))
         .transpose();
     let scene = Scene::new(&run.model, &dry.session);
-    let mut board = Storyboard::of(&scene, from, dry.captions(), fps);
+    let mut board = Storyboard::of(&scene, from, dry.captions(from), fps);
     interrupt::check()?;
     let choice = choice.map_err(refuse)?;
+    let key = choice
+        .as_ref()
+        .map(|it| dry.key_moment().min(it.end).max(start));
+    if let Some(at) = key.filter(|_| !board.stops.iter().any(|it| it.is_key)) {
+        board.stops.push(Stop::key(
+            at,
+            format!("The moment to compare: {:.1} s.", at.as_seconds()),
+        ));
+        board.stops.stable_sort_by_key(|stop| stop.at);
+    }
     for stop in &mut board.stops {
         stop.at = stop.at.max(start);
     }
@@ -119,8 +127,8 @@ pub(super) fn script(
         scale,
         (LENGTH_MIN - length).max(0.0) / board.stops.len() as f64,
     );
-    if let Some(change) = choice {
-        let key = dry.key_moment().min(change.end).max(start);
+    actions.splice(..0, dry.victim().map(Action::Pin));
+    if let Some((change, key)) = choice.zip(key) {
         actions.extend(board.again(change, start, key));
     }
     Ok(actions)
@@ -214,14 +222,19 @@ impl Storyboard {
                 .map(Stop::reading_time)
                 .sum::<f64>()
                 < GENERATED_MAX
-                && (findings.is_empty() || stops.len() <= EVENTS_MAX);
+                && (findings.is_empty() || !is_event);
             if has_time && !(is_event && session.is_narrated() && cue.at < narrated_until) {
                 stops.push(Stop::new(cue.at, cue.words(scene)));
             }
         }
         stops.extend(findings);
         let outcome = lesson_outcome(session, scene.theme());
-        stops.extend(outcome.map(|text| Stop::new(scene.now(), text)));
+        stops.extend(outcome.map(|text| {
+            Stop::new(
+                scene.now(),
+                format!("Against the lesson as written, {text}"),
+            )
+        }));
         stops.stable_sort_by_key(|stop| stop.at);
         Self {
             stops,

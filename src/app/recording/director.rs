@@ -389,6 +389,12 @@ impl Director {
             Action::Digest(saved) if saved != self.run.session.digest() => {
                 self.flaw = Some("the recorded run differs from that of the session");
             }
+            Action::Pin(producer) => {
+                let loads =
+                    &self.run.session.simulation().config().producers[producer.index()].loads;
+                let topic = loads.first().map(|it| it.topic);
+                self.run.send(FrontEndMsg::Pin(producer, topic));
+            }
             Action::Try(choice, at) => self.run.try_choice(&choice, at),
             Action::Compare(choice) => self.run.compare_choice(choice),
             Action::At(_) | Action::Wait(_) | Action::Read | Action::Digest(_) => {}

@@ -4,15 +4,18 @@
 use std::cell::OnceCell;
 
 use super::auto::Stop;
+use crate::compact::Sort;
 use crate::insight::triage::{Class, Symptom, Triage};
 use crate::os::interrupt::{self, Interrupted, Status};
 use crate::report::assessment::Assessment;
 use crate::session::Session;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The run is looked at this many times.
 const LOOKS: u64 = 200;
 const WARNINGS_MAX: usize = 2;
+const FAULTS_MAX: usize = 4;
 /// The characters that three lines of 80 columns hold, and the captions that one text gets.
 const CAPTION_CHARS: usize = 200;
 const PARTS_MAX: usize = 2;
@@ -25,6 +28,8 @@ pub(super) struct DryRun {
     warnings: Vec<Stop>,
     /// When the number of pending records last grew by a twentieth to a new peak.
     peak: SimTime,
+
+    triage: Triage,
     assessment: OnceCell<Assessment>,
 }
 
@@ -69,6 +74,7 @@ impl DryRun {
         }
         session.play_unchanged_lesson()?;
         Ok(Self {
+            triage: Triage::of(session.simulation(), session.insight(), None),
             session,
             warnings,
             peak,
@@ -85,8 +91,7 @@ impl DryRun {
     pub(super) fn key_moment(&self) -> SimTime {
         let session = &self.session;
         let of_problem = || {
-            let triage = Triage::of(session.simulation(), session.insight(), None);
-            let problem = triage.problems().next()?;
+            let problem = self.triage.problems().next()?;
             let part = problem.main();
             let developed =
                 part.first + SimSpan::from_millis(session.end().as_millis() / DEVELOPMENT);
@@ -101,19 +106,49 @@ impl DryRun {
             .map_or(session.now(), |at| at.min(session.now()))
     }
 
-    /// The warnings, the cause at the key moment, and the result. An incident keeps its cause.
-    pub(super) fn captions(&self) -> Vec<Stop> {
+    /// Whether findings take the place of captions. An incident keeps its cause.
+    fn tells_findings(&self) -> bool {
         let session = &self.session;
-        if session.is_narrated()
-            || !session.playbook().victory.is_empty()
-            || session.scenario().is_blind()
-        {
+        !session.is_narrated()
+            && session.playbook().victory.is_empty()
+            && !session.scenario().is_blind()
+    }
+
+    /// The producer of the main problem, unless the scenario chooses what to show.
+    pub(super) fn victim(&self) -> Option<ProducerIndex> {
+        let view = self.session.view();
+        (self.tells_findings() && view.producer.is_none() && view.topic.is_none()).then_some(())?;
+        self.triage.problems().next()?.main().producers().next()
+    }
+
+    /// The faults nearest to the key moment, the warnings, the problem with its cause, and the
+    /// result.
+    pub(super) fn captions(&self, from: SimTime) -> Vec<Stop> {
+        let session = &self.session;
+        if !self.tells_findings() {
             return Vec::new();
         }
-        let mut stops = self.warnings.clone();
+        let key = self.key_moment();
+        let mut faults = session.applied_faults();
+        faults.retain(|it| from <= it.at);
+        faults.stable_sort_by_key(|it| it.at.as_nanos().abs_diff(key.as_nanos()));
+        let mut stops: Vec<_> = faults
+            .iter()
+            .take(FAULTS_MAX)
+            .map(|it| Stop::new(it.at, format!("Now: `{}`", it.line)))
+            .collect();
+        stops.extend(self.warnings.iter().cloned());
         if session.is_over() {
-            let key = self.key_moment();
             let assessment = self.assessment();
+            let problem = self
+                .triage
+                .problems()
+                .next()
+                .and_then(|it| match it.symptom {
+                    Symptom::Records(measure) => Some(format!("{} records", measure.label())),
+                    _ => it.stall_text(),
+                });
+            stops.extend(problem.map(|text| Stop::new(key, format!("The main problem: {text}."))));
             stops.extend(parts("Why", &assessment.cause).map(|text| Stop::key(key, text)));
             stops.extend(
                 parts("Result", &assessment.result).map(|text| Stop::new(session.now(), text)),

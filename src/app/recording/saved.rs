@@ -71,8 +71,9 @@ pub(crate) fn save(
         output: Some(file.clone()),
     };
     let mut director = Director::of_session(first, log.loads.clone(), &request);
-    let bytes = super::render(&mut director, &request, &Options::default())
-        .map_err(|_| "interrupted; nothing was saved")?;
+    let Ok(bytes) = super::render(&mut director, &request, &Options::default()) else {
+        return Ok("interrupted; nothing was saved".to_owned());
+    };
     destination
         .write_bytes(&bytes)
         .map_err(|it| it.to_string())?;
@@ -111,7 +112,9 @@ fn command(
         add("--config", config.display().to_string());
     }
     add("--keys", file.display().to_string());
-    add("-o", file.with_extension("cast").display().to_string());
+    if let Some(output) = unused_names(&file.with_extension("cast")).next() {
+        add("-o", output.display().to_string());
+    }
     words.extend((model.theme.charset == Charset::Ascii).then(|| "--ascii".to_owned()));
     words.extend((settings.presenter == Switch::On).then(|| "--presenter".to_owned()));
     Ok(format!(

@@ -23,6 +23,7 @@ use crate::command::screen::Moment;
 use crate::command::units;
 use crate::os::input::{self, FileKind};
 use crate::secrets::{Secrets, Syntax};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::keys::key::Key;
@@ -62,6 +63,8 @@ pub(super) enum Action {
     Interrupt(SimSpan),
     /// Compare the run's digest with that of the saved session.
     Digest(u64),
+    /// Show this producer and its topic in the panes.
+    Pin(ProducerIndex),
     /// Begin a what-if, paused at this time.
     Try(Choice, SimTime),
     /// Show the end card of that what-if.

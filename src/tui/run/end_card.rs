@@ -5,10 +5,11 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Run, seek_to, what_if};
 use crate::report::assessment::{Assessment, Proposal};
-use crate::scenario::lesson::{Promise, overrides};
+use crate::scenario::lesson::{Effect, Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
 use crate::sim::time::SimTime;
+use crate::text::number;
 use crate::tui::panel::what_if::{command_caveat, differences, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
 use crate::tui::state::input::InputMsg;
@@ -173,7 +174,8 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
             .or_else(|| uncertainty(before))
             .or_else(|| broken(promise?, [before, after]))
             .or_else(|| command_caveat([before, after]))
-            .or_else(|| after.compression_caveat(before)),
+            .or_else(|| after.compression_caveat(before))
+            .or_else(|| unchanged_harm([before, after])),
     })
 }
 
@@ -183,10 +185,34 @@ fn uncertainty(session: &Session) -> Option<String> {
     Some(format!("Values are uncertain: {limit}."))
 }
 
+/// The harm that a list of differences omits. A lesson's measure is listed in any case.
+fn unchanged_harm(runs: [&Session; 2]) -> Option<String> {
+    runs[0].lesson().measures.is_empty().then_some(())?;
+    let [before, after] = runs.map(|run| {
+        let tally = run.insight().account(run.simulation()).tally;
+        [
+            ("lost", tally.acknowledged_lost),
+            ("duplicated", tally.duplicated),
+            ("reordered", tally.reordered),
+            ("failed", tally.failed()),
+            ("refused", tally.refused),
+        ]
+    });
+    let unchanged = after.iter().filter(|it| it.1 > 0 && before.contains(it));
+    let unchanged: Vec<_> = unchanged
+        .map(|(name, count)| format!("{} {name}", number::count(*count)))
+        .collect();
+    (!unchanged.is_empty()).then(|| format!("Not improved: {}.", unchanged.join(", ")))
+}
+
 /// A warning if the runs do not show the promised effect.
 fn broken(promise: Promise, runs: [&Session; 2]) -> Option<String> {
     let value = |run: &Session| run.insight().gauges.get(promise.measure)?.value();
-    (!promise.effect.is_shown_by(runs.map(value))).then(|| {
+    let values = runs.map(value);
+    if promise.effect == Effect::Removes && values == [Some(0.0); 2] {
+        return Some("The lesson's measure was already 0 without this change.".to_owned());
+    }
+    (!promise.effect.is_shown_by(values)).then(|| {
         let verb = promise.effect.verb();
         format!("The lesson expects its measure to {verb}, which this run does not show.")
     })

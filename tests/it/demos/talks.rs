@@ -158,12 +158,14 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
 fn assert_key_frames_are_full(tier: Tier) {
     let folder = Folder::new();
     let hidden = regex::Regex::new("(?m)^╰ [1-4] ").expect("valid");
+    // A row with a y axis is part of a chart.
+    let axis = regex::Regex::new("^│ {1,8}│").expect("valid");
     for name in lessons(tier, 12) {
         for (size, rows) in [("120x36", 36), ("200x50", 50)] {
             let screen = folder.stdout(&format!("shot {name} --at key --size {size}"));
             let empty = screen
                 .lines()
-                .filter(|it| super::words(it).is_empty())
+                .filter(|it| super::words(it).is_empty() && !axis.is_match(it))
                 .count();
             assert!(4 * empty < rows || !hidden.is_match(&screen), "{screen}");
         }

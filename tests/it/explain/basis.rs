@@ -78,3 +78,12 @@ fn an_ambiguous_sentence_gets_a_choice_of_symptoms_and_no_fix() {
     }
     assert!(!causes.contains("Fix "), "{text}");
 }
+
+#[test]
+fn another_librarys_log_entry_is_not_the_cause() {
+    let log = format!(
+        "10:00:01 WARN exporter: x509: certificate signed by unknown authority\n\
+         10:00:02 ERROR kafka {NO_METADATA}"
+    );
+    assert_eq!(super::column(&explained(&log), "id"), ["no-metadata"]);
+}

@@ -4,7 +4,7 @@
 use super::baseline::{Baseline, Identity, covers};
 use super::finding::{Basis, Cause, Finding};
 use super::follow::Absence;
-use super::pace::{FixedTime, fixed_time};
+use super::pace::{FixedTime, ends_stalled, fixed_time};
 use super::trial::{Ending, Observed, ending};
 use super::worker::skipped_input;
 use crate::text::number::count;
@@ -46,8 +46,9 @@ impl Account {
             account.findings.extend(skipped_input(run, baseline));
             return account;
         }
+        let absent = absence.count();
         if run.ending == Ending::Down || run.ending.is_termination() {
-            // It had no time to retry or report, but a final error had reached it.
+            // It may have had no time to retry or report, but a final error had reached it.
             absence.findings.retain(|it| {
                 it.basis == Some(Basis::Statement)
                     || matches!(it.cause, Cause::IgnoredError | Cause::TransactionNotRedone)
@@ -56,7 +57,9 @@ impl Account {
                 .caveats
                 .push("it was ended from outside, so unsent records do not count".to_owned());
         }
+        let doubt = ended_early(run, baseline, absent - absence.count());
         account.weigh(absence, run, baseline);
+        account.doubt = account.doubt.or(doubt);
         if account.findings.is_empty() && run.output.statements.is_empty() {
             account.findings.extend(skipped_input(run, baseline));
         }
@@ -133,7 +136,7 @@ impl Account {
             (Some(it), _) => {
                 self.doubt = Some(format!(
                     "{} not stored, and the {} more in {} cannot be matched with them. Keep a dead \
-                     letter's key or value, or print `kdrill: delivered N`",
+                     letter's value or unique key, or print `kdrill: delivered N`",
                     count(absent),
                     count(it.count),
                     escaped(it.topic)
@@ -150,6 +153,22 @@ impl Account {
             (None, None) => self.findings = absence.findings,
         }
     }
+}
+
+/// The doubt if a signal ended a service before it had recovered. `absent` records may have been
+/// dropped, or still held by its client.
+fn ended_early(run: &Observed, baseline: &Baseline<'_>, absent: u64) -> Option<String> {
+    const REMEDY: &str = "Let it run longer, and print `kdrill: delivered N`";
+    (run.ending.is_termination() && run.output.statements.is_empty()).then_some(())?;
+    if absent > 0 {
+        return Some(format!(
+            "{} not stored when it was ended. {REMEDY}",
+            count(absent)
+        ));
+    }
+    let is_unfinished = !baseline.names(|it| it.count.is_none()).is_empty();
+    let is_early = run.late_step.is_some() || ends_stalled(run, baseline.healthy());
+    (is_unfinished && is_early).then(|| format!("it was ended before it had recovered. {REMEDY}"))
 }
 
 fn written(records: u64, topic: &str) -> String {

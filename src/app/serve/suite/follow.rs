@@ -190,7 +190,7 @@ impl<'a> Letters<'a> {
         };
         index(|it| it.value, &mut letters.by_value);
         if baseline.topics[name].identity == Identity::Key {
-            index(|it| it.key, &mut letters.by_key);
+            index(|it| it.value.and(it.key), &mut letters.by_key);
         }
         letters
     }

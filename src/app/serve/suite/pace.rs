@@ -2,6 +2,7 @@
 //! records during a fault, without dropping any.
 
 use super::trial::Observed;
+use crate::sim::time::SimTime;
 use crate::wire::traffic::{Slot, TopicTraffic};
 
 /// By how many seconds the start and end of two runs can differ.
@@ -20,12 +21,12 @@ pub(super) fn fixed_time(run: &Observed, healthy: &Observed) -> Option<FixedTime
     let first = |run| slots(run).map(|it| it.start).min();
     let peak = |run| slots(run).map(|it| it.records).max();
     let last_ack = |run: &Observed| Some(run.traffic.last_ack?.as_seconds());
-    let idle_end = |run: &Observed| Some(run.elapsed.as_secs_f64() - last_ack(run)?);
+
     let duration = last_ack(healthy)? - first(healthy)?.as_seconds();
     let end = first(run)?.as_seconds() + duration;
     let has_waited = duration > SLACK_SECONDS
         && last_ack(run)? > end - SLACK_SECONDS
-        && idle_end(run)? < idle_end(healthy)? + SLACK_SECONDS;
+        && !ends_stalled(run, healthy);
     let late = slots(run).filter(|it| it.start.as_seconds() > end + SLACK_SECONDS);
     let backlog = peak(run)?.max(late.map(|it| it.records).sum());
     let usual = peak(healthy)? + 1;
@@ -34,6 +35,14 @@ pub(super) fn fixed_time(run: &Observed, healthy: &Observed) -> Option<FixedTime
     } else {
         FixedTime::Possible
     })
+}
+
+/// Whether the time after the last acknowledgement is longer than in the healthy run.
+pub(super) fn ends_stalled(run: &Observed, healthy: &Observed) -> bool {
+    let idle = |run: &Observed| {
+        run.elapsed.as_secs_f64() - run.traffic.last_ack.unwrap_or(SimTime::ZERO).as_seconds()
+    };
+    idle(healthy) + SLACK_SECONDS <= idle(run)
 }
 
 fn slots(run: &Observed) -> impl Iterator<Item = &Slot> {

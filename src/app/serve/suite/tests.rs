@@ -471,3 +471,20 @@ fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
     );
     assert_eq!(aims("leader-crash", &healthy[0]).unwrap()[0].0, "orders");
 }
+
+#[test]
+fn a_service_that_is_ended_without_its_records_or_during_a_stall_does_not_pass() {
+    let ended = |mut run: Observed| {
+        run.ending = exited(128 + 15);
+        run
+    };
+    let mut stalled = run(0..10);
+    stalled.elapsed = Duration::from_secs(5);
+    for (healthy, run, verdict) in [
+        (repeatable(), run(0..30), Verdict::Survived),
+        (repeatable(), run(0..10), Verdict::Inconclusive),
+        (varying(), stalled, Verdict::Inconclusive),
+    ] {
+        assert_eq!(judged(&healthy.map(ended), &ended(run)).verdict, verdict);
+    }
+}

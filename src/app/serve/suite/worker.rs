@@ -47,32 +47,41 @@ impl Link<'_> {
     }
 }
 
-/// The committed input without an output, which a restart would skip.
-pub(super) fn skipped_input(run: &Observed, baseline: &Baseline<'_>) -> Option<Finding> {
+/// The links of the healthy runs; `None` unless the application has both inputs and outputs.
+fn links<'a>(baseline: &Baseline<'a>) -> Option<Vec<Link<'a>>> {
     let is_input =
         |name: &&str| !in_topic(&baseline.healthy().contents.records.consumed, name).is_empty();
     let (inputs, outputs): (Vec<_>, Vec<_>) = baseline.topics.keys().copied().partition(is_input);
-    let dead_letters = baseline.new_topics(run);
-    // An application writes each input to every output, or chooses one.
-    let choices = outputs.chunks(1).chain([&outputs[..]]);
-    let links = inputs.iter().flat_map(|input| {
-        choices.clone().flat_map(move |outputs| {
-            [true, false].map(|keeps_keys| Link {
+    (!inputs.is_empty() && !outputs.is_empty()).then_some(())?;
+    let mut links = Vec::new();
+    for input in inputs {
+        // An application writes each input to every output, or chooses one.
+        for outputs in outputs.chunks(1).chain([&outputs[..]]) {
+            links.extend([true, false].map(|keeps_keys| Link {
                 input,
                 outputs: outputs.to_vec(),
                 keeps_keys,
-            })
-        })
-    });
-    let (count, input) = links
-        .filter(|link| baseline.runs.iter().all(|run| link.holds_in(run)))
-        .map(|link| {
-            (
-                link.unanswered(run, &dead_letters)
-                    .saturating_sub(lost(run, None)),
-                link.input,
-            )
-        })
+            }));
+        }
+    }
+    links.retain(|link| baseline.runs.iter().all(|run| link.holds_in(run)));
+    Some(links)
+}
+
+/// The note for a worker that filters or aggregates its input.
+pub(super) fn unchecked(baseline: &Baseline<'_>) -> Option<String> {
+    const NOTE: &str = "Not every input has an output in healthy runs, so offsets that are \
+     committed too early are not detected when the application stops.";
+    links(baseline)?.is_empty().then(|| NOTE.to_owned())
+}
+
+/// The committed input without an output, which a restart would skip.
+pub(super) fn skipped_input(run: &Observed, baseline: &Baseline<'_>) -> Option<Finding> {
+    let dead_letters = baseline.new_topics(run);
+    let (count, input) = links(baseline)?
+        .iter()
+        .map(|link| (link.unanswered(run, &dead_letters), link.input))
         .max()?;
+    let count = count.saturating_sub(lost(run, None));
     (count > 0).then(|| Finding::new(Kind::SkippedInput, count, &[input], run))
 }

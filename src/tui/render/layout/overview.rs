@@ -247,7 +247,7 @@ impl Demand {
     /// The lines that `rows` would leave empty.
     fn spare(self, body: Rect, rows: &[Vec<Pane>]) -> u16 {
         /// The lines of the offsets below the lanes, and of a log with its second scale.
-        const OFFSETS: u16 = 11;
+        const OFFSETS: u16 = 12;
         const LOG: u16 = 13;
         /// The lines of three charts above each other.
         const CHART_STACK: u16 = 18;
