@@ -22,10 +22,9 @@ impl Shown {
     /// The output that turns the current frame into `next`; empty if nothing changed.
     pub(super) fn show(&mut self, next: Buffer, cursor: Option<Position>) -> String {
         let mut bytes = String::new();
-        let empty = Buffer::empty(next.area);
-        let before = self.frame.as_ref().unwrap_or_else(|| {
+        let before = self.frame.get_or_insert_with(|| {
             bytes.push_str(CLEAR);
-            &empty
+            Buffer::empty(next.area)
         });
         let changed = before.diff(&next);
         if self.cursor.is_some() && (!changed.is_empty() || self.cursor != cursor) {

@@ -61,9 +61,18 @@ pub fn visible_bytes(bytes: &[u8]) -> String {
     out
 }
 
+/// Whether a character takes one cell without a lookup: ASCII, arrows, box drawing, blocks and most
+/// geometric shapes.
+const fn is_one_cell(c: char) -> bool {
+    matches!(c, ' '..='~' | '·' | '…' | '←'..='↓' | '─'..='◼')
+}
+
 /// Cells that `text` takes.
 pub fn width(text: &str) -> u16 {
-    u16::try_from(Span::raw(text).width()).unwrap_or(u16::MAX)
+    let simple = text
+        .chars()
+        .try_fold(0, |cells, c| is_one_cell(c).then_some(cells + 1));
+    u16::try_from(simple.unwrap_or_else(|| Span::raw(text).width())).unwrap_or(u16::MAX)
 }
 
 /// Cells that the widest of `texts` takes; 0 if there are none.
@@ -156,8 +165,6 @@ pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: S
 /// [`Buffer::set_stringn`], which returns the column after the text. Most text needs no splitting
 /// into graphemes, which would take a third of a frame's time.
 fn write(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, cells: u16, style: Style) -> u16 {
-    // Besides ASCII: arrows, box drawing, blocks and most geometric shapes.
-    let is_one_cell = |c| matches!(c, ' '..='~' | '·' | '…' | '←'..='↓' | '─'..='◼');
     if !text.chars().all(is_one_cell) {
         return buffer.set_stringn(x, y, text, cells.into(), style).0;
     }
