@@ -164,7 +164,11 @@ fn open(request: &Request, options: &Options) -> Result<Replay, String> {
 }
 
 fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Loaded, Journal), String> {
-    let scenario = cluster.open(&request.scenario, &request.overrides)?;
+    let mut overrides = request.overrides.clone();
+    overrides.until = overrides
+        .until
+        .or_else(|| request.script.header.as_ref()?.until);
+    let scenario = cluster.open(&request.scenario, &overrides)?;
     let loaded = match &request.journal {
         None => (scenario, Journal::new()),
         Some(path) => journal::split(select::open_one(path, &request.overrides)?, &scenario)?,

@@ -266,7 +266,7 @@ fn suspect(number: usize, cause: &Suspect, depth: Depth, text: &mut String) {
     let see = match (cause.run, cause.related) {
         _ if depth < Depth::Scenario => return,
         (Some(run), _) => wrapped_command(&format!("$ kdrill {run}"), MARGIN),
-        (None, Some(name)) => format!("$ kdrill {name}   # related, but not exactly this"),
+        (None, Some(name)) => format!("$ kdrill {name}   # related, not exactly this"),
         (None, None) => return,
     };
     append(

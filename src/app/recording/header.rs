@@ -12,7 +12,7 @@ use crate::command::units;
 use crate::rehearsal::Mode;
 use crate::scenario::continued;
 use crate::session::Session;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::Run;
 use crate::tui::state::model::{Layer, Origin};
 use crate::tui::state::pace::{Motion, Speed};
@@ -23,6 +23,8 @@ use crate::tui::state::update::front_end::FrontEndMsg;
 pub(super) struct Header {
     speed: Speed,
     from: SimTime,
+    /// The `--until` of the session, which `record` lacks.
+    pub(super) until: Option<SimSpan>,
     flags: Vec<Flag>,
 }
 
@@ -62,6 +64,7 @@ impl Header {
         Self {
             speed: model.pace.speed,
             from: run.session.now(),
+            until: run.session.scenario().origin.overrides.until,
             flags: <Flag as strum::VariantArray>::VARIANTS
                 .iter()
                 .copied()
@@ -75,6 +78,7 @@ impl Header {
         let mut header = Self {
             speed: Speed::REAL,
             from: SimTime::ZERO,
+            until: None,
             flags: Vec::new(),
         };
         for word in words {
@@ -86,6 +90,9 @@ impl Header {
                 Some(("from", time)) => {
                     header.from =
                         super::moment(units::duration(time).map_err(|it| it.to_string())?);
+                }
+                Some(("until", time)) => {
+                    header.until = Some(units::duration(time).map_err(|it| it.to_string())?);
                 }
                 _ => header.flags.push(
                     word.parse()
@@ -151,6 +158,9 @@ impl fmt::Display for Header {
         write!(f, "session speed={}", self.speed.name())?;
         if SimTime::ZERO < self.from {
             write!(f, " from={}", continued::moment(self.from))?;
+        }
+        if let Some(until) = self.until {
+            write!(f, " until={}", continued::moment(super::moment(until)))?;
         }
         self.flags.iter().try_for_each(|flag| write!(f, " {flag}"))
     }

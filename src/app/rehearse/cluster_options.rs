@@ -11,7 +11,6 @@ use super::setting::{Arranged, Detail, Setting, Twists};
 use super::trial::Trial;
 use crate::app::focus_options::FocusOptions;
 use crate::app::rendered;
-use crate::command::units::show_duration;
 use crate::insight::caveat::Caveat;
 use crate::os::progress::supervise;
 use crate::os::{output, print_error};
@@ -118,15 +117,7 @@ impl ClusterOptions {
 
     /// The arguments with which `kdrill record` opens the same scenario, with secrets masked.
     pub(crate) fn arguments(&self, name: &str, overrides: &Overrides) -> String {
-        let until = overrides
-            .until
-            .map(|it| format!("scenario.duration={}", show_duration(it)));
-        let set: Vec<_> = overrides
-            .set
-            .iter()
-            .map(|it| redact_override(it))
-            .chain(until)
-            .collect();
+        let set: Vec<_> = overrides.set.iter().map(|it| redact_override(it)).collect();
         let mut arranged = Arranged::from(Source::Embedded(name.to_owned()));
         arranged.twist = self.twist.map(|twist| match twist {
             Twists::Any => "any".to_owned(),

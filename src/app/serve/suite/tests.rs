@@ -470,6 +470,13 @@ fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
         (Kind::SkippedInput, 15 - 12, Cause::CommittedEarly)
     );
     assert_eq!(aims("leader-crash", &healthy[0]).unwrap()[0].0, "orders");
+
+    let staged = |mut run: Observed| {
+        write(&mut run, "app-repartition", 0..30);
+        run.traffic.fetched.insert("app-repartition".to_owned());
+        run
+    };
+    assert!(judged(&healthy.map(staged), &staged(worker(15, 12, 1))).is_stopped());
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Compares the input that an application's group has committed with the output that it has stored.
 
+use super::aim;
 use super::baseline::Baseline;
 use super::finding::{Finding, Kind};
 use super::follow::lost;
@@ -32,6 +33,18 @@ impl Link<'_> {
         open.values().sum::<u64>().saturating_sub(elsewhere as u64)
     }
 
+    /// Whether records can wait in another topic that the application both writes and reads.
+    fn may_have_stage(&self, run: &Observed) -> bool {
+        let seeds = aim::seeds(run);
+        let mut written = run.traffic.topics.keys().map(String::as_str);
+        written.any(|name| {
+            run.traffic.fetched.contains(name)
+                && name != self.input
+                && !self.outputs.contains(&name)
+                && !seeds.contains(&name)
+        })
+    }
+
     /// Without keys, only an equal number shows that the topics are related.
     fn holds_in(&self, run: &Observed) -> bool {
         let consumed = in_topic(&run.contents.records.consumed, self.input);
@@ -43,7 +56,7 @@ impl Link<'_> {
         let is_related = consumed
             .first()
             .is_some_and(|it| (self.keeps_keys && it.key.is_some()) || stored == consumed.len());
-        is_related && self.unanswered(run, &[]) == 0
+        is_related && !self.may_have_stage(run) && self.unanswered(run, &[]) == 0
     }
 }
 
@@ -68,9 +81,9 @@ fn links<'a>(baseline: &Baseline<'a>) -> Option<Vec<Link<'a>>> {
     Some(links)
 }
 
-/// The note for a worker that filters or aggregates its input.
+/// The note for a worker that filters, aggregates or has several stages.
 pub(super) fn unchecked(baseline: &Baseline<'_>) -> Option<String> {
-    const NOTE: &str = "Not every input has an output in healthy runs, so offsets that are \
+    const NOTE: &str = "Its inputs cannot be matched with their outputs, so offsets that are \
      committed too early are not detected when the application stops.";
     links(baseline)?.is_empty().then(|| NOTE.to_owned())
 }
