@@ -19,6 +19,9 @@ struct User {
     sandbox: Sandbox,
     /// The screens that stood still.
     stills: Vec<String>,
+    /// Whether the comparison at the end of the run was slow enough for Esc to interrupt it. A demo
+    /// completes it, so only the digest is compared from then on.
+    may_lack_comparison: bool,
 }
 
 impl User {
@@ -32,6 +35,7 @@ impl User {
             terminal: vt100::Parser::new(36, 120, 0),
             sandbox,
             stills: Vec::new(),
+            may_lack_comparison: false,
         };
         user.wait_for(" quit");
         user
@@ -69,11 +73,13 @@ impl User {
                     || header.contains(", paused")
                     || header.contains("  ended");
 
-                if is_still && !screen.contains("Esc stops") {
+                if is_still && !screen.contains("Esc stops") && !self.may_lack_comparison {
                     self.stills.push(words(&screen));
                 }
                 return;
             };
+            self.may_lack_comparison |=
+                String::from_utf8_lossy(&bytes).contains("the unchanged lesson");
             self.terminal.process(&bytes);
         }
     }
