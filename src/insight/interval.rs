@@ -52,7 +52,7 @@ impl IntervalSet {
         }
     }
 
-    /// The number of ordinals of `start..end` in the set.
+    /// The number of ordinals of `start..end` in the set. A reversed range is empty.
     pub fn count_within(&self, start: u64, end: u64) -> u64 {
         let first = self
             .intervals
@@ -60,7 +60,7 @@ impl IntervalSet {
         self.intervals[first..]
             .iter()
             .take_while(|interval| interval.0 < end)
-            .map(|interval| interval.1.min(end) - interval.0.max(start))
+            .map(|interval| interval.1.min(end).saturating_sub(interval.0.max(start)))
             .sum()
     }
 
@@ -132,7 +132,7 @@ impl CountMap {
         let first = self.runs.partition_point(|run| run.1 <= start);
         self.runs[first..]
             .iter()
-            .take_while(move |run| run.0 < end)
+            .take_while(move |run| run.0.max(start) < end)
             .filter(move |run| number < run.2)
             .map(move |run| (run.0.max(start), run.1.min(end), run.2))
     }

@@ -335,6 +335,17 @@ mod tests {
     }
 
     #[test]
+    fn truncated_records_without_confirmation_are_lost_after_later_ones_are_stored() {
+        let mut entry = entry();
+        entry.confirmation = Confirmation::Unconfirmed;
+        entry.acknowledge(0, 120);
+        entry.append(0, 100);
+        entry.truncate(90, 10);
+        entry.append(100, 10);
+        assert_eq!(entry.lost_within(&(90..100)), Some(10));
+    }
+
+    #[test]
     fn a_failed_record_that_was_appended_counts_as_failed_present() {
         let mut entry = entry();
         entry.append(0, 10);
