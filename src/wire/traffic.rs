@@ -104,7 +104,7 @@ pub(crate) struct Trigger {
 }
 
 /// What the application was using when a trigger fired.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Victims {
     pub(crate) topic: String,
     pub(crate) partition: i32,

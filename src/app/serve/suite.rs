@@ -10,6 +10,7 @@ mod finding;
 mod follow;
 mod healthy;
 mod input;
+mod letters;
 mod output;
 mod pace;
 mod report;

@@ -4,6 +4,7 @@
 use super::baseline::{Baseline, Identity, covers};
 use super::finding::{Basis, Cause, Finding};
 use super::follow::Absence;
+use super::letters::Letters;
 use super::pace::{FixedTime, ends_stalled, fixed_time};
 use super::trial::{Ending, Observed, ending};
 use super::worker::skipped_input;
@@ -36,16 +37,34 @@ impl Account {
         if run.contents.repeated.gap.is_some() || matches!(run.ending, Ending::Hung(_)) {
             return account;
         }
-        let mut absence = Absence::of(run, baseline);
+        let letters = Letters::of(run, baseline);
+        let absence = Absence::of(run, baseline, &letters);
         if has_stopped(run, baseline) {
             let records = match absence.count() + absence.admitted {
                 0 => "no record is known to be missing".to_owned(),
                 absent => format!("{} not stored", count(absent)),
             };
             account.report = Some(format!("reported: {}; {records}", ending(run.ending)));
-            account.findings.extend(skipped_input(run, baseline));
-            return account;
+        } else {
+            account.weigh(absence, &letters, run, baseline);
         }
+        if let Some(skipped) = skipped_input(run, baseline, &letters) {
+            match letters.candidate(skipped.records).filter(|it| it.is_new) {
+                Some(other) => account.doubt = Some(other.doubt(&skipped.summary)),
+                None => account.findings.push(skipped),
+            }
+        }
+        account
+    }
+
+    /// For an application that ended as usual.
+    fn weigh(
+        &mut self,
+        mut absence: Absence<'_>,
+        letters: &Letters<'_>,
+        run: &Observed,
+        baseline: &Baseline<'_>,
+    ) {
         let absent = absence.count();
         if run.ending == Ending::Down || run.ending.is_termination() {
             // It may have had no time to retry or report, but a final error had reached it.
@@ -53,21 +72,10 @@ impl Account {
                 it.basis == Some(Basis::Statement)
                     || matches!(it.cause, Cause::IgnoredError | Cause::TransactionNotRedone)
             });
-            account
-                .caveats
+            self.caveats
                 .push("it was ended from outside, so unsent records do not count".to_owned());
         }
-        let doubt = ended_early(run, baseline, absent - absence.count());
-        account.weigh(absence, run, baseline);
-        account.doubt = account.doubt.or(doubt);
-        if account.findings.is_empty() && run.output.statements.is_empty() {
-            account.findings.extend(skipped_input(run, baseline));
-        }
-        account
-    }
-
-    /// For an application that ended as usual.
-    fn weigh(&mut self, absence: Absence<'_>, run: &Observed, baseline: &Baseline<'_>) {
+        let early = ended_early(run, baseline, absent - absence.count());
         let admission = || {
             format!(
                 "reported: it stated a lower count; {} not stored",
@@ -80,67 +88,46 @@ impl Account {
             .next()
             .map(|(topic, records)| written(*records, topic))
             .or_else(|| (absence.admitted > 0).then(admission));
-        self.doubt = beyond_statement(run, baseline).or_else(|| {
-            (absence.untraced > 0).then(|| {
-                format!(
-                    "{} sent but not stored, unless sent again with another value. {ADVICE}",
-                    count(absence.untraced)
-                )
-            })
-        });
-        for extra in &absence.extra {
-            if baseline
-                .topics
-                .get(extra.topic)
-                .is_some_and(|it| it.identity != Identity::Key)
-                && !covers(&run.output.statements, extra.topic)
-            {
-                self.caveats.push(format!(
-                    "{} more in {}; without unique keys, copies with new values are not recognized",
-                    count(extra.count),
-                    extra.topic
-                ));
-            }
-        }
+        let untraced = || {
+            format!(
+                "{} sent but not stored, unless sent again with another value. {ADVICE}",
+                count(absence.untraced)
+            )
+        };
+        self.doubt = (absence.untraced > 0).then(untraced).or(early);
         if absence.count() > 0 {
-            self.explain(absence, run, baseline);
+            self.explain(absence, letters, run, baseline);
         }
     }
 
-    /// Fails for the absent records, unless dead letters or a fixed sending time can explain them.
-    fn explain(&mut self, absence: Absence<'_>, run: &Observed, baseline: &Baseline<'_>) {
+    /// Fails for the absent records, unless unmatched dead letters or a fixed sending time may
+    /// explain them. Only records that never arrived can pass in that way.
+    fn explain(
+        &mut self,
+        absence: Absence<'_>,
+        letters: &Letters<'_>,
+        run: &Observed,
+        baseline: &Baseline<'_>,
+    ) {
         let absent = absence.count();
-        let all_have = |basis| absence.findings.iter().all(|it| it.basis == Some(basis));
-        let never_arrived = all_have(Basis::HealthyRuns)
-            && absence
-                .findings
-                .iter()
-                .all(|it| it.cause == Cause::NeverSent);
-        let is_stated = absence
-            .findings
+        let findings = absence.findings;
+        let never_arrived = findings
             .iter()
-            .any(|it| it.basis == Some(Basis::Statement));
-        let is_new = |topic| !baseline.topics.contains_key(topic);
-        let letters = absence
-            .extra
-            .iter()
-            .find(|it| absent <= it.count && !is_stated && (never_arrived || is_new(it.topic)));
+            .all(|it| it.basis == Some(Basis::HealthyRuns) && it.cause == Cause::NeverSent);
+        let is_stated = findings.iter().any(|it| it.basis == Some(Basis::Statement));
+        let other = letters
+            .candidate(absent)
+            .filter(|it| !is_stated && (never_arrived || it.is_new));
+        let pace = fixed_time(run, baseline.healthy()).filter(|_| never_arrived);
         let fewer = format!("{} fewer than when healthy", count(absent));
-        match (
-            letters,
-            fixed_time(run, baseline.healthy()).filter(|_| never_arrived),
-        ) {
-            (Some(it), _) if never_arrived && is_new(it.topic) => {
-                self.report = Some(written(it.count, it.topic));
+        match (other, pace) {
+            (Some(it), _) if never_arrived && it.is_new && it.records == absent => {
+                self.report = Some(written(absent, it.topic));
+                self.caveats.push("matched only by their number".to_owned());
             }
             (Some(it), _) => {
-                self.doubt = Some(format!(
-                    "{} not stored, and the {} more in {} cannot be matched with them. Keep a dead \
-                     letter's value or unique key, or print `kdrill: delivered N`",
-                    count(absent),
-                    count(it.count),
-                    escaped(it.topic)
-                ));
+                let doubt = it.doubt(&format!("{} not stored", count(absent)));
+                self.doubt = Some(format!("{doubt}, or print `kdrill: delivered N`"));
             }
             (None, Some(FixedTime::Evident)) => self
                 .caveats
@@ -150,7 +137,7 @@ impl Account {
                     "{fewer}. If it sends for a fixed time, print `kdrill: delivered N`"
                 ));
             }
-            (None, None) => self.findings = absence.findings,
+            (None, None) => self.findings = findings,
         }
     }
 }
@@ -166,7 +153,7 @@ fn ended_early(run: &Observed, baseline: &Baseline<'_>, absent: u64) -> Option<S
             count(absent)
         ));
     }
-    let is_unfinished = !baseline.names(|it| it.count.is_none()).is_empty();
+    let is_unfinished = !baseline.uncounted(&run.output.statements).is_empty();
     let is_early = run.late_step.is_some() || ends_stalled(run, baseline.healthy());
     (is_unfinished && is_early).then(|| format!("it was ended before it had recovered. {REMEDY}"))
 }
@@ -175,9 +162,36 @@ fn written(records: u64, topic: &str) -> String {
     format!("reported: {} written to {}", count(records), escaped(topic))
 }
 
-/// The doubt if the log has more records than were stated, and no key shows whether they are
-/// copies. After a lower count than usual, they are failed sends that were stored.
+/// The doubt if the log has more records than expected, and no key shows whether they are copies.
+pub(super) fn possible_copies(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
+    let observation = beyond_statement(run, baseline).or_else(|| beyond_healthy(run, baseline))?;
+    Some(format!(
+        "{observation}. Unique keys would show whether the others are copies"
+    ))
+}
+
+/// Only for the fault's topic, since others may get dead letters, or heartbeats of a longer run.
+fn beyond_healthy(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
+    let name = run.traffic.victims.as_ref()?.topic.as_str();
+    let usual = baseline
+        .topics
+        .get(name)
+        .filter(|it| it.can_hide_copies())?
+        .count?;
+    let stored = baseline.stored(run, Some(name));
+    (usual < stored && !covers(&run.output.statements, name)).then(|| {
+        format!(
+            "healthy runs write {}, but {} are stored",
+            count(usual),
+            count(stored)
+        )
+    })
+}
+
+/// An application that stopped has no final count. After a lower count than usual, further records
+/// are failed sends that were stored.
 fn beyond_statement(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
+    (!has_stopped(run, baseline)).then_some(())?;
     let unkeyed = baseline.names(|it| it.identity != Identity::Key);
     run.output.statements.iter().find_map(|(topic, &stated)| {
         let topic = topic.as_deref();
@@ -185,12 +199,11 @@ fn beyond_statement(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
         let is_unkeyed = unkeyed
             .iter()
             .any(|name| topic.is_none_or(|it| it == *name));
-        let is_counted = baseline.names(|it| it.count.is_none()).is_empty();
+        let is_counted = baseline.topics.values().all(|it| it.count.is_some());
         let are_failed_sends = is_counted && stored <= baseline.stored(baseline.healthy(), topic);
         (stated < stored && is_unkeyed && !are_failed_sends).then(|| {
             format!(
-                "it stated {}, but {} are stored. Unique keys would show whether the others are \
-                 copies",
+                "it stated {}, but {} are stored",
                 count(stated),
                 count(stored)
             )

@@ -4,6 +4,7 @@
 use super::aim::is_streams_internal;
 use super::output::Statements;
 use super::trial::Observed;
+use super::worker::{self, Link};
 use crate::compact::SortedMap;
 use crate::insight::real_clients::{ContentId, repeats};
 
@@ -15,6 +16,8 @@ pub(super) struct Baseline<'a> {
     pub(super) topics: SortedMap<&'a str, Topic<'a>>,
     /// Whether the application aborts transactions when nothing is wrong.
     pub(super) aborts: bool,
+    /// `None` unless the application has both inputs and outputs.
+    pub(super) links: Option<Vec<Link<'a>>>,
 }
 
 pub(super) struct Topic<'a> {
@@ -49,6 +52,11 @@ impl Identity {
 }
 
 impl Topic<'_> {
+    /// Whether a record that is sent again can have another value, and no key shows it.
+    pub(super) fn can_hide_copies(&self) -> bool {
+        self.identity != Identity::Key && self.records.is_none()
+    }
+
     /// The copies among sorted `records` that healthy runs do not have.
     pub(super) fn copies(&self, records: &[ContentId]) -> u64 {
         let equal = records.chunk_by(|a, b| self.identity.of(a) == self.identity.of(b));
@@ -95,14 +103,17 @@ impl<'a> Baseline<'a> {
             (name.as_str(), topic)
         };
         let names = runs.iter().flat_map(|run| run.traffic.topics.keys());
-        Self {
+        let mut baseline = Self {
             runs,
+            links: None,
             topics: names
                 .filter(|name| !is_streams_internal(name))
                 .map(topic)
                 .collect(),
             aborts: runs.iter().any(|run| run.contents.aborted.found > 0),
-        }
+        };
+        baseline.links = worker::links(&baseline);
+        baseline
     }
 
     pub(super) const fn healthy(&self) -> &'a Observed {
@@ -118,17 +129,16 @@ impl<'a> Baseline<'a> {
             .collect()
     }
 
+    /// The topics whose number of records neither the healthy runs nor `stated` give.
+    pub(super) fn uncounted(&self, stated: &Statements) -> Vec<&'a str> {
+        let mut names = self.names(|it| it.count.is_none());
+        names.retain(|it| !covers(stated, it));
+        names
+    }
+
     /// The topics in which a copy cannot be told from a new record.
     pub(super) fn topics_with_unchecked_repeats(&self) -> Vec<&str> {
         self.names(|it| it.identity == Identity::None && it.records.is_none())
-    }
-
-    /// The topics that `run` writes and healthy runs do not.
-    pub(super) fn new_topics<'r>(&self, run: &'r Observed) -> Vec<&'r str> {
-        let names = run.topics.keys().map(String::as_str);
-        names
-            .filter(|name| !self.topics.contains_key(*name) && !is_streams_internal(name))
-            .collect()
     }
 
     /// The records in one topic or in all, without the copies that healthy runs do not have.

@@ -161,9 +161,18 @@ impl Finding {
         }
     }
 
+    pub(super) fn shares_advice(&self, other: &Self) -> bool {
+        self.explanation == other.explanation && self.fix == other.fix
+    }
+
     /// States how the missing records are known, and when that can mislead.
     pub(super) fn based_on(mut self, basis: Basis) -> Self {
         self.basis = Some(basis);
+        if basis == Basis::Statement && self.cause == Cause::IgnoredError {
+            "rejected, but stated as delivered".clone_into(&mut self.hint);
+            "Check the result of every send, and count only acknowledged records."
+                .clone_into(&mut self.fix);
+        }
         self.explanation.push_str(match basis {
             Basis::Statement => " The application stated that it had delivered them.",
             Basis::Brokers => " No topic has them by their bytes or by a unique key.",
@@ -383,7 +392,8 @@ const fn advice(cause: Cause) -> Advice {
             "a restart skips them",
             "In healthy runs, each committed record of this topic has an output. These have none, \
              and the group will not read them again.",
-            "Commit offsets only after the output is acknowledged, or in its transaction.",
+            "Commit offsets only after the output is acknowledged, or in its transaction. Write \
+             input that you skip on purpose to a dead-letter topic.",
             &[],
         ),
         Cause::RoutineFault => (

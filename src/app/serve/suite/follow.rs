@@ -3,17 +3,11 @@
 
 use super::baseline::{Baseline, Identity, covers};
 use super::finding::{Basis, Finding, Kind};
+use super::letters::Letters;
 use super::trial::{Observed, in_topic};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::outcome::RecordOutcome::{self, Aborted, OpenTransaction, Unwritten};
 use crate::insight::real_clients::ContentId;
-
-/// A number of records in a topic.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Records<'a> {
-    pub(super) topic: &'a str,
-    pub(super) count: u64,
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Absence<'a> {
@@ -25,12 +19,10 @@ pub(super) struct Absence<'a> {
     pub(super) admitted: u64,
     /// Rejected records without a unique key, which may have been sent again with another value.
     pub(super) untraced: u64,
-    /// The records beyond the expected number that are not known to be copies or dead letters.
-    pub(super) extra: Vec<Records<'a>>,
 }
 
 impl<'a> Absence<'a> {
-    pub(super) fn of(run: &'a Observed, baseline: &Baseline<'a>) -> Self {
+    pub(super) fn of(run: &Observed, baseline: &Baseline<'_>, letters: &Letters<'a>) -> Self {
         let mut absence = Self::default();
         let stated = &run.output.statements;
         // What is absent according to the statements, beyond the acknowledged losses.
@@ -46,7 +38,7 @@ impl<'a> Absence<'a> {
             );
         }
         for &name in baseline.topics.keys() {
-            for mut finding in absence.follow_topic(name, run, baseline) {
+            for mut finding in absence.follow_topic(name, run, baseline, letters) {
                 if covers(stated, name) {
                     let statement = denied.contains_key(&Some(name)).then_some(name);
                     let left = denied.entry(statement).or_default();
@@ -66,24 +58,7 @@ impl<'a> Absence<'a> {
             );
         }
         absence.findings.retain(|it| it.records > 0);
-        let counted = baseline.topics.iter().filter_map(|(&name, topic)| {
-            Some((
-                name,
-                baseline
-                    .stored(run, Some(name))
-                    .saturating_sub(topic.count?),
-            ))
-        });
-        let new = baseline
-            .new_topics(run)
-            .into_iter()
-            .map(|name| (name, run.readable(name).len() as u64));
-        for (topic, count) in new.chain(counted) {
-            let count = count.saturating_sub(absence.dead_letters.get(topic).copied().unwrap_or(0));
-            absence
-                .extra
-                .extend((count > 0).then_some(Records { topic, count }));
-        }
+
         absence
     }
 
@@ -94,8 +69,9 @@ impl<'a> Absence<'a> {
     fn follow_topic(
         &mut self,
         name: &str,
-        run: &'a Observed,
-        baseline: &Baseline<'a>,
+        run: &Observed,
+        baseline: &Baseline<'_>,
+        letters: &Letters<'a>,
     ) -> Vec<Finding> {
         let topic = &baseline.topics[name];
         let records = &run.contents.records;
@@ -106,7 +82,7 @@ impl<'a> Absence<'a> {
             .iter()
             .map(|it| topic.identity.of(it))
             .collect();
-        let letters = Letters::of(name, run, baseline);
+        let places = letters.places(topic.identity);
         let aborted = if baseline.aborts {
             &[][..]
         } else {
@@ -126,7 +102,7 @@ impl<'a> Absence<'a> {
             {
                 let is_short = shortfall != Some(0);
                 shortfall = shortfall.map(|it| it.saturating_sub(1));
-                match letters.topic_of(record) {
+                match places.get(&topic.identity.of(record)) {
                     Some(other) => *self.dead_letters.entry(other).or_default() += 1,
                     None if is_short || topic.identity == Identity::Key => absent += 1,
                     // A transaction that is redone computes its records again.
@@ -155,50 +131,4 @@ pub(super) fn lost(run: &Observed, only: Option<&str>) -> u64 {
         .iter()
         .filter(|(name, _)| only.is_none_or(|only| only == *name));
     topics.map(|(_, topic)| topic.tally.acknowledged_lost).sum()
-}
-
-/// Where the keys and values of one topic's records would be dead letters.
-#[derive(Default)]
-struct Letters<'a> {
-    by_key: SortedMap<u64, &'a str>,
-    by_value: SortedMap<u64, &'a str>,
-}
-
-impl<'a> Letters<'a> {
-    /// A topic that shares keys or values with `name` in a healthy run is its input or another
-    /// output, and has them whether or not `name` does.
-    fn of(name: &str, run: &'a Observed, baseline: &Baseline<'_>) -> Self {
-        let healthy = baseline.healthy();
-        let mut letters = Self::default();
-        let index = |field: fn(&ContentId) -> Option<u64>, index: &mut SortedMap<u64, &'a str>| {
-            let own: SortedSet<_> = healthy.readable(name).iter().filter_map(field).collect();
-            for other in run.topics.keys().filter(|it| *it != name) {
-                if !healthy
-                    .readable(other)
-                    .iter()
-                    .filter_map(field)
-                    .any(|it| own.contains(&it))
-                {
-                    index.extend(
-                        run.readable(other)
-                            .iter()
-                            .filter_map(field)
-                            .map(|it| (it, other.as_str())),
-                    );
-                }
-            }
-        };
-        index(|it| it.value, &mut letters.by_value);
-        if baseline.topics[name].identity == Identity::Key {
-            index(|it| it.value.and(it.key), &mut letters.by_key);
-        }
-        letters
-    }
-
-    fn topic_of(&self, record: &ContentId) -> Option<&'a str> {
-        let by_key = record.key.and_then(|it| self.by_key.get(&it));
-        by_key
-            .or_else(|| self.by_value.get(&record.value?))
-            .copied()
-    }
 }

@@ -1,7 +1,7 @@
 //! Judges the healthy runs of the suite, without which no fault can be judged.
 
 use super::aim::{self, TOPICS_MAX};
-use super::baseline::{Baseline, covers};
+use super::baseline::{Baseline, Identity};
 use super::trial::{Ending, Observed, Topic, ending};
 use super::verdict::{self, Allowed, Judgement, Verdict};
 use crate::text::number::{self, count, plural};
@@ -105,9 +105,7 @@ pub(super) fn judge<'a>(runs: &'a [Observed], allowed: &[Allowed]) -> (Judgement
 pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> {
     let healthy = baseline.healthy();
     let mut notes = Vec::new();
-    let stated = &healthy.output.statements;
-    let mut varying = baseline.names(|it| it.count.is_none());
-    varying.retain(|name| !covers(stated, name));
+    let varying = baseline.uncounted(&healthy.output.statements);
     if !varying.is_empty() {
         notes.push(format!(
             "The number of records in {} varies between healthy runs, so records that never reach \
@@ -121,6 +119,14 @@ pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> 
             "Healthy runs write equal records to {}, so records that the application sends again \
              are not recognized.",
             abridged(&unique)
+        ));
+    }
+    let unkeyed = baseline.names(|it| it.can_hide_copies() && it.identity == Identity::Bytes);
+    if !unkeyed.is_empty() {
+        notes.push(format!(
+            "Without unique keys in {}, records that the application sends again with \
+             another value are not recognized.",
+            abridged(&unkeyed)
         ));
     }
     let topics = aim::ranked(healthy);

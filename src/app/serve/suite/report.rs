@@ -178,15 +178,21 @@ impl Row {
         if self.judgement.findings.is_empty() {
             add("Result", &self.judgement.summary);
         }
-        for finding in &self.judgement.findings {
+        let mut findings = self.judgement.findings.iter().peekable();
+        while let Some(finding) = findings.next() {
             let place =
                 (!finding.topics.is_empty()).then(|| format!(" in {}", abridged(&finding.topics)));
             add(
                 "Found",
                 &format!("{}{}", finding.summary, place.unwrap_or_default()),
             );
-            add("Cause", &finding.explanation);
-            add("Fix", &finding.fix);
+            if findings
+                .peek()
+                .is_none_or(|next| !next.shares_advice(finding))
+            {
+                add("Cause", &finding.explanation);
+                add("Fix", &finding.fix);
+            }
         }
         self.notes.iter().for_each(|note| add("Note", note));
         let last = &self.output[self.output.len().saturating_sub(OUTPUT_LINES)..];

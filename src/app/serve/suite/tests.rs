@@ -17,7 +17,7 @@ use crate::insight::real_clients::ContentId;
 use crate::kafka::error::ErrorCode;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::wire::traffic::{GroupUse, Guarantee, SLOT, Slot, Trigger};
+use crate::wire::traffic::{GroupUse, Guarantee, SLOT, Slot, Trigger, Victims};
 
 fn exited(code: u8) -> Ending {
     #[cfg(unix)]
@@ -453,16 +453,97 @@ fn stopping_fails_after_a_routine_fault_or_a_signal_unless_it_is_allowed() {
     }
 }
 
+/// A worker whose output has the key of its input, and a value that is greater by 100.
+fn worker(committed: u64, stored: u64, code: u8) -> Observed {
+    let mut run = run(100..100 + stored);
+    write(&mut run, "input", 0..30);
+    weaken(&mut run, "input", Guarantee::Acks1);
+    run.contents.records.consumed = ids("input", 0..committed);
+    run.ending = exited(code);
+    keyed(run)
+}
+
 #[test]
-fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
-    let worker = |committed: u64, stored: u64, code| {
-        let mut run = run(100..100 + stored);
-        write(&mut run, "input", 0..30);
-        weaken(&mut run, "input", Guarantee::Acks1);
-        run.contents.records.consumed = ids("input", 0..committed);
-        run.ending = exited(code);
+fn only_its_own_dead_letter_answers_a_committed_record() {
+    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
+    let with_other = |values| {
+        let mut run = worker(15, 12, 1);
+        write(&mut run, "other", values);
         keyed(run)
     };
+    // Inputs 12 to 14 have no output.
+    assert!(judged(&healthy, &with_other(12..15)).is_stopped());
+    assert_eq!(found(&healthy, &with_other(12..13))[0].1, 2);
+    for unrelated in [50..52, 0..9, 20..29] {
+        assert_eq!(found(&healthy, &with_other(unrelated))[0].1, 3);
+    }
+    assert_eq!(
+        judged(&healthy, &with_other(50..60)).verdict,
+        Verdict::Inconclusive
+    );
+}
+
+#[test]
+fn a_stated_count_does_not_excuse_skipped_input() {
+    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
+    assert_eq!(
+        found(&healthy, &stating(worker(30, 27, 0), 30 + 27)),
+        [(Kind::SkippedInput, 3, Cause::CommittedEarly)]
+    );
+}
+
+#[test]
+fn a_copy_of_one_output_does_not_answer_another_input() {
+    let without_keys = |committed: u64, outputs: Vec<u64>, code| {
+        let mut run = run(outputs);
+        write(&mut run, "input", 0..30);
+        run.contents.records.consumed = ids("input", 0..committed);
+        run.ending = exited(code);
+        run
+    };
+    let healthy = [(); 2].map(|()| without_keys(30, (100..130).collect(), 0));
+    let found = found(&healthy, &without_keys(3, vec![100, 101, 101], 1));
+    assert!(found.contains(&(Kind::SkippedInput, 1, Cause::CommittedEarly)));
+}
+
+#[test]
+fn unmatched_records_pass_only_for_exactly_those_that_never_arrived() {
+    let alerting = |alerts: u64| {
+        let mut run = run(0..25);
+        write(&mut run, "alerts", 500..500 + alerts);
+        run
+    };
+    for (run, verdict) in [
+        (alerting(4), Verdict::Failed),
+        (alerting(5), Verdict::Survived),
+        (alerting(6), Verdict::Inconclusive),
+        (rejecting(alerting(5), 25..30), Verdict::Inconclusive),
+    ] {
+        assert_eq!(judged(&unique(), &run).verdict, verdict);
+    }
+}
+
+#[test]
+fn more_records_without_keys_are_inconclusive_unless_duplicates_are_allowed() {
+    let healthy = unique();
+    let mut resent = run(0..32);
+    resent.traffic.victims = Some(Victims {
+        topic: "orders".to_owned(),
+        ..Victims::default()
+    });
+    assert_eq!(judged(&healthy, &resent).verdict, Verdict::Inconclusive);
+    let rules = Rules {
+        allowed: &[Allowed::Duplicates],
+        ..Rules::default()
+    };
+    assert_eq!(
+        judge(&resent, &Baseline::of(&healthy), rules).verdict,
+        Verdict::Survived
+    );
+}
+
+#[test]
+fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
     let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
     assert!(judged(&healthy, &worker(10, 12, 1)).is_stopped());
     assert_eq!(

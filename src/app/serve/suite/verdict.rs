@@ -6,9 +6,9 @@
 use clap::ValueEnum;
 use serde::Serialize;
 
-use super::account::{Account, has_stopped};
+use super::account::{Account, has_stopped, possible_copies};
 use super::aim;
-use super::baseline::{Baseline, covers};
+use super::baseline::Baseline;
 use super::finding::{Finding, Kind, Stop, cause_of};
 use super::trial::{Ending, Observed, ending, in_topic};
 use crate::command::units::show_duration;
@@ -17,7 +17,7 @@ use crate::insight::ledger::Tally;
 use crate::insight::outcome::RecordOutcome::{AcknowledgedLoss, Duplicate, Reorder, Repeat};
 use crate::os::Exit;
 use crate::sim::time::SimSpan;
-use crate::text::number::{self};
+use crate::text::number;
 use crate::text::strings::escaped;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -97,7 +97,9 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
         ..Finding::new(kind, 0, &[], run)
     };
     if let Ending::Hung(_) = run.ending {
-        findings.push(of_ending(Kind::Hang));
+        let mut hang = of_ending(Kind::Hang);
+        hang.explanation.push_str(&progress(run, baseline));
+        findings.push(hang);
     }
     let failed = run.expectations.iter().filter(|it| it.held == Some(false));
     findings.extend(failed.map(|expected| Finding {
@@ -127,7 +129,12 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
             findings,
         };
     }
-    if let Some(reason) = doubt(run, baseline, account.report.is_some()).or(account.doubt) {
+    let copies =
+        possible_copies(run, baseline).filter(|_| !rules.allowed.contains(&Allowed::Duplicates));
+    if let Some(reason) = doubt(run, baseline, account.report.is_some())
+        .or(account.doubt)
+        .or(copies)
+    {
         return inconclusive(reason);
     }
     let stall = || format!("longest stall {}", number::span(run.traffic.longest_stall));
@@ -144,6 +151,19 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
         summary: summary.join("; "),
         findings,
     }
+}
+
+/// How far a run came, which tells a stuck send from a slow run or a stuck shutdown.
+fn progress(run: &Observed, baseline: &Baseline<'_>) -> String {
+    let Some(last) = run.traffic.last_ack else {
+        return String::new();
+    };
+    format!(
+        " Its last acknowledgement was at {}. Records stored: {}, and {} in a healthy run.",
+        number::seconds(last.as_seconds()),
+        number::count(baseline.stored(run, None)),
+        number::count(baseline.stored(baseline.healthy(), None))
+    )
 }
 
 /// Why the run says nothing about the application.
@@ -270,10 +290,7 @@ fn unknowable(run: &Observed, baseline: &Baseline<'_>) -> Vec<Finding> {
 
 /// Why a run without findings proves too little.
 fn doubt(run: &Observed, baseline: &Baseline<'_>, is_reported: bool) -> Option<String> {
-    let is_partial = baseline
-        .names(|it| it.count.is_none())
-        .iter()
-        .any(|it| !covers(&run.output.statements, it));
+    let is_partial = !baseline.uncounted(&run.output.statements).is_empty();
     let contents = &run.contents;
     let counts = [&contents.unwritten, &contents.left_open];
     let absent_gap = counts.into_iter().find_map(|count| count.gap.as_ref());
