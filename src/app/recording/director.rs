@@ -390,9 +390,8 @@ impl Director {
                 self.flaw = Some("the recorded run differs from that of the session");
             }
             Action::Pin(producer) => {
-                let loads =
-                    &self.run.session.simulation().config().producers[producer.index()].loads;
-                let topic = loads.first().map(|it| it.topic);
+                let config = self.run.session.simulation().config();
+                let topic = config.producers[producer.index()].topics().next();
                 self.run.send(FrontEndMsg::Pin(producer, topic));
             }
             Action::Try(choice, at) => self.run.try_choice(&choice, at),
