@@ -92,6 +92,8 @@ pub(crate) struct Imported {
     /// The detected format, for display.
     pub(crate) format: String,
     pub(crate) component: Component,
+    /// Whether a framework or a client's own log shows which client it is.
+    pub(crate) shows_client: bool,
     pub(crate) version: Option<KafkaVersion>,
     /// The Python library that the simulated Java client stands in for.
     pub(crate) python: Option<PythonClient>,
@@ -144,8 +146,10 @@ pub(crate) fn read(
     if let (Some(why), Some(_)) = (&refusal, section) {
         notes.push(format!("in part of the file, {why}"));
     }
+    let framework = section.and_then(|it| it.layout.framework());
     let mut imported = Imported {
-        format: match section.and_then(|it| it.layout.framework()) {
+        shows_client: framework.is_some() || syntax == Syntax::Log,
+        format: match framework {
             Some(framework) => format!("{framework} {}", syntax.name()),
             None => syntax.name().to_owned(),
         },

@@ -32,8 +32,14 @@ fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
             .to_string()
     };
     assert!(guesses("").contains("version=4.3.0"), "{}", guesses(""));
+    assert!(
+        !guesses("").contains("client="),
+        "Spring uses the Java client"
+    );
     assert!(!guesses(" --set producer.app.version=4.3.0").contains("version="));
-    sandbox.run("run ours.toml", 0).has("Guessed partitions=");
+    sandbox
+        .run("run ours.toml", 0)
+        .has("Guessed link, partitions=");
     sandbox.write(
         "ours.toml",
         sandbox.read("ours.toml").replace("# guessed", "#"),

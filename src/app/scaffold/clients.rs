@@ -322,7 +322,8 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
     };
     if !is_python || producer.path.is_none() {
         let hint = "--client chooses another";
-        out.set_or_guess("client", client, flags.client.is_some(), hint);
+        let is_known = flags.client.is_some() || file.is_some_and(|it| it.imported.shows_client);
+        out.set_or_guess("client", client, is_known, hint);
     }
     if let Some(version) = version {
         out.set("version", quoted(&version));

@@ -18,8 +18,8 @@ use super::{Writer, quoted};
 const REPLICAS_GUESS: u32 = 3;
 const PARTITIONS_GUESS: u32 = 12;
 
-const HARDWARE: &str = r#"# link = { rtt = "1ms", bandwidth = "1Gbit/s" }   # guessed: the default between every pair
-# append-rate = "20MiB/s"               # one broker's disk throughput; unlimited by default"#;
+const APPEND_RATE: &str =
+    r#"# append-rate = "20MiB/s"               # one broker's disk; unlimited by default"#;
 
 /// Whether this is one of Kafka's internal topics, which the simulation creates itself.
 pub(super) fn is_internal(topic: &str) -> bool {
@@ -66,7 +66,8 @@ pub(super) fn write(
         .sum();
     if total > u64::from(PARTITIONS_MAX) {
         return Err(format!(
-            "error: the topics have {total} partitions, and a run has at most {PARTITIONS_MAX}; describe only those that matter"
+            "error: the topics have {total} partitions, and a run has at most {PARTITIONS_MAX}; \
+             describe only those that matter"
         ));
     }
     write_brokers(out, cluster, is_transactional);
@@ -100,7 +101,12 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, is_transactional: bool) {
             hint,
         );
     }
-    out.line(HARDWARE);
+    out.guess(
+        "link",
+        r#"{ rtt = "1ms", bandwidth = "1Gbit/s" }"#,
+        "between every pair",
+    );
+    out.line(APPEND_RATE);
     let disk = nodes.values().find_map(|it| it.disk_bytes);
     let disk = disk.filter(|_| nodes.values().all(|it| it.disk_bytes == disk));
     write_disk(out, disk);
@@ -264,7 +270,13 @@ fn guess_replicas(out: &mut Writer, cluster: &Cluster, count: u32, factor: usize
 
 fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32, factor: usize) {
     let mut leaders = Vec::new();
-    out.line("replicas = [");
+    let is_complete = (0..count).all(|it| topic.partitions.contains_key(&it));
+    out.set_or_guess(
+        "replicas",
+        "[",
+        is_complete,
+        "some partitions are not listed",
+    );
     for number in 0..count {
         if let Some(partition) = topic.partitions.get(&number) {
             out.line(format_args!("    {:?},", partition.replicas));
