@@ -17,8 +17,7 @@ pub(super) fn finding(text: &str) -> Option<Finding> {
     let is_foreign = search::names_other_system(text);
     let errors = catalog::errors().iter().filter(|_| !is_foreign);
     let prose = search::prose(text);
-    // A symptom whose phrasing occurs without being recognized is denied.
-    let symptoms = search::without_phrasing_in(&prose);
+    let symptoms = catalog::symptoms().iter();
     let all = errors
         .map(|it| (it, it.keywords_in(&said)))
         .chain(symptoms.map(|it| (it, it.keywords_in(&prose))));

@@ -57,7 +57,6 @@ pub(super) enum Pattern {
     Error,
     LoggedError,
     HowTo,
-
     DeniedError,
     Homonym,
     Handler,
@@ -229,29 +228,6 @@ fn occurrence(terms: &[Term], words: &[Word], start: usize) -> Option<Vec<usize>
     Some(found)
 }
 
-/// Whether a negation that is no part of the match denies it, as in "no duplicates", or a word
-/// after it does, as in "lag is zero". In each clause the last matched word decides.
-fn is_denied(found: &[usize], words: &[Word]) -> bool {
-    if let [last, next, rest @ ..] = &words[found[found.len() - 1]..] {
-        // A verb or a colon is between them, unlike in "partition 0".
-        let is_predicate = next.position > last.position + 1
-            && rest
-                .first()
-                .is_none_or(|it| it.clause != next.clause || it.position > next.position + 1);
-        if is_predicate && next.is(class("ABSENT")) {
-            return true;
-        }
-    }
-    let clauses = found.chunk_by(|a, b| words[*a].clause == words[*b].clause);
-    clauses.filter_map(<[_]>::last).any(|&at| {
-        (at.saturating_sub(NEGATION_REACH)..at).any(|before| {
-            words[before].clause == words[at].clause
-                && words[before].is(class("NOT"))
-                && !found.contains(&before)
-        })
-    })
-}
-
 /// The weight and the words of the best match in a sentence: the longest, and then the closest.
 fn best_match(phrasings: &[Vec<Term>], words: &[Word]) -> Option<(usize, String)> {
     let at = |start| {
@@ -262,25 +238,13 @@ fn best_match(phrasings: &[Vec<Term>], words: &[Word]) -> Option<(usize, String)
     let gaps = |found: &[usize]| found[found.len() - 1] + 1 - found[0] - found.len();
     let weight = |found: &[usize]| GAP_MAX * 2 * found.len() - gaps(found);
     let all = (0..words.len()).flat_map(at);
-    let best = all.min_by_key(|it| (Reverse(weight(it)), is_denied(it, words)));
-    let found = best.filter(|it| !is_denied(it, words))?;
+    let found = all.min_by_key(|it| Reverse(weight(it)))?;
     let mut quoted = words[found[0]].text.clone();
     for pair in found.windows(2) {
         let is_next = words[pair[0]].position + 1 == words[pair[1]].position;
         quoted.extend([if is_next { " " } else { " ... " }, &words[pair[1]].text]);
     }
     Some((weight(&found), quoted))
-}
-
-/// The symptoms that have no phrasing in `prose`, not even a denied one.
-pub(super) fn without_phrasing_in(prose: &str) -> impl Iterator<Item = &'static Error> {
-    let sentences = sentences(prose);
-    let occurs = move |terms: &Phrasing| {
-        let is_in = |it: &Vec<Word>| (0..it.len()).any(|at| occurrence(terms, it, at).is_some());
-        sentences.iter().any(is_in)
-    };
-    let absent = PHRASINGS.iter().filter(move |it| !it.1.iter().any(&occurs));
-    absent.map(|it| it.0)
 }
 
 /// A symptom that a text describes.

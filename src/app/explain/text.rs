@@ -40,7 +40,9 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
             .iter()
             .map(|it| candidate(it.id, it.title, &it.matched));
         text.extend(explained.chain(others).take(DETAILED_MAX));
-        text.push_str("This is a guess from single words. If the first is what you see:\n\n");
+        text.push_str(
+            "This is a guess from single words, even negated ones. If you see the first:\n\n",
+        );
         if !explanation.other_symptoms.is_empty() {
             depth = Depth::Check;
         }
