@@ -33,7 +33,6 @@ pub(super) struct Census {
     group: Option<GroupIndex>,
     /// How many readable records equal an earlier one that was in the topic at the same time.
     repeats: u64,
-
     /// The records that were read from each log, with the copies from retries.
     copies: BTreeMap<PartitionIndex, u64>,
     /// Whether a written record could not be read, and whether it may be in a transaction.

@@ -2,16 +2,17 @@
 //! committed input without an output.
 
 use super::baseline::{Baseline, Identity, covers};
-use super::finding::{Basis, Cause, Finding};
+use super::finding::{Basis, Cause, Finding, Kind};
 use super::follow::Absence;
 use super::letters::Letters;
 use super::pace::{FixedTime, ends_stalled, fixed_time};
 use super::trial::{Ending, Observed, ending};
-use super::worker::skipped_input;
+use super::worker::Skipped;
 use crate::text::number::count;
 use crate::text::strings::escaped;
 
 const ADVICE: &str = "Give each record a unique key, or print `kdrill: delivered N`";
+const COUNT_ADVICE: &str = "To decide that, print `kdrill: delivered N`";
 
 #[derive(Default)]
 pub(super) struct Account {
@@ -42,19 +43,38 @@ impl Account {
         if has_stopped(run, baseline) {
             let records = match absence.count() + absence.admitted {
                 0 => "no record is known to be missing".to_owned(),
-                absent => format!("{} not stored", count(absent)),
+                absent => not_stored(absent, baseline),
             };
             account.report = Some(format!("reported: {}; {records}", ending(run.ending)));
         } else {
             account.weigh(absence, &letters, run, baseline);
         }
-        if let Some(skipped) = skipped_input(run, baseline, &letters) {
-            match letters.candidate(skipped.records).filter(|it| it.is_new) {
-                Some(other) => account.doubt = Some(other.doubt(&skipped.summary)),
-                None => account.findings.push(skipped),
-            }
+        if account.report.is_some() && baseline.worker.unchecked().is_some() {
+            account
+                .caveats
+                .push("its commits are not fully checked".to_owned());
+        }
+        if let Some(skipped) = baseline.worker.skipped(run, baseline, &letters) {
+            account.add_skipped(&skipped, &letters, run);
         }
         account
+    }
+
+    fn add_skipped(&mut self, skipped: &Skipped<'_>, letters: &Letters<'_>, run: &Observed) {
+        let finding = Finding::new(Kind::SkippedInput, skipped.records, &[skipped.input], run);
+        let summary = &finding.summary;
+        if let Some(other) = letters.candidate(skipped.records).filter(|it| it.is_new) {
+            self.doubt = Some(format!(
+                "{}. Keep a dead letter's value or unique key",
+                other.doubt(summary)
+            ));
+        } else if let Some(each) = skipped.assumed_fan_out {
+            self.doubt = Some(format!(
+                "{summary}, if each has the average of {each}. Unique input keys would show that"
+            ));
+        } else {
+            self.findings.push(finding);
+        }
     }
 
     /// For an application that ended as usual.
@@ -65,6 +85,23 @@ impl Account {
         run: &Observed,
         baseline: &Baseline<'_>,
     ) {
+        let is_diverted = |it: &mut Finding| {
+            it.basis != Some(Basis::Statement)
+                && baseline
+                    .worker
+                    .has_diverted(&it.topics[0], run, baseline, letters)
+        };
+        let diverted: u64 = absence
+            .findings
+            .extract_if(.., is_diverted)
+            .map(|it| it.records)
+            .sum();
+        let diversion = || {
+            format!(
+                "reported: {} not stored, but their input is in another topic",
+                count(diverted)
+            )
+        };
         let absent = absence.count();
         if run.ending == Ending::Down || run.ending.is_termination() {
             // It may have had no time to retry or report, but a final error had reached it.
@@ -78,8 +115,8 @@ impl Account {
         let early = ended_early(run, baseline, absent - absence.count());
         let admission = || {
             format!(
-                "reported: it stated a lower count; {} not stored",
-                count(absence.admitted)
+                "reported: it stated a lower count; {}",
+                not_stored(absence.admitted, baseline)
             )
         };
         self.report = absence
@@ -87,6 +124,7 @@ impl Account {
             .iter()
             .next()
             .map(|(topic, records)| written(*records, topic))
+            .or_else(|| (diverted > 0).then(diversion))
             .or_else(|| (absence.admitted > 0).then(admission));
         let untraced = || {
             format!(
@@ -115,9 +153,17 @@ impl Account {
             .iter()
             .all(|it| it.basis == Some(Basis::HealthyRuns) && it.cause == Cause::NeverSent);
         let is_stated = findings.iter().any(|it| it.basis == Some(Basis::Statement));
+        if let Some(topic) = letters.of_input(run).filter(|_| !is_stated) {
+            self.doubt = Some(format!(
+                "{} not stored, but their input may be in {}. {COUNT_ADVICE}",
+                count(absent),
+                escaped(topic)
+            ));
+            return;
+        }
         let other = letters
             .candidate(absent)
-            .filter(|it| !is_stated && (never_arrived || it.is_new));
+            .filter(|it| !is_stated && (never_arrived || it.is_new || it.records == absent));
         let pace = fixed_time(run, baseline.healthy()).filter(|_| never_arrived);
         let fewer = format!("{} fewer than when healthy", count(absent));
         match (other, pace) {
@@ -127,7 +173,7 @@ impl Account {
             }
             (Some(it), _) => {
                 let doubt = it.doubt(&format!("{} not stored", count(absent)));
-                self.doubt = Some(format!("{doubt}, or print `kdrill: delivered N`"));
+                self.doubt = Some(format!("{doubt}. {COUNT_ADVICE}"));
             }
             (None, Some(FixedTime::Evident)) => self
                 .caveats
@@ -145,17 +191,27 @@ impl Account {
 /// The doubt if a signal ended a service before it had recovered. `absent` records may have been
 /// dropped, or still held by its client.
 fn ended_early(run: &Observed, baseline: &Baseline<'_>, absent: u64) -> Option<String> {
-    const REMEDY: &str = "Let it run longer, and print `kdrill: delivered N`";
-    (run.ending.is_termination() && run.output.statements.is_empty()).then_some(())?;
+    run.ending.is_termination().then_some(())?;
     if absent > 0 {
         return Some(format!(
-            "{} not stored when it was ended. {REMEDY}",
+            "{} not stored when it was ended. Let it run longer, and print `kdrill: delivered N`",
             count(absent)
         ));
     }
-    let is_unfinished = !baseline.uncounted(&run.output.statements).is_empty();
+    let is_unfinished = !baseline.is_counted();
     let is_early = run.late_step.is_some() || ends_stalled(run, baseline.healthy());
-    (is_unfinished && is_early).then(|| format!("it was ended before it had recovered. {REMEDY}"))
+    (is_unfinished && is_early)
+        .then(|| "it was ended before it had recovered. Let it run longer".to_owned())
+}
+
+/// Without the number of a healthy run, only the records that a broker saw are known.
+fn not_stored(records: u64, baseline: &Baseline<'_>) -> String {
+    let bound = if baseline.is_counted() {
+        ""
+    } else {
+        "at least "
+    };
+    format!("{bound}{} not stored", count(records))
 }
 
 fn written(records: u64, topic: &str) -> String {
@@ -199,8 +255,8 @@ fn beyond_statement(run: &Observed, baseline: &Baseline<'_>) -> Option<String> {
         let is_unkeyed = unkeyed
             .iter()
             .any(|name| topic.is_none_or(|it| it == *name));
-        let is_counted = baseline.topics.values().all(|it| it.count.is_some());
-        let are_failed_sends = is_counted && stored <= baseline.stored(baseline.healthy(), topic);
+        let are_failed_sends =
+            baseline.is_counted() && stored <= baseline.stored(baseline.healthy(), topic);
         (stated < stored && is_unkeyed && !are_failed_sends).then(|| {
             format!(
                 "it stated {}, but {} are stored",

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::trial::{Observed, in_topic};
+use super::trial::Observed;
 use crate::compact::Sort;
 use crate::scenario::served::fault::{Fault, Sizes};
 use crate::scenario::served::placeholders;
@@ -106,7 +106,6 @@ pub(super) fn ranked(healthy: &Observed) -> Vec<&str> {
     let seeds = seeds(healthy);
     topics.stable_sort_by_key(|(name, topic)| {
         let is_output = topic.has_transactions() || !traffic.fetched.contains(*name);
-
         let activity = topic.slots().map(weight).sum::<u64>() * if is_output { 2 } else { 1 };
         (
             seeds.contains(&name.as_str()),
@@ -121,12 +120,11 @@ pub(super) fn ranked(healthy: &Observed) -> Vec<&str> {
 /// write them before any topic that it does not consume.
 pub(super) fn seeds(healthy: &Observed) -> Vec<&str> {
     let traffic = &healthy.traffic;
-    let consumed = &healthy.contents.records.consumed;
     let is_read = |name: &str| {
-        if consumed.is_empty() {
+        if healthy.contents.records.consumed.is_empty() {
             traffic.fetched.contains(name)
         } else {
-            !in_topic(consumed, name).is_empty()
+            !healthy.consumed(name).is_empty()
         }
     };
     let starts = traffic

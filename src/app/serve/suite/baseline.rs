@@ -4,7 +4,7 @@
 use super::aim::is_streams_internal;
 use super::output::Statements;
 use super::trial::Observed;
-use super::worker::{self, Link};
+use super::worker::Worker;
 use crate::compact::SortedMap;
 use crate::insight::real_clients::{ContentId, repeats};
 
@@ -16,8 +16,7 @@ pub(super) struct Baseline<'a> {
     pub(super) topics: SortedMap<&'a str, Topic<'a>>,
     /// Whether the application aborts transactions when nothing is wrong.
     pub(super) aborts: bool,
-    /// `None` unless the application has both inputs and outputs.
-    pub(super) links: Option<Vec<Link<'a>>>,
+    pub(super) worker: Worker<'a>,
 }
 
 pub(super) struct Topic<'a> {
@@ -105,14 +104,14 @@ impl<'a> Baseline<'a> {
         let names = runs.iter().flat_map(|run| run.traffic.topics.keys());
         let mut baseline = Self {
             runs,
-            links: None,
+            worker: Worker::default(),
             topics: names
                 .filter(|name| !is_streams_internal(name))
                 .map(topic)
                 .collect(),
             aborts: runs.iter().any(|run| run.contents.aborted.found > 0),
         };
-        baseline.links = worker::links(&baseline);
+        baseline.worker = Worker::of(&baseline);
         baseline
     }
 
@@ -127,6 +126,11 @@ impl<'a> Baseline<'a> {
             .filter(|(_, topic)| has(topic))
             .map(|(name, _)| *name)
             .collect()
+    }
+
+    /// Whether the healthy runs agree on the number of records in every topic.
+    pub(super) fn is_counted(&self) -> bool {
+        self.topics.values().all(|it| it.count.is_some())
     }
 
     /// The topics whose number of records neither the healthy runs nor `stated` give.

@@ -168,10 +168,14 @@ impl Finding {
     /// States how the missing records are known, and when that can mislead.
     pub(super) fn based_on(mut self, basis: Basis) -> Self {
         self.basis = Some(basis);
-        if basis == Basis::Statement && self.cause == Cause::IgnoredError {
-            "rejected, but stated as delivered".clone_into(&mut self.hint);
-            "Check the result of every send, and count only acknowledged records."
-                .clone_into(&mut self.fix);
+        if basis == Basis::Statement && matches!(self.cause, Cause::IgnoredError | Cause::NeverSent)
+        {
+            "stated as delivered".clone_into(&mut self.hint);
+            STATEMENT_FIX.clone_into(&mut self.fix);
+            if self.cause == Cause::NeverSent {
+                "Either no broker received them, or the count is too high."
+                    .clone_into(&mut self.explanation);
+            }
         }
         self.explanation.push_str(match basis {
             Basis::Statement => " The application stated that it had delivered them.",
@@ -184,6 +188,9 @@ impl Finding {
         self
     }
 }
+
+const STATEMENT_FIX: &str = "Check the result of every send and of the last flush. Count only \
+    acknowledged records, and those of a transaction only after its commit.";
 
 const WITHOUT_IDEMPOTENCE: &str = "With kafka-go or KafkaJS, use --allow duplicates, and let \
     consumers drop them: kafka-go has no idempotence, and that of KafkaJS can lose records. With \
@@ -399,8 +406,9 @@ const fn advice(cause: Cause) -> Advice {
         Cause::RoutineFault => (
             "this fault is routine",
             "Clusters have this in normal operation, and clients can retry through it.",
-            "Keep running after a retriable error. If a supervisor restarts the application, use \
-             --allow stopping.",
+            "Let the client retry for longer (in kafka-go, raise MaxAttempts), or keep running \
+             after a retriable error. If a supervisor restarts the application, use --allow \
+             stopping.",
             &[],
         ),
         Cause::Signal => (

@@ -152,7 +152,7 @@ pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> 
             abridged(&weak)
         ));
     }
-    notes.extend(super::worker::unchecked(baseline));
+    notes.extend(baseline.worker.unchecked());
     notes.extend(only.is_none().then(|| aim_note(healthy)).flatten());
     notes
 }

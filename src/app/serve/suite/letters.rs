@@ -39,12 +39,16 @@ struct Index {
 }
 
 impl Index {
+    /// `None` if the field repeats in the healthy run, and so identifies no record.
     fn of(
         field: fn(&ContentId) -> Option<u64>,
         topic: &str,
         run: &Observed,
         healthy: &Observed,
-    ) -> Self {
+    ) -> Option<Self> {
+        let mut unique = SortedSet::new();
+        let mut fields = healthy.readable(topic).iter().filter_map(field);
+        fields.all(|it| unique.insert(it)).then_some(())?;
         let records = &run.contents.records;
         // Of records that share the field, the last stays: an absent one is the likelier original.
         let lists = [
@@ -54,11 +58,11 @@ impl Index {
             &records.unwritten,
         ];
         let seen = lists.into_iter().flat_map(|it| in_topic(it, topic));
-        Self {
+        Some(Self {
             field,
             originals: seen.filter_map(|it| Some((field(it)?, *it))).collect(),
-            healthy: healthy.readable(topic).iter().filter_map(field).collect(),
-        }
+            healthy: unique,
+        })
     }
 
     /// A topic that shares the field with this one in a healthy run is its input or another output,
@@ -85,8 +89,8 @@ impl<'a> Letters<'a> {
                 Identity::Key => |it| it.value.and(it.key),
                 _ => |it| Some(it.key?.rotate_left(1) ^ it.value?),
             };
-            indexes.push(Index::of(by_identity, name, run, healthy));
-            indexes.push(Index::of(|it| it.value, name, run, healthy));
+            indexes.extend(Index::of(by_identity, name, run, healthy));
+            indexes.extend(Index::of(|it| it.value, name, run, healthy));
         }
         let mut letters = Self::default();
         for topic in run.topics.keys().filter(|it| !is_streams_internal(it)) {
@@ -133,6 +137,16 @@ impl<'a> Letters<'a> {
         places
     }
 
+    /// A topic with a dead letter that repeats only a committed input, whose outputs are unknown.
+    pub(super) fn of_input(&self, run: &Observed) -> Option<&'a str> {
+        let is_input = |it| run.contents.records.consumed.binary_search(it).is_ok();
+        let letter = self
+            .matched
+            .iter()
+            .find(|it| it.originals.iter().all(is_input))?;
+        Some(letter.topic)
+    }
+
     /// A topic with enough unmatched records to hold `absent` ones; a new topic if possible.
     pub(super) fn candidate(&self, absent: u64) -> Option<Unmatched<'a>> {
         let enough = self.unmatched.iter().filter(|it| absent <= it.records);
@@ -144,8 +158,7 @@ impl Unmatched<'_> {
     /// The summary of a run in which these may or may not be the `absent` records.
     pub(super) fn doubt(self, absent: &str) -> String {
         format!(
-            "{absent}, unless the {} more in {} are their dead letters. Keep a dead letter's value \
-             or unique key",
+            "{absent}, unless the {} more in {} are their dead letters",
             count(self.records),
             escaped(self.topic)
         )

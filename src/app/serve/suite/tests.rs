@@ -1,6 +1,8 @@
 //! Tests of the suite's verdicts and aims, on constructed observations. `tests/it/suite.rs` runs it
 //! with a client.
 
+mod workers;
+
 use std::time::Duration;
 
 use super::baseline::Baseline;
@@ -207,7 +209,11 @@ fn extra_records_in_an_existing_dead_letter_topic_may_explain_missing_ones() {
         (with_letters(28, 10), Verdict::Inconclusive),
         (with_letters(28, 9), Verdict::Failed),
         (rejecting(with_letters(28, 10), 108..110), Verdict::Survived),
-        (rejecting(with_letters(28, 10), 28..30), Verdict::Failed),
+        (
+            rejecting(with_letters(28, 10), 28..30),
+            Verdict::Inconclusive,
+        ),
+        (rejecting(with_letters(28, 12), 28..30), Verdict::Failed),
         (stating(with_letters(28, 10), 38), Verdict::Survived),
         (stating(with_letters(28, 10), 40), Verdict::Failed),
     ] {
@@ -453,59 +459,6 @@ fn stopping_fails_after_a_routine_fault_or_a_signal_unless_it_is_allowed() {
     }
 }
 
-/// A worker whose output has the key of its input, and a value that is greater by 100.
-fn worker(committed: u64, stored: u64, code: u8) -> Observed {
-    let mut run = run(100..100 + stored);
-    write(&mut run, "input", 0..30);
-    weaken(&mut run, "input", Guarantee::Acks1);
-    run.contents.records.consumed = ids("input", 0..committed);
-    run.ending = exited(code);
-    keyed(run)
-}
-
-#[test]
-fn only_its_own_dead_letter_answers_a_committed_record() {
-    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
-    let with_other = |values| {
-        let mut run = worker(15, 12, 1);
-        write(&mut run, "other", values);
-        keyed(run)
-    };
-    // Inputs 12 to 14 have no output.
-    assert!(judged(&healthy, &with_other(12..15)).is_stopped());
-    assert_eq!(found(&healthy, &with_other(12..13))[0].1, 2);
-    for unrelated in [50..52, 0..9, 20..29] {
-        assert_eq!(found(&healthy, &with_other(unrelated))[0].1, 3);
-    }
-    assert_eq!(
-        judged(&healthy, &with_other(50..60)).verdict,
-        Verdict::Inconclusive
-    );
-}
-
-#[test]
-fn a_stated_count_does_not_excuse_skipped_input() {
-    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
-    assert_eq!(
-        found(&healthy, &stating(worker(30, 27, 0), 30 + 27)),
-        [(Kind::SkippedInput, 3, Cause::CommittedEarly)]
-    );
-}
-
-#[test]
-fn a_copy_of_one_output_does_not_answer_another_input() {
-    let without_keys = |committed: u64, outputs: Vec<u64>, code| {
-        let mut run = run(outputs);
-        write(&mut run, "input", 0..30);
-        run.contents.records.consumed = ids("input", 0..committed);
-        run.ending = exited(code);
-        run
-    };
-    let healthy = [(); 2].map(|()| without_keys(30, (100..130).collect(), 0));
-    let found = found(&healthy, &without_keys(3, vec![100, 101, 101], 1));
-    assert!(found.contains(&(Kind::SkippedInput, 1, Cause::CommittedEarly)));
-}
-
 #[test]
 fn unmatched_records_pass_only_for_exactly_those_that_never_arrived() {
     let alerting = |alerts: u64| {
@@ -543,24 +496,6 @@ fn more_records_without_keys_are_inconclusive_unless_duplicates_are_allowed() {
 }
 
 #[test]
-fn a_worker_that_stops_must_have_an_output_for_each_committed_record() {
-    let healthy = [worker(30, 30, 0), worker(30, 30, 0)];
-    assert!(judged(&healthy, &worker(10, 12, 1)).is_stopped());
-    assert_eq!(
-        found(&healthy, &worker(15, 12, 1))[0],
-        (Kind::SkippedInput, 15 - 12, Cause::CommittedEarly)
-    );
-    assert_eq!(aims("leader-crash", &healthy[0]).unwrap()[0].0, "orders");
-
-    let staged = |mut run: Observed| {
-        write(&mut run, "app-repartition", 0..30);
-        run.traffic.fetched.insert("app-repartition".to_owned());
-        run
-    };
-    assert!(judged(&healthy.map(staged), &staged(worker(15, 12, 1))).is_stopped());
-}
-
-#[test]
 fn a_service_that_is_ended_without_its_records_or_during_a_stall_does_not_pass() {
     let ended = |mut run: Observed| {
         run.ending = exited(128 + 15);
@@ -575,4 +510,18 @@ fn a_service_that_is_ended_without_its_records_or_during_a_stall_does_not_pass()
     ] {
         assert_eq!(judged(&healthy.map(ended), &ended(run)).verdict, verdict);
     }
+}
+
+#[test]
+fn a_value_that_repeats_does_not_identify_a_dead_letter() {
+    let constant = |run| {
+        let mut run = keyed(run);
+        for record in &mut run.contents.records.readable {
+            record.value = Some(7);
+        }
+        run
+    };
+    let mut diverted = run(0..25);
+    write(&mut diverted, "orders.DLT", 25..30);
+    assert_eq!(found(&unique().map(constant), &constant(diverted)), []);
 }

@@ -91,6 +91,11 @@ impl Observed {
     pub(super) fn readable(&self, topic: &str) -> &[ContentId] {
         in_topic(&self.contents.records.readable, topic)
     }
+
+    /// Those of them that are before the group's committed offsets.
+    pub(super) fn consumed(&self, topic: &str) -> &[ContentId] {
+        in_topic(&self.contents.records.consumed, topic)
+    }
 }
 
 /// Those of the sorted `records` that are in `topic`.
