@@ -58,6 +58,9 @@ enum Format {
 #[derive(Serialize)]
 struct Explanation {
     recognized: bool,
+    /// Whether the whole input is a symptom's identifier, so that the symptom is no guess.
+    #[serde(skip)]
+    is_identifier: bool,
     /// The recognized errors and symptoms, with the root error first.
     errors: Vec<Diagnosis>,
     /// Symptoms that also match, and are not explained.
@@ -82,6 +85,7 @@ impl ExplainOptions {
             None => (Vec::new(), String::new()),
         };
         let text = std::mem::take(&mut input.text);
+        let is_identifier = explain::symptom_title(text.trim()).is_some();
         let symptoms_max = if self.all { usize::MAX } else { 1 };
         let scan = move || explain::recognize(&text, symptoms_max);
         let mut found =
@@ -95,6 +99,7 @@ impl ExplainOptions {
         }
         let explanation = Explanation {
             recognized: !errors.is_empty(),
+            is_identifier,
             errors,
             other_symptoms: found.others,
             notes,

@@ -156,10 +156,12 @@ impl Diagnosis {
         let each = |it| diagnose(it, if is_symptom(it) { &leads } else { &[] });
         let mut all: Vec<_> = findings.iter().map(each).collect();
         let first = all.first().and_then(|it| it.causes.first()).map(|it| it.id);
-        for other in &mut all {
+        for (other, finding) in all.iter_mut().zip(findings) {
+            let topics = topic(&findings[0].context).zip(topic(&finding.context));
             let shares_cause = other.causes.iter().any(|it| Some(it.id) == first);
-            other.may_follow =
-                other.basis == Basis::UsualOrder && (other.may_follow || shares_cause);
+            other.may_follow = other.basis == Basis::UsualOrder
+                && (other.may_follow || shares_cause)
+                && topics.is_none_or(|(first, own)| first == own);
         }
         all
     }

@@ -6,7 +6,6 @@
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-
 use std::sync::{LazyLock, OnceLock};
 
 use regex::{Captures, Regex};

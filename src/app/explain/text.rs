@@ -28,7 +28,7 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
     let errors = &explanation.errors;
     let mut text = String::new();
     let first = &errors[0];
-    let is_guess = first.basis == Basis::Symptom && first.matched != first.id;
+    let is_guess = first.basis == Basis::Symptom && !explanation.is_identifier;
     let mut depth = Depth::Scenario;
     if is_guess {
         text.push_str("The input has no error message that kdrill knows. Closest symptoms:\n");

@@ -279,3 +279,15 @@ mod slow {
         assert_eq!(crash["stored"]["answer"], "maybe");
     }
 }
+
+#[test]
+fn an_error_does_not_follow_from_one_about_another_topic() {
+    for (topic, follows) in [("orders", true), ("audit", false)] {
+        let log = format!(
+            "Error while fetching metadata : {{{topic}=UNKNOWN_TOPIC_OR_PARTITION}}\n\
+             [10:00] Topic orders not present in metadata after 60000 ms."
+        );
+        let (_, output) = kdrill(&["explain", &log], b"");
+        assert_eq!(output.contains("can follow from it"), follows, "{output}");
+    }
+}
