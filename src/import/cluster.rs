@@ -81,7 +81,7 @@ pub(crate) struct Topic {
     /// Whether a `KafkaTopic` creates it, with the brokers' defaults for what it omits.
     pub(crate) is_declared: bool,
     /// Whether `configs` is complete, as in the output of `kafka-topics.sh`.
-    lists_configs: bool,
+    pub(crate) lists_configs: bool,
 }
 
 impl Topic {

@@ -6,7 +6,8 @@ use super::shape::written;
 use super::sources::Sources;
 use super::tree::{Entry, Table, Value};
 
-/// It begins the comment on the line of such a value.
+/// It begins the comment on the line of such a value. On a line of its own, it names a guess that
+/// has no value, up to a semicolon.
 pub(crate) const MARK: &str = "# guessed";
 
 struct Guess<'a> {
@@ -17,15 +18,26 @@ struct Guess<'a> {
 
 /// Each guessed key once, such as `partitions=12`.
 pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
-    let mut guesses = Vec::new();
-    if sources.texts().any(|text| text.contains(MARK)) {
-        collect(document, sources, &mut guesses);
+    if !sources.texts().any(|text| text.contains(MARK)) {
+        return Vec::new();
     }
+    let mut guesses = Vec::new();
+    collect(document, sources, &mut guesses);
     let shown = |guess: Guess<'_>| match guess.value {
         Some(value) => redact_override(&format!("{}={value}", guess.key)),
         None => guess.key.to_owned(),
     };
-    guesses.into_iter().map(shown).collect()
+    let mut all: Vec<_> = guesses.into_iter().map(shown).collect();
+    let lines = sources.texts().flat_map(str::lines);
+    for comment in
+        lines.filter_map(|it| it.strip_prefix(MARK)?.strip_prefix(": ")?.split(';').next())
+    {
+        let name = redact_override(comment);
+        if !all.contains(&name) {
+            all.push(name);
+        }
+    }
+    all
 }
 
 fn collect<'a>(table: &Table, sources: &'a Sources, guesses: &mut Vec<Guess<'a>>) {

@@ -39,7 +39,8 @@ fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
     assert!(!guesses(" --set producer.app.version=4.3.0").contains("version="));
     sandbox
         .run("run ours.toml", 0)
-        .has("Guessed link, partitions=");
+        .has("Guessed link.rtt=1ms")
+        .has("round-robin replicas");
     sandbox.write(
         "ours.toml",
         sandbox.read("ours.toml").replace("# guessed", "#"),
@@ -54,4 +55,23 @@ fn a_run_that_stores_nothing_does_not_pass() {
     sandbox
         .run("full-buffer --on ours.toml", 2)
         .has("a producer that delivers records");
+}
+
+#[test]
+fn a_topic_without_listed_configs_has_a_guessed_minimum_isr() {
+    let sandbox = Sandbox::empty();
+    let listing = [
+        "Metadata for all topics (from broker 1: a:9092/1):",
+        " 2 brokers:",
+        "  broker 1 at a:9092",
+        "  broker 2 at b:9092",
+        " 1 topics:",
+        r#"  topic "orders" with 1 partitions:"#,
+        "    partition 0, leader 1, replicas: 1,2, isrs: 1,2",
+    ];
+    sandbox.write("kcat.txt", listing.join("\n"));
+    sandbox.run("new --describe kcat.txt --rate 20 -o ours.toml", 0);
+    sandbox
+        .run("run ours.toml", 0)
+        .has("config.min.insync.replicas=1");
 }

@@ -493,7 +493,7 @@ fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut SortedSet<Strin
             !group.members.is_empty(),
             "the group had no active members",
         );
-        out.line("# guessed: default settings, and processing takes no time unless you set `rate`");
+        out.line("# guessed: default consumers; processing takes no time unless you set `rate`");
         guess_protocol(out, cluster);
         if name != *id {
             out.note(&format!("group {id} is renamed to {name}"));

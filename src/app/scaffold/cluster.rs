@@ -101,11 +101,8 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, is_transactional: bool) {
             hint,
         );
     }
-    out.guess(
-        "link",
-        r#"{ rtt = "1ms", bandwidth = "1Gbit/s" }"#,
-        "between every pair",
-    );
+    out.guess("link.rtt", quoted("1ms"), "between every pair");
+    out.guess("link.bandwidth", quoted("1Gbit/s"), "of each link");
     out.line(APPEND_RATE);
     let disk = nodes.values().find_map(|it| it.disk_bytes);
     let disk = disk.filter(|_| nodes.values().all(|it| it.disk_bytes == disk));
@@ -236,6 +233,12 @@ fn write_topic(out: &mut Writer, cluster: &Cluster, topic: &Topic) {
     write_settings(out, cluster, Component::Topic, &topic.name, &topic.configs);
     if factor.is_none() && guess > 2 && !cluster.has_broker_settings && topic.configs.is_empty() {
         out.guess("config.min.insync.replicas", 2, "usual for 3 replicas");
+    } else if listed > Some(1) && min_isr.is_none() && !topic.lists_configs && !topic.is_declared {
+        out.guess(
+            "config.min.insync.replicas",
+            1,
+            "Kafka's default; 2 is usual",
+        );
     }
 }
 
@@ -243,7 +246,7 @@ fn write_topic(out: &mut Writer, cluster: &Cluster, topic: &Topic) {
 fn guess_replicas(out: &mut Writer, cluster: &Cluster, count: u32, factor: usize) {
     let nodes = &cluster.nodes;
     if nodes.values().any(|it| it.rack().is_none()) {
-        return out.line("# guessed: replicas are placed round robin");
+        return out.line("# guessed: round-robin replicas");
     }
     let mut loads = SortedMap::<u32, u32>::new();
     out.line("replicas = [                            # guessed: spread over the racks");
