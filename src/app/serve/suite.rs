@@ -6,6 +6,7 @@
 mod account;
 mod aim;
 mod baseline;
+mod copies;
 mod finding;
 mod follow;
 mod healthy;

@@ -81,6 +81,9 @@ impl Index {
 
 impl<'a> Letters<'a> {
     pub(super) fn of(run: &'a Observed, baseline: &Baseline<'_>) -> Self {
+        if run.topics.len() < 2 {
+            return Self::default();
+        }
         let healthy = baseline.healthy();
         let mut indexes = Vec::new();
         for (name, topic) in &baseline.topics {

@@ -6,9 +6,10 @@
 use clap::ValueEnum;
 use serde::Serialize;
 
-use super::account::{Account, has_stopped, possible_copies};
+use super::account::{Account, has_stopped};
 use super::aim;
 use super::baseline::Baseline;
+use super::copies::possible_copies;
 use super::finding::{Finding, Kind, Stop, cause_of};
 use super::trial::{Ending, Observed, ending, in_topic};
 use crate::command::units::show_duration;
