@@ -51,7 +51,7 @@ pub enum Action {
     Rehearse(RehearseArgs),
     /// Render a run as an asciinema recording or a GIF.
     Record(RecordArgs),
-    /// Save a dashboard screenshot as SVG, ANSI or text.
+    /// Save a dashboard screenshot as SVG, PNG, ANSI or text.
     Shot(ShotArgs),
     /// Compare two runs side by side or in a report.
     Diff(DiffArgs),

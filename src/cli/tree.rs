@@ -73,7 +73,7 @@ enum Subcommand {
     /// Render a run as an asciinema recording or a GIF.
     #[command(subcommand_help_heading = "Share")]
     Record(record::Record),
-    /// Save a dashboard screenshot as SVG, ANSI or text.
+    /// Save a dashboard screenshot as SVG, PNG, ANSI or text.
     Shot(shot::Shot),
 
     /// Generate shell completions.

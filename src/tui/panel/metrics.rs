@@ -166,7 +166,8 @@ fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
     match unit {
         MetricUnit::Bytes => number::bytes_f64(value),
         MetricUnit::BytesPerSecond => number::byte_rate(value),
-        MetricUnit::Ratio => format!("{value:.4}"),
+        // An empty sum is -0.0, and adding 0.0 removes its sign.
+        MetricUnit::Ratio => format!("{:.4}", value + 0.0),
         _ => {
             // Round first, or 2.999 would show as 2 with a rounded-up fraction.
             let value = (value * 100.0).round() / 100.0;
