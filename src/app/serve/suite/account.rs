@@ -49,7 +49,7 @@ impl Account {
         } else {
             account.weigh(absence, &letters, run, baseline);
         }
-        if account.report.is_some() && baseline.worker.unchecked().is_some() {
+        if account.report.is_some() && baseline.worker.has_unlinked_output() {
             account
                 .caveats
                 .push("its commits are not fully checked".to_owned());

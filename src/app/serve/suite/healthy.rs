@@ -43,6 +43,9 @@ pub(super) fn unsuccessful(run: &Observed) -> Judgement {
 
 /// A statement of too few records would hide as many lost ones.
 fn wrong_statement(run: &Observed) -> Option<Judgement> {
+    if run.output.statements.is_empty() {
+        return None;
+    }
     let baseline = Baseline::of(std::slice::from_ref(run));
     run.output.statements.iter().find_map(|(topic, &stated)| {
         let stored = baseline.stored(run, topic.as_deref());

@@ -204,9 +204,13 @@ impl<'a> Worker<'a> {
         }
     }
 
+    pub(super) const fn has_unlinked_output(&self) -> bool {
+        !self.unlinked.is_empty()
+    }
+
     /// The note for a worker that filters, aggregates or has several stages.
     pub(super) fn unchecked(&self) -> Option<String> {
-        (!self.unlinked.is_empty()).then(|| {
+        self.has_unlinked_output().then(|| {
             format!(
                 "Its inputs cannot be matched with the records in {}, so offsets that are \
                  committed before those are stored are not detected.",
