@@ -7,6 +7,7 @@
 
 mod catalog;
 mod class;
+pub(crate) mod client;
 mod diagnosis;
 mod evidence;
 
@@ -14,10 +15,11 @@ mod phrases;
 mod platform;
 mod scan;
 mod search;
+mod values;
 
 pub(crate) use diagnosis::{Basis, Diagnosis, Revealed, Suspect, Verdict};
 pub(crate) use evidence::Settings;
-pub(crate) use platform::{ClientLibrary, spell_setting, unread_client};
+pub(crate) use platform::{ClientLibrary, unread_client};
 use scan::{Finding, findings};
 pub(crate) use search::{Symptom, has_words, symptoms};
 

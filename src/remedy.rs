@@ -1,30 +1,41 @@
 //! The table of remedies. Reports, warnings, `explain`, `lint` and the fault suite take their
 //! advice from it, and `session::fix` fits a remedy to a scenario so that it can be replayed.
 
+pub(crate) mod typical;
+
+use crate::compact::push_new;
+use typical::Typical;
+
 /// The advice where Kafka works as designed.
 pub(crate) const NONE_NEEDED: &str = "Nothing needs fixing: transactions are meant to fence a \
     replaced producer and to abort unfinished work.";
 
-/// What a remedy does about a problem. Remedies are tried in this order.
+/// What a remedy changes. This is the one order in which fixes are tried and preferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Approach {
-    /// It removes the cause, or makes it harmless.
-    Prevent,
-    /// It limits the harm of a cause that ends.
-    Absorb,
-    /// It ends this occurrence, and does nothing about the next one.
-    Repair,
-    /// It gives up durability.
+    /// A setting or a safer procedure that removes the cause, or makes it harmless.
+    Setting,
+    /// A setting that decides how soon Kafka gives up on a peer.
+    Timer,
+    /// A setting that lets records wait until the cause has passed. It shortens no delay.
+    Wait,
+    /// The code or the number of instances of a service.
+    Application,
+    Hardware,
+    LessTraffic,
+    /// It gives up a guarantee.
     Weaken,
+    /// It ends one outage and does nothing about the next, so it is no fix.
+    Recovery,
 }
 
 pub(crate) struct Definition {
-    pub(crate) approach: Approach,
+    approach: Approach,
     /// Whole sentences that hold for every client.
     pub(crate) advice: &'static str,
     /// A cost that no measure of a run shows; may be empty.
     pub(crate) price: &'static str,
-    /// Typical client settings under the Java client's names, for advice without a scenario.
+    /// [`Typical`] client settings.
     set: &'static [&'static str],
     /// The remedies that are applied with this one.
     pub(crate) needs: &'static [Remedy],
@@ -44,11 +55,18 @@ impl Remedy {
         self.advice().replace('`', "")
     }
 
-    /// Its typical `name=value` settings, followed by those of its prerequisites.
-    pub(crate) fn settings(self) -> Vec<&'static str> {
+    pub(crate) fn approach(self) -> Approach {
+        self.definition().approach
+    }
+
+    /// Its typical settings, followed by those of its prerequisites.
+    pub(crate) fn settings(self) -> Vec<Typical<'static>> {
         let Definition { set, needs, .. } = self.definition();
-        let needed = needs.iter().flat_map(|it| it.settings());
-        set.iter().copied().chain(needed).collect()
+        let mut all: Vec<_> = set.iter().copied().map(Typical::parse).collect();
+        for needed in needs.iter().flat_map(|it| it.settings()) {
+            push_new(&mut all, needed);
+        }
+        all
     }
 }
 
@@ -92,27 +110,29 @@ macro_rules! remedies {
 
 remedies! {
     // === Durability and order ===
-    AcksAll: Prevent {
-        advice: "Wait for all in-sync replicas with `acks=all`, and enable idempotence.",
-        set: ["acks=all", "enable.idempotence=true"],
+    AcksAll: Setting {
+        advice: "Wait for all in-sync replicas with `acks=all`.",
+        set: ["acks=all"],
+        needs: [Idempotence],
     }
-    TwoInSync: Prevent {
+    TwoInSync: Setting {
         advice: "Keep three replicas with `min.insync.replicas=2`.",
         price: "Writes are rejected while fewer replicas are in sync.",
         needs: [AcksAll, Replicate],
     }
-    CleanElections: Prevent {
+    CleanElections: Setting {
         advice: "Disable `unclean.leader.election.enable`, and keep `min.insync.replicas=2`.",
         price: "A partition stays offline until an in-sync replica returns.",
         needs: [TwoInSync],
     }
-    Replicate: Prevent {
+    Replicate: Setting {
         advice: "Raise the replication factor above `min.insync.replicas`, to three or more.",
+        price: "An existing topic gets its new replicas through a reassignment.",
     }
-    SpreadRacks: Prevent {
+    SpreadRacks: Setting {
         advice: "Reassign each partition's replicas to different racks.",
     }
-    TolerateOneFailure: Prevent {
+    TolerateOneFailure: Setting {
         advice: "Keep `min.insync.replicas` one below the replication factor.",
         price: "One replica fewer is then sure to hold an acknowledged record.",
     }
@@ -120,387 +140,393 @@ remedies! {
         advice: "As a last resort, lower `min.insync.replicas` to 1.",
         price: "One more failure can then lose acknowledged records.",
     }
-    Idempotence: Prevent {
+    Idempotence: Setting {
         advice: "Enable idempotence, so that retries neither duplicate nor reorder records.",
         set: ["enable.idempotence=true", "acks=all"],
     }
-    KeepProducerIds: Prevent {
+    UpgradeClient: Application {
+        advice: "Upgrade to a client version that has idempotence, and enable that.",
+    }
+    KeepProducerIds: Setting {
         advice: "Keep the brokers' `producer.id.expiration.ms` above the delivery timeout.",
     }
-    Flush: Prevent {
+    Flush: Application {
         advice: "Call `flush()` or `close()` before exiting.",
     }
-    DurableSource: Prevent {
+    DurableSource: Application {
         advice: "After a crash, send the unacknowledged records again from a durable source.",
     }
 
     // === Outages ===
-    Retry: Prevent {
-        advice: "Let the client retry until its delivery timeout, with idempotence.",
+    Retry: Setting {
+        advice: "Let the client retry until its delivery timeout.",
         set: ["retries=2147483647"],
         needs: [Idempotence],
     }
-    OutlastOutage: Absorb {
+    OutlastOutage: Wait {
         advice: "Give records enough time and buffer space to outlast the fault.",
-        set: ["delivery.timeout.ms=600000"],
+        set: ["delivery.timeout.ms>=600000"],
     }
-    LargerBuffer: Absorb {
+    LargerBuffer: Wait {
         advice: "Enlarge the client's buffer to hold the backlog.",
         price: "This absorbs a burst or an outage, but not a lasting overload.",
         set: ["buffer.memory=BYTES"],
     }
-    LongerBlock: Absorb {
+    LongerBlock: Wait {
         advice: "Let `send()` wait longer with `max.block.ms`.",
         price: "The calling thread is blocked meanwhile.",
-        set: ["max.block.ms=10000"],
+        set: ["max.block.ms>=10000"],
     }
-    LongerRequests: Absorb {
+    LongerRequests: Timer {
         advice: "Let requests wait longer for their response.",
-        set: ["request.timeout.ms=90000"],
+        set: ["request.timeout.ms>=90000"],
     }
-    ShorterRequests: Absorb {
+    ShorterRequests: Timer {
         advice: "Time out an unanswered request sooner, so that it is retried on a new \
             connection.",
         price: "A broker that is only slow then gets more retries.",
         needs: [Idempotence],
     }
-    FasterFailover: Absorb {
+    FasterFailover: Timer {
         advice: "Fence a dead broker sooner with `broker.session.timeout.ms`.",
         price: "A pause of that length then fences a healthy broker too.",
     }
-    FasterIsrShrink: Absorb {
+    FasterIsrShrink: Timer {
         advice: "Remove a lagging follower from the ISR sooner with `replica.lag.time.max.ms`.",
         price: "A shorter lag then shrinks the ISR too.",
     }
-    ControlledShutdown: Prevent {
+    ControlledShutdown: Setting {
         advice: "Stop brokers with a controlled shutdown, which moves their leaders first.",
     }
-    StaggerRestarts: Prevent {
+    StaggerRestarts: Setting {
         advice: "Stop the next broker only after the last one has rejoined every ISR.",
     }
-    SeparateProducers: Prevent {
+    SeparateProducers: Application {
         advice: "Use a separate producer for each topic, so that the others keep their buffer \
             space.",
     }
-    CloseIdle: Prevent {
+    CloseIdle: Setting {
         advice: "Close idle connections before the network drops them, with \
             `connections.max.idle.ms`.",
-        set: ["connections.max.idle.ms=180000", "metadata.max.age.ms=180000"],
+        set: ["connections.max.idle.ms<=180000", "metadata.max.age.ms<=180000"],
     }
 
     // === An operator's actions ===
-    RollBack: Prevent {
+    RollBack: Setting {
         advice: "Roll back the configuration change.",
     }
-    GrantAccess: Prevent {
+    GrantAccess: Setting {
         advice: "Grant the missing ACL with `kafka-acls.sh --add`, and restart a client that has \
             had a fatal error.",
     }
-    RemoveDenial: Prevent {
+    RemoveDenial: Setting {
         advice: "Remove the ACL that denies the request, because no grant overrides it.",
     }
-    RewindOffsets: Prevent {
+    RewindOffsets: Setting {
         advice: "Reset the group's offsets to where they were, while the records are retained.",
     }
-    DedicatedControllers: Prevent {
+    DedicatedControllers: Hardware {
         advice: "Restore a majority of the controllers, and run them apart from the brokers.",
     }
-    RenewCredentials: Prevent {
+    RenewCredentials: Setting {
         advice: "Renew the credentials or certificate, and restart a client that started without \
             valid ones.",
     }
-    CorrectAddress: Prevent {
+    CorrectAddress: Setting {
         advice: "Correct the failing address, in `advertised.listeners`, `bootstrap.servers` or \
             DNS.",
     }
-    MatchProtocol: Prevent {
+    MatchProtocol: Setting {
         advice: "Set `security.protocol` to the listener's, or use the port of another listener.",
     }
-    CreateTopic: Prevent {
+    CreateTopic: Setting {
         advice: "Create the topic, or correct its name.",
     }
-    RepairDisk: Prevent {
+    RepairDisk: Hardware {
         advice: "Repair or replace the slow disk, or move its partitions to other brokers.",
     }
-    RepairBroker: Prevent {
+    RepairBroker: Hardware {
         advice: "Remove what pauses or slows the broker, or move its partitions to other \
             brokers.",
     }
-    ThrottleReassignment: Prevent {
+    ThrottleReassignment: Setting {
         advice: "Throttle the reassignment a little above its partitions' replication traffic.",
         price: "The move is slow, and stalls if the load rises to the throttle.",
     }
-    RestoreBroker: Repair {
+    RestoreBroker: Recovery {
         advice: "Bring the broker back, or prevent its outage.",
     }
-    RepairNetwork: Repair {
+    RepairNetwork: Recovery {
         advice: "Repair the network.",
     }
-    RestoreProcess: Repair {
+    RestoreProcess: Recovery {
         advice: "Restart or resume the process, and remove what stopped it.",
     }
-    StopGracefully: Repair {
+    StopGracefully: Application {
         advice: "Let the process close its client before it restarts.",
     }
-    RemoveError: Repair {
+    RemoveError: Recovery {
         advice: "Remove the cause of the broker's error, and restart a producer that it has ended.",
     }
-    AvoidCommand: Repair {
+    AvoidCommand: Recovery {
         advice: "Avoid that operation.",
     }
-    WatchBlockedThreads: Repair {
+    WatchBlockedThreads: Setting {
         advice: "To notice a blocked thread, also alert on `waiting-threads` and \
             `buffer-available-bytes`.",
     }
 
     // === Throughput and capacity ===
-    RaiseQuota: Prevent {
+    RaiseQuota: Setting {
         advice: "Raise the client's `producer_byte_rate` quota above its load.",
         price: "The brokers must have that capacity to spare.",
     }
-    SeparateQuota: Prevent {
+    SeparateQuota: Setting {
         advice: "Give the heavy client a `client.id` and a quota of its own.",
         price: "The brokers must have that capacity to spare.",
     }
-    AddQuota: Prevent {
+    AddQuota: Setting {
         advice: "Limit the heavy client with a `producer_byte_rate` quota.",
         price: "That client takes longer.",
     }
-    LowerRate: Repair {
+    LowerRate: LessTraffic {
         advice: "Lower the send rate, or spread the peak over more time.",
         price: "Fewer records are sent in that time.",
     }
-    Compress: Prevent {
+    Compress: Setting {
         advice: "Compress the records with a fast codec.",
-        set: ["compression.type=lz4"],
+        set: ["compression.type?=lz4"],
     }
-    NoCompression: Prevent {
+    NoCompression: Setting {
         advice: "Turn compression off for values that do not compress.",
         set: ["compression.type=none"],
     }
-    KeepCodec: Prevent {
+    KeepCodec: Setting {
         advice: "Set `compression.type=producer` on the topic, so that brokers store batches as \
             they are.",
     }
-    LargerBatches: Prevent {
+    LargerRequests: Setting {
+        advice: "Raise the limit that caps each request.",
+    }
+    LargerBatches: Setting {
         advice: "Send fewer, larger batches with `linger.ms` and `batch.size`.",
-        set: ["linger.ms=20", "batch.size=131072"],
+        set: ["linger.ms>=20", "batch.size>=131072"],
     }
-    SmallerBatches: Prevent {
+    SmallerBatches: Setting {
         advice: "Keep `batch.size` times the number of partitions well below `buffer.memory`.",
-        set: ["batch.size=16384"],
+        set: ["batch.size<=16384"],
     }
-    NoLinger: Prevent {
+    NoLinger: Setting {
         advice: "Lower `linger.ms`.",
         set: ["linger.ms=0"],
     }
-    MoreInFlight: Prevent {
+    MoreInFlight: Setting {
         advice: "Allow five requests in flight, with idempotence to keep the order.",
         needs: [Idempotence],
     }
-    Asynchronous: Prevent {
+    Asynchronous: Application {
         advice: "Send asynchronously instead of waiting for each acknowledgement.",
         price: "Errors then arrive in callbacks.",
     }
-    Poll: Prevent {
+    Poll: Application {
         advice: "Call `rd_kafka_poll()` regularly.",
     }
-    FastCallbacks: Prevent {
+    FastCallbacks: Application {
         advice: "Move slow work from the delivery callback to another thread.",
     }
-    ShareProducer: Prevent {
+    ShareProducer: Application {
         advice: "Reuse one long-lived producer.",
     }
-    SocketBuffers: Prevent {
+    SocketBuffers: Setting {
         advice: "Let the operating system size the socket buffers of the client and the brokers.",
         set: ["send.buffer.bytes=-1"],
     }
-    FetchBuffers: Prevent {
+    FetchBuffers: Setting {
         advice: "Set the consumer's `receive.buffer.bytes` and the brokers' \
             `socket.send.buffer.bytes` to -1.",
     }
-    ReplicaBuffers: Prevent {
+    ReplicaBuffers: Setting {
         advice: "Set the brokers' `replica.socket.receive.buffer.bytes` and \
             `socket.send.buffer.bytes` to -1.",
     }
-    MoreHandlers: Prevent {
+    MoreHandlers: Setting {
         advice: "Raise the brokers' `num.io.threads`.",
         price: "The brokers need the CPU for them.",
     }
-    SpreadLeaders: Prevent {
+    SpreadLeaders: Setting {
         advice: "Spread the partition leaders evenly over the brokers.",
     }
-    FasterDisks: Prevent {
+    FasterDisks: Hardware {
         advice: "Add disk throughput, with faster disks or more brokers.",
     }
-    MoreBandwidth: Prevent {
+    MoreBandwidth: Hardware {
         advice: "Add network bandwidth, or spread the load over more hosts.",
     }
-    LimitRetention: Prevent {
+    LimitRetention: Setting {
         advice: "Limit each partition's size with `retention.bytes`.",
         price: "Older records are deleted sooner, whether or not they were read.",
     }
-    LargerDisk: Prevent {
+    LargerDisk: Hardware {
         advice: "Free or add disk space, and start a broker that has halted.",
         price: "The disk fills again unless retention keeps up.",
     }
-    LargerHeap: Absorb {
+    LargerHeap: Hardware {
         advice: "Raise the brokers' heap, or lower `producer.id.expiration.ms`.",
     }
 
     // === Records and keys ===
-    LargerRecords: Prevent {
+    LargerRecords: Setting {
         advice: "Raise the size limits of both the producer and the topic, or store the payload \
             elsewhere.",
         set: ["max.request.size=BYTES"],
     }
-    FitBatches: Prevent {
+    FitBatches: Setting {
         advice: "Keep `batch.size` below the topic's `max.message.bytes`.",
-        set: ["batch.size=16384"],
+        set: ["batch.size<=16384"],
     }
-    EntityKeys: Prevent {
+    EntityKeys: Application {
         advice: "Give each record the key of its entity, or stop compacting the topic.",
         price: "Compaction keeps only the last record of each key, so use real keys.",
     }
-    NoCompaction: Prevent {
+    NoCompaction: Weaken {
         advice: "Stop compacting a topic whose records have no key.",
         price: "The topic then deletes records by age, not by key.",
     }
-    SpreadKeyless: Prevent {
+    SpreadKeyless: Setting {
         advice: "Let the partitioner spread records that need no key: send a null key, not an \
             empty one.",
     }
-    AdaptivePartitioner: Prevent {
+    AdaptivePartitioner: Setting {
         advice: "Use the default partitioner of Java client 3.3 or later, which spreads \
             keyless records evenly and avoids a slow broker.",
     }
-    AnyRack: Prevent {
+    AnyRack: Setting {
         advice: "Run producers in every rack, or turn `partitioner.rack.aware` off.",
         price: "Traffic between racks may cost more.",
     }
-    RefreshMetadata: Prevent {
+    RefreshMetadata: Setting {
         advice: "Refresh the metadata more often, so that new partitions are found sooner.",
-        set: ["metadata.max.age.ms=60000"],
+        set: ["metadata.max.age.ms<=60000"],
     }
-    DistinctKeys: Prevent {
+    DistinctKeys: Application {
         advice: "Use many distinct keys, and leave the partition to the partitioner.",
         price: "Only records with the same key keep their order.",
     }
-    Salt: Prevent {
+    Salt: Application {
         advice: "Salt the hot key, unless the topic is compacted.",
         price: "The records of a salted key lose their order.",
     }
-    NoSalt: Prevent {
+    NoSalt: Application {
         advice: "Do not salt the keys of a compacted topic.",
         price: "The hot key then loads one partition.",
     }
-    SameHash: Prevent {
+    SameHash: Setting {
         advice: "Use one hash everywhere: librdkafka's `partitioner=murmur2_random` matches \
             Java.",
         price: "On an existing topic this moves keys, so let consumers catch up first.",
     }
-    SameSerializer: Prevent {
+    SameSerializer: Application {
         advice: "Serialize the key in the same way in every service.",
         price: "On an existing topic this moves keys, so let consumers catch up first.",
     }
-    KeepPartitions: Prevent {
+    KeepPartitions: Setting {
         advice: "Keep the partition count of a keyed topic. To grow, copy it to a larger topic, or \
             pause the producers until consumers have caught up.",
     }
 
     // === Transactions ===
-    ExactlyOnce: Prevent {
+    ExactlyOnce: Application {
         advice: "Write the output and its offsets in one transaction, and read it with \
             `read_committed`.",
         needs: [Idempotence],
     }
-    FenceInstances: Prevent {
+    FenceInstances: Setting {
         advice: "Give the instances that do the same work one `transactional.id`, or deduplicate \
             downstream.",
     }
-    UniqueTransactionalId: Prevent {
+    UniqueTransactionalId: Setting {
         advice: "Give each instance its own `transactional.id`, which stays the same across its \
             restarts.",
         price: "The instances must then work on different input.",
         set: ["transactional.id=NAME-INSTANCE"],
     }
-    ExitWhenFenced: Prevent {
+    ExitWhenFenced: Application {
         advice: "Treat fencing as fatal: close the producer and exit, because another instance has \
             taken over.",
     }
-    CommitSooner: Prevent {
+    CommitSooner: Application {
         advice: "End each transaction sooner.",
     }
-    LargerTransactions: Prevent {
+    LargerTransactions: Application {
         advice: "Put more records into each transaction.",
     }
-    LongerTransactions: Absorb {
+    LongerTransactions: Timer {
         advice: "Raise `transaction.timeout.ms`, at most to the brokers' \
             `transaction.max.timeout.ms`.",
         price: "A dead producer then blocks `read_committed` consumers for longer.",
-        set: ["transaction.timeout.ms=900000"],
+        set: ["transaction.timeout.ms>=900000"],
     }
-    AllowTransactionTimeout: Prevent {
+    AllowTransactionTimeout: Setting {
         advice: "Raise the brokers' `transaction.max.timeout.ms`, or lower the client's timeout.",
         price: "A dead producer then blocks `read_committed` consumers for longer.",
     }
-    ShorterTransactions: Prevent {
+    ShorterTransactions: Setting {
         advice: "Lower `transaction.timeout.ms`, and restart a dead producer with the same \
             `transactional.id`.",
         price: "Every transaction must then end within that time.",
-        set: ["transaction.timeout.ms=10000"],
+        set: ["transaction.timeout.ms<=10000"],
     }
-    KeepTransactionalIds: Prevent {
+    KeepTransactionalIds: Setting {
         advice: "Raise the brokers' `transactional.id.expiration.ms` above the longest idle time, \
             and create a new producer.",
     }
-    VerifyTransactions: Prevent {
+    VerifyTransactions: Setting {
         advice: "Let brokers verify transactional writes, which needs Kafka 3.6.",
         price: "A transaction that already hangs still needs `kafka-transactions.sh abort`.",
     }
-    AbortHanging: Prevent {
+    AbortHanging: Setting {
         advice: "Run `kafka-transactions.sh find-hanging` and `abort`, and then send any committed \
             records of it again.",
     }
 
     // === Consumers ===
-    MoreConsumers: Prevent {
+    MoreConsumers: Application {
         advice: "Add consumers, up to one for each partition.",
     }
-    MorePartitions: Prevent {
+    MorePartitions: Application {
         advice: "Add partitions, and a consumer for each.",
         price: "On an existing topic this moves keys, so let consumers catch up first.",
     }
-    FasterConsumers: Prevent {
+    FasterConsumers: Application {
         advice: "Speed up the consumers' processing.",
     }
-    LargerFetches: Prevent {
+    LargerFetches: Setting {
         advice: "Raise `max.partition.fetch.bytes` and `fetch.max.bytes`.",
         needs: [FetchBuffers],
     }
-    FewerConsumers: Prevent {
+    FewerConsumers: Application {
         advice: "Remove consumers or add partitions, unless the idle members are standbys.",
     }
-    SmallerPolls: Prevent {
+    SmallerPolls: Setting {
         advice: "Lower `max.poll.records`, so that one poll is processed within \
             `max.poll.interval.ms`.",
-        set: ["max.poll.records=100", "max.poll.interval.ms=600000"],
+        set: ["max.poll.records<=100", "max.poll.interval.ms>=600000"],
     }
-    StaticMembership: Prevent {
+    StaticMembership: Setting {
         advice: "Give each consumer a stable `group.instance.id`, so that a restart within \
             `session.timeout.ms` causes no rebalance.",
         price: "A member's partitions are not read while it restarts.",
         set: ["group.instance.id=INSTANCE"],
     }
-    ShorterSession: Prevent {
+    ShorterSession: Setting {
         advice: "Notice a dead consumer sooner with `session.timeout.ms`.",
         price: "A pause of that length then causes a rebalance too.",
     }
-    ResetEarliest: Prevent {
+    ResetEarliest: Setting {
         advice: "Start a partition without a valid offset at its earliest record.",
         set: ["auto.offset.reset=earliest"],
     }
-    LongerRetention: Prevent {
+    LongerRetention: Setting {
         advice: "Keep records for longer than consumers can lag, with `retention.ms` and \
             `retention.bytes`.",
         price: "The brokers need the disk space.",

@@ -12,6 +12,7 @@
 //!   gives the same digest. A rewind is such a replay, from a snapshot.
 //! - A command given after a rewind discards the later journal entries.
 
+pub(crate) mod assumptions;
 mod caveats;
 pub(crate) mod challenge;
 mod compat;

@@ -19,6 +19,7 @@ use crate::os::{Exit, open_output};
 use crate::report::Report;
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides, Source, secrets};
+use crate::session::assumptions::Assumptions;
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -93,9 +94,12 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let comparison = compare(&pair, request);
     let changes = changes(&pair.a.summary(), &pair.b.summary());
     let caveats = [&pair.a, &pair.b].map(Session::caveats);
+    let [a, b] = [&pair.a, &pair.b];
+    let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
+    let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of(it, is_sizing)));
     let text = match request.format {
-        Format::Text => text::render(&comparison, &changes, &caveats),
-        Format::Json => comparison.json_with(&changes, &caveats),
+        Format::Text => text::render(&comparison, &changes, &caveats, &assumptions),
+        Format::Json => comparison.json_with(&changes, &caveats, &assumptions),
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),

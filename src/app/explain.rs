@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use super::import_options::ClientFileArgs;
 use super::{catalog, refuse, rendered, symptoms};
+use crate::explain::client::Library;
 use crate::explain::{self, Diagnosis, Settings, Symptom};
 use crate::import::config::{Imported, Selection};
 use crate::kafka::config::catalog::Component;
@@ -93,7 +94,8 @@ impl ExplainOptions {
         for finding in &mut found.findings {
             finding.add_platforms_of(&file);
         }
-        let mut errors = Diagnosis::all(&found.findings, &settings);
+        let is_read = self.properties.is_none() || !settings.is_empty();
+        let mut errors = Diagnosis::all(&found.findings, is_read.then_some(&settings));
         for error in &mut errors {
             (error.file, error.line) = input.locate(error.line);
         }
@@ -135,7 +137,12 @@ impl ExplainOptions {
             ..selection.clone()
         };
         let consumer = Imported::open(path, &as_consumer);
-        let mut all = Vec::from_iter(consumer.as_ref().map(given));
+        let mut all = Vec::from_iter(consumer.as_ref().map(|it| {
+            given(
+                it,
+                Library::JavaConsumer(it.version.unwrap_or(KafkaVersion::DEFAULT)),
+            )
+        }));
         let is_producer = Imported::open(path, &selection).is_some();
         if !is_producer && let Some(client) = explain::unread_client(&text_of(path)) {
             notes.push(format!("it is for {client}, whose settings are not read"));
@@ -146,7 +153,8 @@ impl ExplainOptions {
             _ => {
                 let file = open_producer_file(path, &selection, self.client.version.as_deref())
                     .map_err(|problems| refuse(rendered(&problems)))?;
-                all.push(effective(given(&file.imported), &file.client));
+                let library = Library::of(&file.client, file.imported.python);
+                all.push(effective(given(&file.imported, library), &file.client));
                 (file.client_name(), file.imported)
             }
         };
@@ -164,9 +172,11 @@ fn text_of(path: &Path) -> String {
     crate::os::input::read(path, FileKind::Import).unwrap_or_default()
 }
 
-fn given(imported: &Imported) -> Settings {
+fn given(imported: &Imported, library: Library) -> Settings {
     let settings = imported.settings.iter().chain(&imported.topic_settings);
     Settings {
+        library,
+        given: imported.pairs(),
         component: imported.component,
         version: imported.version.unwrap_or(KafkaVersion::DEFAULT),
         pairs: settings

@@ -9,6 +9,7 @@ mod retries;
 
 use crate::app::import_options::LintOptions;
 use crate::app::{catalog, refuse, rendered};
+use crate::explain::client::{Configured, Library};
 use crate::os::Exit;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
@@ -64,9 +65,15 @@ fn origin(file: &ProducerFile) -> Meaning {
 
 fn text(file: &ProducerFile, options: &LintOptions) -> String {
     let client = file.client_name();
+    let configured = Configured {
+        library: Library::of(&file.client, file.imported.python),
+        given: &file.imported.pairs(),
+    };
     let meanings = match &file.client {
-        ClientConfig::Java(settings) => java::meanings(settings, file.imported.python, options),
-        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, options),
+        ClientConfig::Java(settings) => {
+            java::meanings(settings, file.imported.python, configured, options)
+        }
+        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, configured, options),
     };
     let mut text = String::new();
     let (warnings, notes) = file.notes.split_at(file.warnings);

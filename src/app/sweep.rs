@@ -144,6 +144,11 @@ impl<'a> Output<'a> {
             SweepFormat::Json => report.json(out),
             SweepFormat::Svg => out.write_all(map::picture(report, self.settings).as_bytes()),
         })?;
+        if matches!(self.format, SweepFormat::Csv | SweepFormat::Svg) {
+            for (label, text) in results.assumptions().rows() {
+                print_error(&format!("note: {}: {text}", label.to_lowercase()));
+            }
+        }
         if !self.shows_warnings {
             report.warnings().for_each(|it| print_error(&it));
         }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
 use crate::remedy::Remedy;
+use crate::remedy::typical::Typical;
 use crate::text::pattern::compiled;
 
 /// An error, or a symptom that has no error message.
@@ -169,12 +170,12 @@ pub(super) struct Cause {
     pub(super) command: Option<String>,
     #[serde(default)]
     pub(super) fix: String,
-    /// Their advice and settings are appended to `fix` and `set` when the catalogue is read.
+    /// Their advice is appended to `fix` when the catalogue is read.
     #[serde(default)]
     remedies: Vec<Remedy>,
-    /// The client settings of the fix, as `name=value` under the Java client's names.
+    /// The [`Typical`] client settings of the fix.
     #[serde(default)]
-    pub(super) set: Vec<String>,
+    set: Vec<String>,
     /// Texts that replace `fix` and `set`, by platform id.
     #[serde(default)]
     pub(super) fixes: toml::Table,
@@ -204,13 +205,19 @@ impl Cause {
         for remedy in &self.remedies {
             self.fix.extend((!self.fix.is_empty()).then_some(' '));
             self.fix += &remedy.plain_advice();
-            for setting in remedy.settings() {
-                if self.set.iter().all(|it| it != setting) {
-                    self.set.push(setting.to_owned());
-                }
-            }
         }
         self
+    }
+
+    /// Its own settings, and then the other ones of its remedies.
+    pub(super) fn settings(&self) -> Vec<Typical<'_>> {
+        let mut all: Vec<_> = self.set.iter().map(|it| Typical::parse(it)).collect();
+        for setting in self.remedies.iter().flat_map(|it| it.settings()) {
+            if all.iter().all(|it| it.name != setting.name) {
+                all.push(setting);
+            }
+        }
+        all
     }
 }
 

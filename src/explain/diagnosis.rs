@@ -9,6 +9,7 @@ use super::catalog::{self, Case, Client, Link, Number, Rank, Rule, Stored};
 use super::evidence::{Evidence, Settings, default};
 use super::platform::{Spelled, Stack};
 use super::scan::Finding;
+use super::values::Known;
 use crate::compact::Sort;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::version::KafkaVersion;
@@ -133,13 +134,10 @@ impl Basis {
 }
 
 impl Diagnosis {
-    /// `files` has at most one producer's and one consumer's settings.
-    pub(crate) fn all(findings: &[Finding], files: &[Settings]) -> Vec<Self> {
-        let diagnose = |finding: &Finding, leads: &[Lead]| {
-            let is_consumer = finding.client() == Client::Consumer;
-            let fits = |it: &&Settings| (it.component == Component::Consumer) == is_consumer;
-            Self::new(finding, leads, files.iter().find(fits).or(files.first()))
-        };
+    /// `files` has at most one producer's and one consumer's settings. It is `None` for a file that
+    /// cannot be read.
+    pub(crate) fn all(findings: &[Finding], files: Option<&[Settings]>) -> Vec<Self> {
+        let diagnose = |finding: &Finding, leads: &[Lead]| Self::new(finding, leads, files);
         let is_symptom = |it: &Finding| matches!(it.error.rank, Rank::Failure | Rank::Wrapper);
         let lead = |it: &Finding| {
             let first = diagnose(it, &[]).causes.into_iter().next()?;
@@ -166,7 +164,8 @@ impl Diagnosis {
         all
     }
 
-    fn new(finding: &Finding, leads: &[Lead], settings: Option<&Settings>) -> Self {
+    fn new(finding: &Finding, leads: &[Lead], files: Option<&[Settings]>) -> Self {
+        let settings = files.and_then(|it| settings_of(finding, it));
         let error = finding.error;
         let mut evidence = Evidence::new(finding, settings);
         let holds = |it: &'static Case| Some((it, evidence.test(&it.condition)?));
@@ -186,8 +185,12 @@ impl Diagnosis {
                 ));
             }
         }
-        let suspect = |link| Suspect::new(link, &evidence, leads);
-
+        let known = Known {
+            files,
+            revealed: &revealed,
+            stack: &evidence.stack,
+        };
+        let suspect = |link| Suspect::new(link, &evidence, leads, &known);
         let mut causes: Vec<_> = error.causes.iter().filter_map(suspect).collect();
         // Another error in the same input is stronger evidence than a rule.
         let has_lead = |it: &Suspect| leads.iter().any(|lead| lead.cause == it.id);
@@ -283,7 +286,12 @@ fn revealed(finding: &Finding, settings: Option<&Settings>) -> Vec<Revealed> {
 impl Suspect {
     /// `None` if the cause exists only on other platforms, in the other client, or with evidence
     /// that is absent.
-    fn new(link: &'static Link, evidence: &Evidence<'_>, leads: &[Lead]) -> Option<Self> {
+    fn new(
+        link: &'static Link,
+        evidence: &Evidence<'_>,
+        leads: &[Lead],
+        known: &Known<'_>,
+    ) -> Option<Self> {
         let cause = catalog::cause(&link.id);
         let stack = &evidence.stack;
         // An error's wording reveals its client, but a symptom can be of any.
@@ -323,9 +331,9 @@ impl Suspect {
             .0
             .iter()
             .find_map(|it| cause.fixes.get(&it.id)?.as_str());
-        let mut set = cause.set.clone();
+        let mut set = cause.settings();
         if is_shared && client == Client::Consumer {
-            set.retain(|it| Component::Consumer.accepts(it.split('=').next().unwrap_or(it)));
+            set.retain(|it| Component::Consumer.accepts(it.name));
         }
         let topic = topic(&evidence.finding.context).unwrap_or("TOPIC");
         Some(Self {
@@ -344,7 +352,7 @@ impl Suspect {
             fix: own_fix.unwrap_or(&cause.fix),
             spelled: match own_fix {
                 Some(_) => Spelled::default(),
-                None => stack.spell(&set, |name| role_of(name, client)),
+                None => known.propose(&set, client),
             },
             scenario: link.run.as_deref().map(super::scenario_of),
             run: link.run.as_deref(),
@@ -353,11 +361,11 @@ impl Suspect {
     }
 }
 
-/// The client that has a setting. If both have it, that is the one with the error.
-fn role_of(name: &str, client: Client) -> &'static str {
-    let is_consumers = Component::Consumer.accepts(name)
-        && (client == Client::Consumer || !Component::Producer.accepts(name));
-    if is_consumers { "consumer" } else { "producer" }
+/// The settings of the client with the error, or else of the file's other client.
+fn settings_of<'a>(finding: &Finding, files: &'a [Settings]) -> Option<&'a Settings> {
+    let is_consumer = finding.client() == Client::Consumer;
+    let fits = |it: &&Settings| (it.component == Component::Consumer) == is_consumer;
+    files.iter().find(fits).or(files.first())
 }
 
 /// The topic that a message names. It has only the characters that Kafka allows.

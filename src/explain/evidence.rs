@@ -3,6 +3,7 @@
 use regex::Regex;
 
 use super::catalog::{Address, Cause, Condition};
+use super::client::Library;
 use super::platform::{self, Stack};
 use super::scan::Finding;
 use super::search;
@@ -17,6 +18,9 @@ pub(crate) struct Settings {
     pub(crate) version: KafkaVersion,
     /// In ascending precedence, with secrets masked. Its topic's settings are among them.
     pub(crate) pairs: Vec<(String, String)>,
+    pub(crate) library: Library,
+    /// Only what the client is constructed with.
+    pub(crate) given: Vec<(String, String)>,
 }
 
 impl Settings {
@@ -57,6 +61,9 @@ impl<'a> Evidence<'a> {
         let mut candidates = finding.platforms.clone();
         if settings.is_some_and(|it| it.component == Component::Librdkafka) {
             candidates.extend(platform::by_id("librdkafka"));
+        }
+        if let Some(Library::Python(python)) = settings.map(|it| it.library) {
+            candidates.extend(platform::by_id(python.id()));
         }
         Self {
             finding,

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::bytes::Regex;
 use serde::{Deserialize, Serialize};
 
+use crate::remedy::typical::Typical;
 use crate::text::pattern::pattern;
 
 /// A client library, a framework around one, or a service that hosts the brokers.
@@ -145,9 +146,9 @@ impl ClientLibrary {
     }
 
     /// A sentence with the Java producer's settings in this library's spelling; empty without any.
-    pub(crate) fn spell(&self, set: &[&str]) -> String {
-        let set: Vec<_> = set.iter().map(|setting| (*setting).to_owned()).collect();
-        let spelled = self.0.spell(&set, |_| "producer");
+    pub(crate) fn spell(&self, set: &[Typical<'_>]) -> String {
+        let set: Vec<_> = set.iter().map(Typical::to_string).collect();
+        let spelled = self.0.spell(&set, "producer");
         let settings =
             (!spelled.set.is_empty()).then(|| format!("Set: {}.", spelled.set.join("; ")));
         let java_names = || "These names are the Java client's.".to_owned();
@@ -167,9 +168,9 @@ impl ClientLibrary {
 }
 
 /// A Java producer's `name=value` for the client with this id; `None` if it has no such setting.
-pub(crate) fn spell_setting(client: &str, setting: &str) -> Option<String> {
+pub(super) fn spell_setting(client: &str, setting: &str) -> Option<String> {
     Stack::of(&[by_id(client)?])
-        .spell(&[setting.to_owned()], |_| "producer")
+        .spell(&[setting.to_owned()], "producer")
         .set
         .pop()
 }
@@ -235,9 +236,8 @@ impl Stack {
         self.0.iter().any(|it| ids.contains(&it.id))
     }
 
-    /// Respells `name=value` settings of the Java client. `role_of` gives a name's client:
-    /// `producer` or `consumer`.
-    pub(super) fn spell(&self, set: &[String], role_of: impl Fn(&str) -> &'static str) -> Spelled {
+    /// Respells `name=value` settings of the Java client. `role` is `producer` or `consumer`.
+    pub(super) fn spell(&self, set: &[String], role: &str) -> Spelled {
         let with_spelling = |it: &&'static Platform| Some((&it.name, it.spelling.as_ref()?));
         let Some((platform, spelling)) = self.0.iter().find_map(with_spelling) else {
             let note = "These names are the Java client's. For another client, add its name.";
@@ -250,12 +250,12 @@ impl Stack {
         let mut unknown = Vec::new();
         for setting in set {
             let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
-            let Some(template) = spelling.template_of(setting, role_of(name), name) else {
+            let Some(template) = spelling.template_of(setting, role, name) else {
                 unknown.push(setting.as_str());
                 continue;
             };
             let named = template
-                .replace("{role}", role_of(name))
+                .replace("{role}", role)
                 .replace("{name}", name)
                 .replace("{snake_name}", &name.replace('.', "_"));
             lines.push(named.replace("{value}", value));

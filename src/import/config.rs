@@ -111,6 +111,8 @@ pub(crate) struct Imported {
     pub(crate) warnings: usize,
     /// Why the file does not configure this kind of component, if it does not.
     pub(crate) mismatch: Option<String>,
+    /// Why a Python client does not start with these settings, although the Java client would.
+    pub(crate) refusal: Option<String>,
 }
 
 /// Returns the name and text of a profile-specific file, if there is one.
@@ -168,6 +170,7 @@ pub(crate) fn read(
         notes,
         warnings: 0,
         mismatch: None,
+        refusal: None,
     };
     // An empty file means the defaults for a named client, a consumer or a broker.
     let allows_empty = selection.client.is_some() || selection.role != Component::Producer;
@@ -370,6 +373,13 @@ impl Imported {
     /// Whether the given version is that of a Python client, and so not the Java client's.
     pub(crate) fn takes_release(&self, selection: &Selection) -> bool {
         self.python.is_some() && selection.release.is_some()
+    }
+
+    pub(crate) fn pairs(&self) -> Vec<(String, String)> {
+        self.settings
+            .iter()
+            .map(|it| (it.key.clone(), it.value.clone()))
+            .collect()
     }
 
     /// Notes a setting that does not do what its author meant.

@@ -139,8 +139,13 @@ impl Triage {
             findings: Vec::new(),
             culprits,
         };
-        let breaches = Breaches::of(simulation, insight);
+        let mut breaches = Breaches::of(simulation, insight);
         for symptom in symptoms {
+            // A warning about the group explains its lag better.
+            breaches.lag.take_if(|lag| {
+                let mut known = triage.findings.iter().flat_map(|it| &it.parts);
+                known.any(|it| it.fails_expectation() && it.victims == lag.victims)
+            });
             let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
             // Every warning has a finding, which gives its advice.
             if matches!(symptom, Symptom::Warning(_)) || parts.iter().any(|it| !it.is_minor()) {

@@ -25,7 +25,9 @@ mod mechanism;
 pub(crate) mod notes;
 pub(crate) mod page;
 mod partitioning;
+mod peak_lag;
 mod producer;
+mod request_limit;
 pub(crate) mod row;
 mod symptoms;
 mod throughput;
@@ -51,6 +53,7 @@ pub(crate) use harm::Harm;
 use history::Applied;
 pub(super) use history::History;
 pub(crate) use mechanism::Mechanism;
+pub(crate) use request_limit::RequestLimit;
 pub(crate) use throughput::own_waiting;
 
 /// The maximum number of effects in a chain.

@@ -4,12 +4,11 @@
 use serde_json::{Value, json};
 
 use super::details::Details;
-use super::replays::{self, capitalized, command, unbound};
+use super::replays::{capitalized, command, unbound};
 use super::text::COLUMNS;
 use super::{Report, result};
 use crate::insight::triage::{Class, Role, Symptom};
-use crate::remedy;
-use crate::scenario::guesses::MARK;
+use crate::remedy::{self, Approach};
 use crate::session::replay::causes::Conclusion;
 use crate::session::replay::findings::Problem;
 use crate::text::strings::{append, escaped};
@@ -27,7 +26,8 @@ const LINKS_MAX: usize = 4;
 pub(super) struct Answer {
     question: String,
     result: String,
-    guesses: String,
+    /// Whole rows.
+    assumptions: String,
     lesson: String,
     pub(super) main: Section,
     others: Vec<Section>,
@@ -63,10 +63,7 @@ impl Answer {
             .collect();
         let main = match findings.intended() {
             Some(problem) => Section::of(problem, details),
-            None if others.is_empty() => Section {
-                fix: suggestion(details).unwrap_or_default(),
-                ..Section::default()
-            },
+            None if others.is_empty() => Section::default(),
             None => {
                 let mut main = others.remove(0);
                 // Otherwise the result leaves no doubt about what is explained.
@@ -80,14 +77,7 @@ impl Answer {
         Self {
             question: one_line(&details.question),
             result: result::text(report, details, true),
-            guesses: if details.guesses.is_empty() {
-                String::new()
-            } else {
-                escaped(&format!(
-                    "{}. To confirm one, remove its `{MARK}`.",
-                    details.guesses.join(", ")
-                ))
-            },
+            assumptions: details.assumptions.text(),
             lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
             main,
             others,
@@ -119,7 +109,7 @@ impl Answer {
         let mut opening = [
             row("Asked", &self.question),
             row("Result", &self.result),
-            row("Guessed", &self.guesses),
+            self.assumptions.clone(),
             row("Lesson", &self.lesson),
             self.main.rows(),
         ]
@@ -252,11 +242,6 @@ fn why(problem: &Problem, details: &Details) -> Vec<String> {
     root.into_iter().chain(sentences).collect()
 }
 
-/// The first suggestion of a lesson that changes its measure without harming a record.
-fn suggestion(details: &Details) -> Option<String> {
-    replays::suggestion(details.findings.suggestion.as_ref()?)
-}
-
 fn fix(problem: &Problem, details: &Details) -> String {
     if problem.finding.role == Role::Intended {
         return remedy::NONE_NEEDED.to_owned();
@@ -268,28 +253,25 @@ fn fix(problem: &Problem, details: &Details) -> String {
         !matches!(problem.finding.symptom, Symptom::Warning(_))
             && problem.finding.symptom.class() >= Class::Delivery,
     );
-    let best = problem.trials.first();
     let sentences = match problem.proposed_fix() {
         Some(trial) => [
             problem.better_advice().and(untested),
             Some(replays.recommendation(trial, gains)),
         ],
+        None if replays.is_live || advice.is_some_and(|it| it.approach() == Approach::Setting) => {
+            [untested, None]
+        }
+        None if why(problem, details).is_empty() => {
+            return "No cause was found, so no fix is proposed.".to_owned();
+        }
         None => [
-            untested,
-            suggestion(details).or_else(|| {
-                Some(format!(
-                    "No change that was tried is a fix. {}",
-                    replays.trial(best?, 0)
-                ))
-            }),
+            Some(replays.failures()),
+            advice.map(|it| it.advice().to_owned()),
         ],
     };
-    match sentences.into_iter().flatten().collect::<Vec<_>>()[..] {
-        [] if replays.is_live => String::new(),
-        [] if why(problem, details).is_empty() => {
-            "No cause was found, so no fix is proposed.".to_owned()
-        }
-        [] => "No remedy is known for this cause.".to_owned(),
-        ref sentences => sentences.join(" "),
-    }
+    sentences
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join(" ")
 }

@@ -19,8 +19,10 @@ pub(crate) struct Assessment {
     pub(crate) cause: String,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
-    /// What the report says about fixes.
-    pub(crate) advice: String,
+    /// What the report says in place of a fix, if the main problem has none.
+    pub(crate) advice: Option<String>,
+    /// The run without the main problem's fault.
+    pub(crate) counterfactual: Option<Fix>,
 }
 
 pub(crate) struct Proposal {
@@ -42,14 +44,18 @@ impl Assessment {
                 .trials
                 .iter()
                 .enumerate()
-                .filter(|(rank, it)| *rank == 0 || it.verdict <= Verdict::Untested);
+                .filter(|(_, it)| it.verdict <= Verdict::Untested);
             trials.extend(useful.map(|(rank, trial)| (rank, problem, trial)));
         }
         trials.stable_sort_by_key(|&(rank, ..)| rank);
         let mut fixes: Vec<Proposal> = Vec::new();
         for (_, problem, trial) in trials {
             let evidence = match trial.verdict {
-                Verdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
+                Verdict::Untested => escaped(&format!(
+                    "{} Enter tests {}.",
+                    trial.fix.advice(),
+                    trial.fix.label()
+                )),
                 _ => unbound(&details.replays(problem).recommendation(trial, 1)),
             };
             if fixes.iter().all(|it| it.fix != trial.fix) {
@@ -60,12 +66,16 @@ impl Assessment {
                 });
             }
         }
-
+        let main = details.findings.leading().next();
         Self {
             result: super::result::text(&report, &details, false),
             cause: unbound(&answer.main.why.join(" ")),
             fixes,
-            advice: unbound(&answer.main.fix),
+            advice: main
+                .and_then(Problem::proposed_fix)
+                .is_none()
+                .then(|| unbound(&answer.main.fix)),
+            counterfactual: main.and_then(|it| it.counterfactual.clone()),
         }
     }
 }

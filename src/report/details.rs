@@ -15,6 +15,7 @@ use crate::insight::triage::Symptom;
 use crate::insight::why::{self, Mechanism};
 use crate::insight::{Judgement, names};
 use crate::session::Session;
+use crate::session::assumptions::Assumptions;
 use crate::session::replay::Budget;
 use crate::session::replay::findings::{Findings, Problem};
 use crate::sim::view::unsent::Unsent;
@@ -35,7 +36,7 @@ pub(crate) struct Details {
     /// How an application falls short of its rate by waiting for its own results.
     pub(super) own_waiting: Option<String>,
     pub(super) caveats: Vec<Caveat>,
-    pub(super) guesses: Vec<String>,
+    pub(super) assumptions: Assumptions,
     /// In the order in which the harm began.
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
@@ -144,7 +145,7 @@ impl Details {
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
             records_at_risk: records_at_risk(session),
-            guesses: session.loaded().guesses.clone(),
+            assumptions: Assumptions::of(session, false),
             caveats: session
                 .caveats()
                 .into_iter()
@@ -220,8 +221,8 @@ impl Details {
                 expected["observed"] = json!(observed.remove(index).1);
             }
         }
-        if !self.guesses.is_empty() {
-            report["guesses"] = json!(self.guesses);
+        for (name, value) in self.assumptions.fields() {
+            report[name] = value;
         }
         if !self.caveats.is_empty() {
             report["caveats"] = json!(self.caveats);

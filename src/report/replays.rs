@@ -60,22 +60,6 @@ fn with_prices<'a>(effects: &[String], prices: impl Iterator<Item = &'a Change>)
     }
 }
 
-/// A lesson's suggestion, with its effect on the lesson's measure.
-pub(super) fn suggestion(trial: &Trial) -> Option<String> {
-    let [before, after] = trial.gauges.as_deref()?;
-    let effect = with_prices(
-        &[format!("{} → {}", before.shown(), after.shown())],
-        trial.prices(),
-    );
-    let text = format!(
-        "{} {}: {}",
-        trial.fix.advice(),
-        trial.fix.label(),
-        before.label()
-    );
-    Some(format!("{} {effect}.", escaped(&text)))
-}
-
 pub(super) fn capitalized(text: &str) -> String {
     let mut characters = text.chars();
     characters
@@ -338,6 +322,8 @@ impl Replays<'_> {
             .take(gains_max);
         effects.extend(own.chain(others).map(|it| it.text("→")));
         let [failed, fail] = trial.failed_expectations;
+        let still_fails =
+            failed > 0 && failed == fail && self.problem.finding.main().fails_expectation();
         effects.extend(
             (trial.verdict == Verdict::Helps && failed != fail && symptom != Symptom::Expectations)
                 .then(|| format!("failed expectations {failed} → {fail}")),
@@ -352,6 +338,9 @@ impl Replays<'_> {
                     count(trial.stuck, "record")
                 )
             }
+            (Verdict::Helps, _) if still_fails => {
+                format!("{label}: {effects}. The expectation still fails.")
+            }
             (Verdict::Helps, _) => format!("{label}: {effects}."),
             (Verdict::Harmful, Some(name)) => format!(
                 "{label} fails the expectation \"{}\": {effects}.",
@@ -365,6 +354,23 @@ impl Replays<'_> {
                 format!("{label} differs no more than another seed: {effects}.")
             }
             _ => format!("{label} does not help: {effects}."),
+        }
+    }
+
+    /// Says that there is no fix, and what was tried.
+    pub(super) fn failures(self) -> String {
+        let mut tried = Vec::new();
+        for trial in &self.problem.trials {
+            let result = match trial.verdict {
+                Verdict::Postpones => " (only postpones the harm)",
+                Verdict::Harmful => " (does other harm)",
+                _ => "",
+            };
+            crate::compact::push_new(&mut tried, escaped(&trial.fix.title()) + result);
+        }
+        match &tried[..] {
+            [] => "No setting is known to help.".to_owned(),
+            tried => format!("No setting that was tried helps: {}.", tried.join(", ")),
         }
     }
 
@@ -446,6 +452,7 @@ impl Replays<'_> {
         let trial = |trial: &Trial| {
             json!({
                 "settings": trial.fix.settings(),
+                "targets": trial.fix.targets(),
                 "set": trial.fix.overrides(),
                 "remedies": trial.fix.remedies,
                 "advice": trial.fix.advice(),

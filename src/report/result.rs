@@ -107,7 +107,6 @@ fn is_conclusive(report: &Report, details: &Details) -> bool {
         && details.records_at_risk == 0
         && details.topics_deleted == 0
         && details.findings.intended().is_none()
-        && details.findings.suggestion.is_none()
         && details.conclusion.is_none()
 }
 

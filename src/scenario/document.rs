@@ -220,6 +220,23 @@ impl Document {
             .collect()
     }
 
+    /// Splits a path below `kind` after its table's name, which may have dots.
+    pub(crate) fn split_name<'a>(&self, kind: &str, path: &'a str) -> Option<(&'a str, &'a str)> {
+        let tables = children(self.0.get(kind).filter(|it| it.as_array().is_some()))?;
+        let mut splits = path
+            .rmatch_indices('.')
+            .map(|(dot, _)| (&path[..dot], &path[dot + 1..]));
+        splits.find(|(name, _)| tables.iter().any(|(known, _)| known == name))
+    }
+
+    /// A value of the table with this name, as it is written.
+    pub(crate) fn text(&self, kind: &str, name: &str, key: &str) -> Option<String> {
+        let (_, node) = children(self.0.get(kind))?
+            .into_iter()
+            .find(|it| it.0 == name)?;
+        Some(written(&node.as_table()?.get(key)?.value))
+    }
+
     /// The number of tables of one kind.
     pub(crate) fn count(&self, kind: &str) -> usize {
         self.0

@@ -16,6 +16,7 @@ use crate::sim::command::deploy::{ApplicationChanges, Deploy};
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault, Reassign};
+use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A command that can cause harm, and the later commands that undo it.
@@ -82,6 +83,10 @@ impl Fault {
     /// How long it lasts, if `--for` or a later command ends it.
     pub(super) fn duration(&self) -> Option<SimSpan> {
         self.end.map(|end| end.since(self.at))
+    }
+
+    pub(super) fn is_over(&self, now: SimTime) -> bool {
+        self.end.is_some_and(|end| end < now)
     }
 
     /// Whether it begins, is repeated or ends at this time.
@@ -169,7 +174,13 @@ impl Session {
                 }
                 _ => None,
             };
-            let mut repairs = steps.iter().map(repair_of);
+            let mut repairs = steps.iter().map(|step| match step {
+                // The rate of a consumer or pipeline is its speed, not its traffic.
+                Step::Deploy(it) if it.target.hosts().iter().any(|&host| self.consumes(host)) => {
+                    Remedy::RollBack
+                }
+                _ => repair_of(step),
+            });
             let repair = repairs.next().filter(|&first| {
                 command.operation.deferred().is_none() || repairs.all(|it| it == first)
             });
@@ -188,6 +199,12 @@ impl Session {
             }
         }
         pairing.faults().filter(|it| it.at <= end).collect()
+    }
+
+    fn consumes(&self, host: Peer) -> bool {
+        let groups = self.simulation.config().group_indices();
+        let mut sources = groups.flat_map(|it| self.simulation.sources_of(it));
+        !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))
     }
 
     /// Whether it gives a topic or broker a limit that has harmed records. It is then no repair,
@@ -305,7 +322,9 @@ pub(crate) fn addressed(finding: &Finding) -> impl Iterator<Item = &Part> {
         let is_like = if is_direct {
             it.cause.mechanisms().next() == main.cause.mechanisms().next()
         } else {
+            let root = it.cause.mechanisms().next_back();
             it.cause.has_root_of(&main.cause)
+                || (repair(it).is_none() && root.is_some_and(|root| main.cause.has(root)))
                 || (repair(it) == repair(main)
                     && (repair(it).is_some() || matches!(finding.symptom, Symptom::Warning(_))))
         };

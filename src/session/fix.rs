@@ -8,6 +8,7 @@ mod draft;
 mod durability;
 mod operations;
 mod records;
+mod target;
 mod throughput;
 mod timeouts;
 mod transactions;
@@ -16,15 +17,19 @@ use super::Session;
 use super::faults::{Fault, addressed};
 use crate::compact::{Sort, push_new};
 use crate::insight::triage::{Class, Finding, Symptom, Triage};
-use crate::insight::warning::{Warning, WarningKind};
+use crate::insight::warning::Warning;
 use crate::insight::why::Mechanism;
 use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::Loaded;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
-use crate::text::strings::{escaped, listed};
+use crate::text::strings::escaped;
 use draft::Draft;
+use target::{Group, Target};
+
+/// A label gives the settings of this many targets of one kind.
+const GROUPS_MAX: usize = 2;
 
 /// Changes to a run that are tried together. Without any, it is only advice.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -40,12 +45,11 @@ pub(crate) struct Fix {
     omission: Option<String>,
     /// The changes as the user would make them.
     shown: Vec<Shown>,
-    /// The services, groups and topics that change, if the scenario has others of their kind.
-    subjects: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 struct Shown {
+    target: Target,
     key: String,
     text: String,
 }
@@ -60,15 +64,27 @@ impl Fix {
 
     /// `changes` are paths of `--set` and their values.
     pub(crate) fn of_changes(changes: Vec<(String, String)>, scenario: &Loaded) -> Self {
-        let text = scenario
-            .document
-            .describe(&lesson::overrides(&changes), &scenario.config);
+        let document = &scenario.document;
+        let target = |(path, _): &(String, String)| Target::of(path, document);
+        let mut shown = Vec::new();
+        for change in &changes {
+            // The steps of a timeline are described together.
+            let mut together = changes.clone();
+            together
+                .retain(|it| it == change || [it, change].map(target) == <[Target; 2]>::default());
+            let text = document.describe(&lesson::overrides(&together), &scenario.config);
+            push_new(
+                &mut shown,
+                Shown {
+                    target: target(change),
+                    key: text.clone(),
+                    text,
+                },
+            );
+        }
         Self {
             changes,
-            shown: vec![Shown {
-                key: String::new(),
-                text,
-            }],
+            shown,
             ..Self::default()
         }
     }
@@ -77,20 +93,19 @@ impl Fix {
         !self.changes.is_empty() || !self.omitted.is_empty()
     }
 
-    pub(crate) fn approach(&self) -> Approach {
-        // Short pauses and stalls cannot all be prevented, so clients should survive them.
-        let is_hiccup = |it: &Fault| {
-            it.duration().is_some()
-                && matches!(it.repair(), Remedy::RepairBroker | Remedy::RepairDisk)
-        };
-        if self.omitted.iter().any(is_hiccup) {
-            return Approach::Repair;
-        }
-        self.remedies
+    /// Whether it only leaves out a fault that nobody chose, such as a crash or a surge. That tests
+    /// a cause, and is no fix.
+    pub(crate) fn is_counterfactual(&self) -> bool {
+        self.omitted
             .iter()
-            .map(|it| it.definition().approach)
-            .max()
-            .unwrap_or(Approach::Absorb)
+            .any(|it| it.repair().approach() != Approach::Setting)
+    }
+
+    /// That of its costliest remedy. A lesson's suggestion follows every remedy that gives nothing
+    /// up.
+    pub(crate) fn approach(&self) -> Approach {
+        let all = self.remedies.iter().map(|it| it.approach());
+        all.max().unwrap_or(Approach::LessTraffic)
     }
 
     /// What to do, in whole sentences.
@@ -119,43 +134,71 @@ impl Fix {
         self.describe(str::to_owned)
     }
 
-    /// `` `acks=all` for trips ``.
+    /// The same, marked as code.
+    pub(crate) fn title(&self) -> String {
+        self.describe(code)
+    }
+
+    pub(crate) fn targets(&self) -> Vec<Group> {
+        target::grouped(&self.shown)
+    }
+
+    /// `` `acks=all` on producer trips, `min.insync.replicas=2` on topic events ``.
     pub(crate) fn label(&self) -> String {
-        let text = self.describe(|it| format!("`{it}`"));
-        let subjects: Vec<_> = self.subjects.iter().map(String::as_str).collect();
-        match subjects[..] {
-            [] => text,
-            [first, _, _, _, ..] => format!("{text} for {first} and {} more", subjects.len() - 1),
-            _ => format!("{text} for {}", listed(&subjects, "and")),
+        let mut parts = Vec::from_iter(self.without(code));
+        for groups in self
+            .targets()
+            .chunk_by(|a, b| a.target.kind == b.target.kind)
+        {
+            for Group { target, settings } in groups.iter().take(GROUPS_MAX) {
+                let separator = if *target == Target::default() {
+                    "`, `"
+                } else {
+                    " "
+                };
+                parts.push(code(&settings.join(separator)) + &target.phrase());
+            }
+            let others: usize = groups
+                .iter()
+                .skip(GROUPS_MAX)
+                .map(|it| it.target.names.len())
+                .sum();
+            parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
+        parts.join(", ")
+    }
+
+    fn without(&self, quote: fn(&str) -> String) -> Option<String> {
+        let name = self.omitted.first()?.name(quote);
+        Some(match self.omitted.len() - 1 {
+            0 => format!("without {name}"),
+            others => format!("without {name} and {others} more"),
+        })
     }
 
     /// A key with a value for each subject shows the first.
     fn describe(&self, quote: fn(&str) -> String) -> String {
         let mut first: Vec<&Shown> = Vec::new();
+        let mut more = "";
         for shown in &self.shown {
-            if first.iter().all(|it| it.key != shown.key) {
-                first.push(shown);
+            match first.iter().find(|it| it.key == shown.key) {
+                None => first.push(shown),
+                Some(it) if it.text != shown.text => more = " and the like",
+                Some(_) => {}
             }
         }
-        let texts: Vec<_> = first.iter().map(|it| it.text.as_str()).collect();
-        let mut parts = Vec::new();
-        if let [fault, others @ ..] = &self.omitted[..] {
-            let more = if others.is_empty() {
-                String::new()
-            } else {
-                format!(" and {} more", others.len())
-            };
-            parts.push(format!("without {}{more}", fault.name(quote)));
-        }
-        if !texts.is_empty() {
-            let more = if first.len() < self.shown.len() {
-                " and the like"
-            } else {
-                ""
-            };
-            parts.push(quote(&texts.join(" ")) + more);
-        }
+        let (commands, settings): (Vec<_>, Vec<_>) = first
+            .into_iter()
+            .partition(|it| it.target == Target::default());
+        let joined =
+            |all: &Vec<&Shown>| all.iter().map(|it| &*it.text).collect::<Vec<_>>().join(" ");
+        let texts: Vec<_> = [settings, commands]
+            .iter()
+            .filter(|it| !it.is_empty())
+            .map(joined)
+            .collect();
+        let mut parts = Vec::from_iter(self.without(quote));
+        parts.extend((!texts.is_empty()).then(|| quote(&texts.join(", ")) + more));
         parts.join(", with ")
     }
 
@@ -182,18 +225,22 @@ impl Fix {
         fix.changes
             .retain(|(path, _)| next.changes.iter().all(|(other, _)| other != path));
         fix.changes.extend_from_slice(&next.changes);
-        fix.shown
-            .retain(|old| next.shown.iter().all(|it| it.key != old.key));
+        fix.shown.retain(|old| {
+            next.shown
+                .iter()
+                .all(|it| it.key != old.key || it.target != old.target)
+        });
         fix.shown.extend_from_slice(&next.shown);
 
         for &remedy in &next.remedies {
             push_new(&mut fix.remedies, remedy);
         }
-        for subject in &next.subjects {
-            push_new(&mut fix.subjects, subject.clone());
-        }
         Some(fix)
     }
+}
+
+fn code(text: &str) -> String {
+    format!("`{text}`")
 }
 
 impl Session {
@@ -223,6 +270,11 @@ impl Session {
         for fix in proposals {
             push_new(&mut remedies, fix.remedies[0]);
         }
+        // Only a replay shows whether a cause passes while records wait.
+        remedies.stable_sort_by_key(|it| {
+            it.approach() == Approach::Wait || it.approach() >= Approach::LessTraffic
+        });
+        remedies.retain(|it| it.approach() != Approach::Weaken);
         remedies.truncate(2);
         match finding.symptom {
             Symptom::Warning(kind) if remedies.is_empty() => {
@@ -243,7 +295,7 @@ impl Session {
         Some(self.advice(finding, finding.part_of(warning.subject)?))
     }
 
-    /// The fixes for a finding, the most promising first. `causes` are the faults behind it.
+    /// The fixes for a finding, by [`Approach`]. `causes` are the faults behind it.
     pub(super) fn proposals(&self, finding: &Finding, causes: &[&Fault]) -> Vec<Fix> {
         let mut part = finding.main().clone();
         addressed(finding).for_each(|it| part.absorb(it));
@@ -253,30 +305,22 @@ impl Session {
         mechanisms.truncate(if is_direct { 1 } else { usize::MAX });
         let mut fixes = Vec::new();
         for &mechanism in mechanisms.iter().rev() {
-            let draft = Draft::new(self, &part, causes, mechanism);
-            let remedies = mechanism.remedies().iter().filter(|&&it| {
-                // A symptom's general remedies give way to those of its cause.
-                let is_general = matches!(
-                    mechanism,
-                    Mechanism::Condition(
-                        WarningKind::LagGrows
-                            | WarningKind::NoProgress
-                            | WarningKind::LostAtExit
-                            | WarningKind::ReadersWaitForTransaction,
-                        _
-                    )
-                ) && mechanisms.last() != Some(&mechanism)
-                    && it != Remedy::ShorterTransactions;
-                let only_waits = matches!(
-                    it,
-                    Remedy::LargerBuffer | Remedy::OutlastOutage | Remedy::LongerBlock
-                );
-                // The load is the last link of many chains. It matters only where records wait.
-                let is_incidental =
-                    matches!(mechanism, Mechanism::Overload(_)) && class > Class::Risk;
-                !(is_general || is_incidental || (only_waits && class == Class::Delay))
-            });
-            fixes.extend(remedies.filter_map(|&it| draft.clone().complete(it)));
+            // The load is the last link of many chains. It matters only where records wait.
+            let is_incidental = matches!(mechanism, Mechanism::Overload(_)) && class > Class::Risk;
+            if is_incidental || (mechanism.is_general() && mechanisms.last() != Some(&mechanism)) {
+                continue;
+            }
+            let draft = Draft::new(self, &part, class, causes, mechanism);
+            fixes.extend(
+                mechanism
+                    .remedies()
+                    .iter()
+                    .filter_map(|&it| draft.clone().complete(it)),
+            );
+        }
+        // Waiting shortens no delay, and no delay is worth a guarantee.
+        if class == Class::Delay {
+            fixes.retain(|it| !matches!(it.approach(), Approach::Wait | Approach::Weaken));
         }
         let repairs = operations::repairs(self, causes);
 
@@ -289,9 +333,7 @@ impl Session {
         } else {
             fixes.splice(..0, repairs);
         }
-        // The right partitioner also copes with the next slow broker.
-        fixes
-            .stable_sort_by_key(|it| (it.approach(), it.remedies != [Remedy::AdaptivePartitioner]));
+        fixes.stable_sort_by_key(Fix::approach);
         let mut distinct = Vec::new();
         for fix in fixes {
             push_new(&mut distinct, fix);
@@ -387,7 +429,10 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::ResetEarliest => consumers::reset_earliest,
         Remedy::LongerRetention => consumers::longer_retention,
         Remedy::FetchBuffers => consumers::fetch_buffers,
-        Remedy::AcksAll | Remedy::Idempotence => durability::idempotence,
+        Remedy::AcksAll => durability::acks_all,
+        Remedy::Idempotence => durability::idempotence,
+        Remedy::UpgradeClient => durability::upgrade_client,
+        Remedy::LargerRequests => throughput::larger_requests,
         Remedy::SeparateProducers => |it| {
             if it.topics.len() > 1 {
                 it.advise();

@@ -1,6 +1,7 @@
 //! Tests the diagnosis in a headless report: each kind of harm to records is traced to its fault or
 //! setting.
 
+mod advice;
 mod answers;
 mod decoys;
 mod generated;

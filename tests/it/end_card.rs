@@ -234,7 +234,7 @@ fn enter_tries_a_fix_that_adds_consumers_or_leaves_out_a_fault() {
         ),
         (
             "timeline = [{ at = '5s', do = 'link cut p 1 --for 9s' }]",
-            "Try without link cut",
+            "Replay without link cut",
             "p99",
         ),
     ] {

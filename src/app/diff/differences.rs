@@ -5,6 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::session::assumptions::Assumptions;
 use crate::session::pair::Parting;
 
 use super::Side;
@@ -60,9 +61,17 @@ impl Comparison {
     }
 
     /// [`Comparison::json`] with the changes from A to B, and the caveats of each.
-    pub(super) fn json_with(&self, changes: &[Change], caveats: &[Vec<Caveat>; 2]) -> String {
+    pub(super) fn json_with(
+        &self,
+        changes: &[Change],
+        caveats: &[Vec<Caveat>; 2],
+        assumptions: &Assumptions,
+    ) -> String {
         let mut value = self.value();
         value["changes"] = json!(changes);
+        for (name, field) in assumptions.fields() {
+            value[name] = field;
+        }
         for (side, caveats) in ["a", "b"]
             .into_iter()
             .zip(caveats)

@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::compact::Sort;
 use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::session::assumptions::Assumptions;
 use crate::text::number::signed_count;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap::labelled;
@@ -38,11 +39,13 @@ pub(super) fn render(
     comparison: &Comparison,
     changes: &[Change],
     caveats: &[Vec<Caveat>; 2],
+    assumptions: &Assumptions,
 ) -> String {
     let mut text = String::new();
     for (letter, side) in [("A", &comparison.a), ("B", &comparison.b)] {
         head(&mut text, letter, side);
     }
+    text += &assumptions.text();
     if !changes.is_empty() {
         text.push_str("\nChanges from A to B\n");
     }

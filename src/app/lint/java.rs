@@ -3,6 +3,7 @@
 
 use super::retries::Retries;
 use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
+use crate::explain::client::Configured;
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
@@ -19,6 +20,7 @@ const COUNTED: &str = "Every retriable error counts, such as NOT_LEADER_OR_FOLLO
 pub(super) fn meanings(
     settings: &JavaProducerSettings,
     python: Option<PythonClient>,
+    client: Configured<'_>,
     options: &LintOptions,
 ) -> Vec<Meaning> {
     let (expiry_key, expiry) = match python {
@@ -37,7 +39,7 @@ pub(super) fn meanings(
     // With acks=0, the client sees neither a response nor an error. aiokafka has no `retries`.
     let has_retries = settings.acks != Acks::None && python != Some(PythonClient::Aiokafka);
     let retries = has_retries.then_some(&retries);
-    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED)));
+    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED, client)));
     meanings.push(promise(settings));
     if python.is_some() {
         meanings.push(batches(settings, options));

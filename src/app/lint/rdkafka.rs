@@ -3,6 +3,7 @@
 
 use super::retries::Retries;
 use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
+use crate::explain::client::Configured;
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
 
@@ -10,7 +11,11 @@ use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, Req
 const COUNTED: &str = "Timeouts, lost connections and NOT_ENOUGH_REPLICAS with acks=all count; \
     NOT_LEADER_OR_FOLLOWER in a leader change does not, and is retried beyond the limit.";
 
-pub(super) fn meanings(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Vec<Meaning> {
+pub(super) fn meanings(
+    settings: &RdkafkaProducerSettings,
+    client: Configured<'_>,
+    options: &LintOptions,
+) -> Vec<Meaning> {
     let range = (settings.retry_backoff_ms, settings.retry_backoff_max_ms);
     let jitter = [100 - JITTER_PERCENT, 100 + JITTER_PERCENT];
     let backoff = |nth| jitter.map(|percent| rdkafka_backoff_us(range, nth + 1, percent) / 1_000);
@@ -23,7 +28,7 @@ pub(super) fn meanings(settings: &RdkafkaProducerSettings, options: &LintOptions
     };
     // With acks=0, the client sees neither a response nor an error.
     let retries = (settings.acks != RequiredAcks::Valid(Acks::None)).then_some(&retries);
-    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED)));
+    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED, client)));
     meanings.extend([
         promise(settings),
         queue(settings, options),

@@ -1,6 +1,7 @@
 //! What `retries` and the backoff mean in time and attempts, for either client library.
 
 use super::{Meaning, meaning, span};
+use crate::explain::client::Configured;
 use crate::remedy::Remedy;
 
 /// After this many retries, every backoff has reached its maximum.
@@ -36,7 +37,7 @@ impl Retries<'_> {
 
     /// The finding that `retries` runs out before the timeout, if it does. `counted` says which
     /// errors use a retry.
-    pub(super) fn finding(&self, counted: &str) -> Option<Meaning> {
+    pub(super) fn finding(&self, counted: &str, client: Configured<'_>) -> Option<Meaning> {
         let [least, most] = self.waits(self.limit);
         if most >= self.expiry || self.limit >= i32::MAX as u32 {
             return None;
@@ -52,12 +53,20 @@ impl Retries<'_> {
                 format!("after {} to {}", span(least), span(most)),
             ),
         };
+        let set = client.fit(&Remedy::Retry.settings()).unwrap_or_default();
+        let set: Vec<_> = set
+            .iter()
+            .filter_map(|it| client.library.spell(it))
+            .collect();
+        let values = match set[..] {
+            [] => "Raise retries".to_owned(),
+            _ => format!("Set {}", set.join(" ")),
+        };
         let advice = match self.expiry_key {
             Some(key) => format!(
-                ", although {key} is {}. {counted} {} Set {}",
+                ", although {key} is {}. {counted} {} {values}",
                 span(self.expiry),
                 Remedy::Retry.plain_advice(),
-                Remedy::Retry.settings().join(" "),
             ),
             None => format!(". {counted} To outlast a broker failure, raise retries"),
         };

@@ -86,6 +86,7 @@ impl Wanted {
 }
 
 /// The first fix that helped in a replay, or else one that the replay budget left untested.
+/// Without either, it is the run without its fault.
 pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
     let fixes = dry
         .assessment()
@@ -93,14 +94,20 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
         .iter()
         .filter(|it| it.fix.suggestion.is_none() && it.fix.can_be_replayed());
     let first = |verdict| fixes.clone().find(|it| it.verdict == verdict);
-    let proposal = first(Verdict::Helps)
-        .or_else(|| first(Verdict::Untested))
-        .ok_or_else(|| {
-            error(
+    let Some(proposal) = first(Verdict::Helps).or_else(|| first(Verdict::Untested)) else {
+        return match dry.assessment().counterfactual.clone() {
+            Some(it) => Change::of(
+                it,
+                "No setting helps. The same run again",
+                None,
+                &dry.session,
+            ),
+            None => Err(error(
                 "no suggestion or tested fix improves this run",
                 &dry.session,
-            )
-        })?;
+            )),
+        };
+    };
     let fix = &proposal.fix;
     let heading = if proposal.verdict == Verdict::Helps {
         "The fix"
@@ -130,7 +137,7 @@ impl Change {
             format!("error: --fix: {}{hint}", escaped(&problem.message))
         })?;
         Ok(Self {
-            caption: format!("{title} ({}).", fix.label()),
+            caption: format!("{title} ({}).", fix.title()),
             end: changed.end(),
             choice: Choice {
                 title: title.to_owned(),

@@ -68,6 +68,17 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    /// Whether it varies the size of the cluster or of the load.
+    pub(super) fn is_sizing(&self) -> bool {
+        let varied = self.axes.iter().map(|it| &it.path);
+        varied
+            .chain(self.find.iter().map(|it| &it.path))
+            .any(|path| {
+                let key = path.rsplit('.').next();
+                matches!(key, Some("brokers" | "partitions" | "rate" | "count"))
+            })
+    }
+
     /// Parses the axes. A grid that is too large is refused before it is expanded.
     pub(super) fn new(spec: Spec) -> Result<Self, String> {
         if spec.vary.len() > AXES_MAX || spec.metrics.len() > METRICS_MAX || spec.seeds == 0 {

@@ -85,7 +85,8 @@ impl<'a> Report<'a> {
         } else {
             ""
         };
-        writeln!(out, "  {}{ranges}\n", self.size())?;
+        writeln!(out, "  {}{ranges}", self.size())?;
+        writeln!(out, "{}", self.results.assumptions().text())?;
         let mut headings: Vec<_> = plan.axes.iter().map(|it| plan.heading(&it.path)).collect();
         headings.push(match &plan.find {
             Some(find) => format!("holds for {}", plan.heading(&find.path)),
@@ -174,6 +175,9 @@ impl<'a> Report<'a> {
         ];
         writeln!(out, "{{")?;
         for (name, value) in fields {
+            writeln!(out, "  \"{name}\": {value},")?;
+        }
+        for (name, value) in self.results.assumptions().fields() {
             writeln!(out, "  \"{name}\": {value},")?;
         }
         write!(out, "  \"cells\": [")?;

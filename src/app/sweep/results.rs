@@ -8,6 +8,7 @@ use super::plan::{Plan, Point, Run};
 use crate::app::batch::shard::Shard;
 use crate::compact::{Sort, SortedMap};
 use crate::report::Measured;
+use crate::session::assumptions::Assumptions;
 use crate::text::strings::escaped;
 
 /// How a run ended, from the best to the worst.
@@ -29,6 +30,8 @@ pub(super) struct Verdict {
     pub(super) why: Vec<String>,
     /// The summaries of the run's caveats.
     pub(super) caveats: Vec<String>,
+    /// Only the first seed of a point has them.
+    pub(super) assumptions: Assumptions,
 }
 
 /// One line of the results file.
@@ -44,6 +47,8 @@ pub(super) struct Record {
     why: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     caveats: Vec<String>,
+    #[serde(default, skip_serializing_if = "Assumptions::is_empty")]
+    assumptions: Assumptions,
     /// As text, because `serde_json` may misread the last bit of a float.
     metrics: Vec<Option<Box<RawValue>>>,
 }
@@ -62,6 +67,11 @@ impl Record {
             outcome: verdict.outcome,
             why: verdict.why,
             caveats: verdict.caveats,
+            assumptions: if nth == 0 {
+                verdict.assumptions
+            } else {
+                Assumptions::default()
+            },
             metrics: metrics.iter().map(raw).collect(),
         }
     }
@@ -126,6 +136,7 @@ impl Results {
         let verdict = Verdict {
             outcome: record.outcome,
             why: record.why.into_iter().map(|it| escaped(&it)).collect(),
+            assumptions: record.assumptions,
             caveats: record.caveats.iter().map(|it| escaped(it)).collect(),
         };
         let number = *self.numbers.entry(verdict).or_insert_with_key(|verdict| {
@@ -149,6 +160,10 @@ impl Results {
         }
         self.runs += 1;
         Ok(())
+    }
+
+    pub(super) fn assumptions(&self) -> Assumptions {
+        Assumptions::union(self.verdicts.iter().map(|it| &it.assumptions))
     }
 
     pub(super) fn has(&self, (point, nth): Run) -> bool {
@@ -197,6 +212,7 @@ impl Results {
                 outcome,
                 why,
                 caveats,
+                ..
             } = verdict;
             for caveat in caveats {
                 if !summary.caveats.contains(caveat) {

@@ -17,6 +17,7 @@ use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
 use crate::scenario::{Loaded, Overrides, Problem, Problems};
+use crate::session::assumptions::Assumptions;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -247,6 +248,7 @@ impl Subject {
                 outcome: Outcome::Invalid,
                 why: vec![why],
                 caveats: Vec::new(),
+                assumptions: Assumptions::default(),
             };
             Some((verdict, metrics))
         };
@@ -285,11 +287,11 @@ impl Subject {
             // Adding zero turns -0 into 0.
             Measured::new(value).get().map_or(f64::NAN, |it| it + 0.0)
         });
-        Some((verdict(&session), metrics.collect()))
+        Some((verdict(&session, &self.plan), metrics.collect()))
     }
 }
 
-fn verdict(session: &Session) -> Verdict {
+fn verdict(session: &Session, plan: &Plan) -> Verdict {
     let judgements = session.insight().judgements();
     let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
     let deciding = judgements.iter().filter(|it| it.outcome == overall);
@@ -310,6 +312,7 @@ fn verdict(session: &Session) -> Verdict {
         outcome,
         why,
         caveats,
+        assumptions: Assumptions::of(session, plan.is_sizing()),
     }
 }
 

@@ -4,6 +4,7 @@
 use std::fmt;
 
 use crate::import::pattern;
+use crate::kafka::config::catalog::{Component, Pairs};
 use crate::kafka::version::KafkaVersion;
 
 use super::sections::Section;
@@ -79,6 +80,31 @@ impl PythonClient {
     /// Whether it has no delivery timeout, so that the request timeout expires its batches.
     pub(crate) fn expires_with_request(self) -> bool {
         self == Self::Aiokafka || self.is_before(2, 2, 0)
+    }
+
+    /// Whether it lacks one of the Java producer's settings for reliable delivery.
+    pub(crate) fn lacks(self, key: &str) -> bool {
+        match key {
+            "delivery.timeout.ms" => self.expires_with_request(),
+            "enable.idempotence" | "transactional.id" | "transaction.timeout.ms" => {
+                self.is_before(2, 2, 0)
+            }
+            _ => false,
+        }
+    }
+
+    /// Why its constructor fails with settings that the Java client accepts.
+    pub(crate) fn refusal(self, pairs: &Pairs) -> Option<String> {
+        let get = |key| Some(Component::Producer.given(pairs, key)?.1.as_str());
+        if let Some((key, _)) = pairs.iter().find(|(key, _)| self.lacks(key)) {
+            return Some(format!("{self} has no `{}`", key.replace('.', "_")));
+        }
+        let is_idempotent =
+            get("enable.idempotence") == Some("true") || get("transactional.id").is_some();
+        let has_several = get("max.in.flight.requests.per.connection").is_some_and(|it| it != "1");
+        (self.is_before(3, 0, 0) && is_idempotent && has_several).then(|| {
+            format!("with idempotence, {self} needs `max_in_flight_requests_per_connection=1`")
+        })
     }
 
     /// A note on the behaviour that the Java client's settings cannot reproduce.
@@ -159,6 +185,7 @@ impl PythonClient {
 impl Imported {
     /// Applies a Python client's defaults and default port, and notes what settings cannot express.
     pub(super) fn add_python_defaults(&mut self, client: PythonClient, selection: &Selection) {
+        self.refusal = client.refusal(&[self.pairs(), selection.overrides.clone()].concat());
         let defaults = client.defaults(|key| selection.get(key).or(self.get(key)));
         if !client.is_before(2, 1, 5) && self.get("buffer.memory").is_some() {
             self.remove("buffer.memory");

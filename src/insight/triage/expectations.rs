@@ -21,6 +21,8 @@ pub(super) struct Breaches {
     open: Vec<Breach>,
     /// The cause of the first limit on latency that a healthy client exceeds.
     pub(super) steady: Option<Part>,
+    /// The cause of the peak lag of the first group that has failed a limit.
+    pub(super) lag: Option<Part>,
 }
 
 impl Breaches {
@@ -33,6 +35,7 @@ impl Breaches {
                 }
                 _ => None,
             };
+            all.lag = all.lag.or_else(|| peak_lag(&breach, simulation, insight));
             match steady {
                 Some(part) => all.steady = all.steady.or(Some(part)),
                 None => all.open.push(breach),
@@ -99,6 +102,21 @@ fn counts(outcome: RecordOutcome, symptom: Symptom) -> bool {
         _ => &Vec::from_iter(outcome.terms().measure),
     };
     symptom.measure().is_some_and(|it| measures.contains(&it))
+}
+
+fn peak_lag(breach: &Breach, simulation: &Simulation, insight: &Insight) -> Option<Part> {
+    let config = simulation.config();
+    let subject = *breach.subjects.first()?;
+    let group = config
+        .group_indices()
+        .find(|&it| measures(subject, Subject::Group(it), config))?;
+    Some(Part {
+        victims: vec![Subject::Group(group)],
+        cause: insight.diagnoses().peak_lags.cause(group)?.clone(),
+        first: simulation.now(),
+        size: Size::FailsExpectation,
+        ..Part::default()
+    })
 }
 
 /// The waiting that makes up over half of a latency, although it makes no record late.

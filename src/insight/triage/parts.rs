@@ -37,7 +37,7 @@ impl Part {
         self.size == Size::Minor
     }
 
-    pub(super) fn fails_expectation(&self) -> bool {
+    pub(crate) fn fails_expectation(&self) -> bool {
         self.size == Size::FailsExpectation
     }
 
@@ -97,7 +97,11 @@ pub(super) fn of(
         Symptom::Expectations => vec![Part {
             amount: amounts.of(symptom),
             last: simulation.now(),
-            ..breaches.steady.clone().unwrap_or_default()
+            ..breaches
+                .steady
+                .clone()
+                .or_else(|| breaches.lag.clone())
+                .unwrap_or_default()
         }],
         Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
             let stalled = amounts.stalls.iter().filter(|it| it.of(symptom) > 0);
@@ -200,6 +204,12 @@ fn of_warnings(
                     let growth = growth_of(topic, simulation);
                     (!is_active || growth > 1.0)
                         && 1.0 + amount as f64 / 100.0 < SUSTAINED_FACTOR * growth
+                }
+                // Regular commits are the application's choice.
+                _ if kind == WarningKind::ReadersWaitForTransaction => {
+                    history.periods.len() > 1
+                        && cause.command().is_none()
+                        && cause.mechanisms().all(Mechanism::is_general)
                 }
                 _ => {
                     let is_long = simulation.now() <= SimTime::ZERO + history.held.times(2);

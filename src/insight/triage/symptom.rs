@@ -254,6 +254,25 @@ impl Amounts {
         }
     }
 
+    /// How far the longest wait of these producers exceeded its limit; zero unless the symptom is a
+    /// delay of records.
+    pub(crate) fn longest_delay(&self, symptom: Symptom, victims: &[ProducerIndex]) -> SimSpan {
+        let is_delay = symptom.class() == Class::Delay;
+        let own = self
+            .stalls
+            .iter()
+            .filter(|it| is_delay && victims.contains(&it.producer));
+        own.map(|it| it.excess(symptom)).max().unwrap_or_default()
+    }
+
+    pub(crate) fn stuck(&self, victims: &[ProducerIndex]) -> u64 {
+        let own = self
+            .stalls
+            .iter()
+            .filter(|it| victims.contains(&it.producer));
+        own.map(|it| it.stuck).sum()
+    }
+
     pub(crate) fn total(&self, measure: Measure) -> u64 {
         self.summary.value(measure).unwrap_or(0.0) as u64
     }

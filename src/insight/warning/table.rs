@@ -346,7 +346,7 @@ warnings! {
         check: BrokerFinding(finding::handlers_saturated),
         summary: "brokers have no idle request handler",
         trigger: "A request waits at least 20 ms for a request handler.",
-        remedies: [LargerBatches, MoreHandlers],
+        remedies: [LargerRequests, LargerBatches, MoreHandlers],
         cause: "requests arrive faster than the handlers complete them",
     }
     BrokerBandwidthBound {
@@ -400,7 +400,7 @@ warnings! {
         summary: "producers wait for linger.ms",
         trigger: "Threads wait for acknowledgements half of the time, and `linger.ms` is most of \
             that wait.",
-        remedies: [Asynchronous, NoLinger],
+        remedies: [NoLinger, Asynchronous],
     }
     StickySkew {
         check: Topic(skew::sticky_skew),

@@ -431,7 +431,8 @@ impl Context<'_> {
 
     pub(super) fn link_broken(self, one: Peer, two: Peer) -> (Link, Cause) {
         let state = link_state(self.simulation.link_state(one, two));
-        let text = action::link(state, one, two, self.config());
+        let text = action::link(state, one, two, self.config())
+            + &self.excess_load(one, two).unwrap_or_default();
         (Link::now(text), self.link_command(one, two))
     }
 }

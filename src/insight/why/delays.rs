@@ -155,7 +155,7 @@ impl Context<'_> {
             if self.delay(&self.simulation.producer(producer)).is_none()
                 && let Some(text) = own_waiting(producer, self.simulation)
             {
-                cause = cause.after(Mechanism::Reason, Link::now(text));
+                cause = cause.after(Mechanism::Synchronous, Link::now(text));
             }
         } else if self.id_shared_with(producer).is_some() {
             cause = self.follow(Cause::Effect(Effect::SharedId(producer)));
@@ -168,6 +168,9 @@ impl Context<'_> {
             || (cause.is_fault && cause.has_condition(WarningKind::DiskBound));
         if is_slow && let Some(link) = self.rigid_partitioner(producer) {
             cause = cause.after(Mechanism::Partitioner, link);
+        }
+        if is_slow && let Some(link) = self.capped_requests(producer) {
+            cause = cause.after(Mechanism::RoundTrips, link);
         }
         match longest_wait(&self.simulation.producer(producer)) {
             Some((BlockedOn::Memory { .. } | BlockedOn::Room, _)) => {

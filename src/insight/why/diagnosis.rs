@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::delays::{Delay, Delays};
 use super::evidence::{Evidence, Interruption};
 use super::harm::{Harm, Incident};
+use super::peak_lag::PeakLags;
 use super::{Cause, Chain, Context, Explanation, Link, Mechanism};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::insight::ledger::{DuplicateCause, Tally};
@@ -93,6 +94,7 @@ pub(crate) struct Diagnoses {
     warnings: Vec<Explanation>,
     /// By the index of a warning about a group's lag: its causes over time.
     lags: SortedMap<usize, Delays>,
+    pub(crate) peak_lags: PeakLags,
 }
 
 /// The diagnostic state of a producer that has had delays or errors.
@@ -285,6 +287,7 @@ impl Diagnoses {
         }
         self.explain_warnings(context);
         self.review_lag(context);
+        self.peak_lags.sample(context);
         self.review_delays(context);
     }
 

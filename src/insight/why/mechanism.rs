@@ -67,38 +67,48 @@ pub(crate) enum Mechanism {
 }
 
 impl Mechanism {
-    /// The most likely first.
+    /// Of those with one approach, the most likely comes first.
     pub(crate) fn remedies(self) -> &'static [Remedy] {
         match self {
             Self::Detail | Self::Reason | Self::Intended => &[],
             Self::Condition(kind, _) => kind.definition().remedies,
-            Self::Stopped => &[Remedy::RestoreProcess],
+            Self::Stopped => &[Remedy::ShorterTransactions, Remedy::RestoreProcess],
             Self::RetriesSpent => &[Remedy::Retry],
             Self::Unanswered => &[Remedy::ShorterRequests],
             Self::Failover => &[Remedy::ControlledShutdown, Remedy::FasterFailover],
             Self::NoQuorum => &[Remedy::DedicatedControllers],
             Self::SlowFollower => &[Remedy::FasterIsrShrink],
             Self::SlowBroker(_) => &[
-                Remedy::RepairBroker,
+                Remedy::AdaptivePartitioner,
+                Remedy::LargerRequests,
                 Remedy::LargerBatches,
                 Remedy::MoreHandlers,
+                Remedy::RepairBroker,
             ],
             Self::Overload(_) => &[Remedy::AddQuota, Remedy::Compress, Remedy::LowerRate],
-            Self::RoundTrips => &[Remedy::MoreInFlight, Remedy::LargerBatches],
+            Self::RoundTrips => &[
+                Remedy::LargerRequests,
+                Remedy::MoreInFlight,
+                Remedy::LargerBatches,
+            ],
             Self::LinkSaturated => &[Remedy::Compress, Remedy::MoreBandwidth],
             Self::Linger => &[
                 Remedy::Asynchronous,
                 Remedy::SmallerBatches,
                 Remedy::NoLinger,
             ],
-            Self::Synchronous => &[Remedy::Asynchronous, Remedy::LargerTransactions],
+            Self::Synchronous => &[
+                Remedy::NoLinger,
+                Remedy::Asynchronous,
+                Remedy::LargerTransactions,
+            ],
             Self::RecordTooLarge => &[Remedy::LargerRecords],
             Self::BatchTooLarge => &[Remedy::FitBatches],
             Self::MissingKey => &[Remedy::EntityKeys, Remedy::NoCompaction],
             Self::WeakAcks => &[Remedy::AcksAll, Remedy::TwoInSync],
             Self::UncleanElection => &[Remedy::CleanElections, Remedy::TwoInSync],
             Self::FewCopies => &[Remedy::TwoInSync, Remedy::Replicate],
-            Self::NoIdempotence => &[Remedy::Idempotence],
+            Self::NoIdempotence => &[Remedy::Idempotence, Remedy::UpgradeClient],
             Self::ProducerIdExpired => &[Remedy::KeepProducerIds],
             Self::Resend => &[Remedy::Retry, Remedy::OutlastOutage],
             Self::SharedId => &[Remedy::UniqueTransactionalId],
@@ -118,6 +128,18 @@ impl Mechanism {
             Self::Partitioner => &[Remedy::AdaptivePartitioner],
             Self::AbsentMember => &[Remedy::ShorterSession],
         }
+    }
+
+    /// Whether it has so many causes that its remedies apply only where none of them is known.
+    pub(crate) const fn is_general(self) -> bool {
+        use WarningKind::{LagGrows, LostAtExit, NoProgress, ReadersWaitForTransaction};
+        matches!(
+            self,
+            Self::Condition(
+                LagGrows | NoProgress | LostAtExit | ReadersWaitForTransaction,
+                _
+            )
+        )
     }
 
     /// What its remedies change, if that is not the victim.
@@ -198,7 +220,8 @@ impl Context<'_> {
             Effect::LinkBroken(one, other)
                 if self.simulation.link_state(one, other) == LinkState::Degraded =>
             {
-                Mechanism::RoundTrips
+                let excess = self.excess_load(one, other);
+                excess.map_or(Mechanism::RoundTrips, |_| Mechanism::LinkSaturated)
             }
             Effect::Load(it) if self.draining(it).is_none() => Mechanism::Detail,
             Effect::RoundTrips(..) => Mechanism::RoundTrips,

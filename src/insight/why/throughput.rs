@@ -2,7 +2,7 @@
 //! and the way in which the application uses the client.
 
 use super::history::Applied;
-use super::{Cause, Context, Effect, Link, Mechanism};
+use super::{Cause, Context, Effect, Link, Mechanism, RequestLimit};
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
@@ -10,7 +10,7 @@ use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, connection};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::kafka::metric_name::ProducerMetric;
-use crate::kafka::settings::PartitionerClass;
+use crate::kafka::settings::{CompressionType, PartitionerClass};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Reassign};
 use crate::sim::config::{AwaitAcks, ClientConfig, Peer, RATE_MAX};
@@ -155,23 +155,50 @@ impl<'a> Context<'a> {
         let quality = self
             .simulation
             .link_quality(Peer::Producer(producer), Peer::Broker(broker));
-        let size = client.batch_size();
-        let limit = match client.rdkafka() {
-            Some(rdkafka) if has_one_batch_in_flight(client) => format!(
-                "with idempotence, a partition gets about one batch of batch.num.messages={} and \
-                 batch.size={size}",
-                rdkafka.batch_messages_max
-            ),
-            _ => format!(
-                "a connection carries only {} with batch.size={size}",
-                count(client.max_in_flight().into(), "request")
-            ),
+        let size = RequestLimit::of(producer, self.simulation, self.insight);
+        let limit = if has_one_batch_in_flight(client) {
+            format!("with idempotence, a partition gets about one batch of {size}")
+        } else {
+            let requests = count(client.max_in_flight().into(), "request");
+            format!("a connection carries only {requests} with {size}")
         };
         let text = format!(
             "{limit} in each round trip of {} or more",
             number::span(quality.map_or(SimSpan::ZERO, |(round_trip, _)| round_trip))
         );
         (Link::now(text), Cause::Effect(Effect::Load(producer)))
+    }
+
+    /// The limit that keeps a backlog from going out in fewer requests, unless it is `batch.size`.
+    pub(super) fn capped_requests(self, producer: ProducerIndex) -> Option<Link> {
+        let limit = RequestLimit::of(producer, self.simulation, self.insight);
+        let is_backlogged = CROWDED <= self.simulation.producer(producer).fill().0;
+        (limit.raised.is_some() && is_backlogged)
+            .then(|| Link::now(format!("{limit} caps each request")))
+    }
+
+    /// A clause on a link's bandwidth, if a producer's even share for each leader exceeds it.
+    pub(super) fn excess_load(self, client: Peer, broker: Peer) -> Option<String> {
+        let Peer::Producer(producer) = client else {
+            return None;
+        };
+        let bandwidth = self.simulation.link_bandwidth(client, broker)?;
+        let topics = self.config().producers[producer.index()].topics();
+        let partitions: u32 = topics.map(|it| self.simulation.partitions_of(it)).sum();
+        let leaders = partitions.clamp(1, self.config().brokers.len() as u32);
+        let load =
+            self.offered_bytes(&self.simulation.producer(producer)) as u64 / u64::from(leaders);
+        let codec = self
+            .simulation
+            .client_settings(producer)
+            .codec()
+            .compression
+            .codec;
+        let is_known = codec == CompressionType::None && !self.simulation.is_unpaced(producer);
+        (is_known && bandwidth < load).then(|| {
+            let [load, bandwidth] = [load, bandwidth].map(number::bytes);
+            format!(": its load of about {load}/s exceeds the link's {bandwidth}/s")
+        })
     }
 
     /// A clause on the memory that lingering batches reserve; empty if that is little.

@@ -86,7 +86,7 @@ fn row(line: &'static str) -> Option<Row> {
 }
 
 /// Whether a running broker accepts a change of this key.
-pub(super) fn is_dynamic(name: &str) -> bool {
+pub(crate) fn is_dynamic(name: &str) -> bool {
     ROWS.iter()
         .any(|row| row.is_dynamic && row.key.name == name)
 }

@@ -105,3 +105,55 @@ pub(super) fn drops_security(value: &Value, before: &Value) -> bool {
         .into_iter()
         .any(|it| has(before, it) && !has(value, it))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(value: &str) -> Value {
+        Value::Text(value.into())
+    }
+
+    #[test]
+    fn a_setting_improves_only_towards_its_safer_value() {
+        let is_safer = |key: &str, before, after| {
+            improves(&Effect {
+                property: Property::Setting(Part::Cluster, key.into()),
+                before: text(before),
+                after: text(after),
+            })
+        };
+        for (key, weak, safe) in [
+            ("acks", "0", "1"),
+            ("acks", "1", "-1"),
+            ("retention.ms", "604800000", "-1"),
+            ("delivery.timeout.ms", "300000", "0"),
+            ("min.insync.replicas", "1", "2"),
+            ("enable.idempotence", "false", "TRUE"),
+            ("unclean.leader.election.enable", "true", "false"),
+            ("isolation.level", "read_uncommitted", "read_committed"),
+        ] {
+            assert!(
+                is_safer(key, weak, safe) && !is_safer(key, safe, weak),
+                "{key}"
+            );
+        }
+        assert!(!is_safer("acks", "-1", "all") && !is_safer("linger.ms", "0", "5"));
+    }
+
+    #[test]
+    fn a_protocol_must_keep_both_authentication_and_encryption() {
+        for (before, after, drops) in [
+            ("SASL_SSL", "SSL", true),
+            ("SSL", "SASL_PLAINTEXT", true),
+            ("SSL", "sasl_ssl", false),
+            ("PLAINTEXT", "SSL", false),
+        ] {
+            assert_eq!(
+                drops_security(&text(after), &text(before)),
+                drops,
+                "{before}, {after}"
+            );
+        }
+    }
+}

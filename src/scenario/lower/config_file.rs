@@ -65,6 +65,12 @@ pub(super) fn import(
             (!is_expected).then(|| about(&format!("read as {}{client}", imported.format)).routine())
         }
     };
+    // Not an error either, because released scenarios may have such a client.
+    if let Some(why) = &imported.refusal {
+        world
+            .findings
+            .note(about(&format!("the real client DOES NOT START: {why}")));
+    }
     for note in summary.into_iter().chain(imported.notes.iter().map(about)) {
         world.findings.note(note);
     }
@@ -256,6 +262,9 @@ pub(crate) fn open_producer_file(
             let imported = read(&mut sources, source, selection, &mut settings)?;
             let about = |text: &String| Problem::new(format!("{}: {text}", path.display()));
             imported.mismatch.as_ref().map(about).map_or(Ok(()), Err)?;
+            if let Some(why) = &imported.refusal {
+                return Err(about(why).hint("for another release, give --version"));
+            }
             let (warnings, others) = imported.notes.split_at(imported.warnings);
             for note in warnings {
                 findings.note(about(note));

@@ -3,7 +3,7 @@
 use super::draft::{Draft, MIB, ample};
 use super::durability::{assign, extended, replicas};
 use super::operations;
-use crate::command::units::show_byte_rate;
+use crate::command::units::{byte_rate, show_byte_rate};
 use crate::insight::warning::Subject;
 use crate::remedy::Remedy;
 use crate::sim::config::environment::{BrokerHost, Capacity, ClientIndex};
@@ -28,12 +28,26 @@ fn disk_load(draft: &Draft<'_>) -> f64 {
 }
 
 /// A rate for `need`, which is at least twice a limit that seemed enough.
-pub(super) fn raised(limit: u64, need: f64) -> String {
-    show_byte_rate(if limit < need as u64 {
+pub(super) fn raised(limit: u64, need: f64) -> u64 {
+    if limit < need as u64 {
         ample(need)
     } else {
         2 * limit
-    })
+    }
+}
+
+/// Raises a limit of the brokers' hosts, where it is lower.
+fn raise(
+    draft: &mut Draft<'_>,
+    key: &str,
+    value: u64,
+    text: &str,
+    of: fn(BrokerHost) -> Option<u64>,
+) {
+    let environment = &draft.run.spec.scenario.setup.environment;
+    draft.hosts(key, text, |broker| {
+        of(environment.broker(broker)).is_some_and(|it| it < value)
+    });
 }
 
 pub(super) fn replica_buffers(draft: &mut Draft<'_>) {
@@ -120,13 +134,8 @@ pub(super) fn faster_disks(draft: &mut Draft<'_>) {
     else {
         return;
     };
-    let rate = raised(limit, disk_load(draft));
-    let table = format!("broker.{}", draft.config.brokers[broker.index()].id);
-    let is_own = draft
-        .document()
-        .tables_having("broker", "append-rate")
-        .contains(&table);
-    draft.set(if is_own { &table } else { "cluster" }, "append-rate", rate);
+    let rate = show_byte_rate(raised(limit, disk_load(draft)));
+    draft.hosts("append-rate", &rate, |it| it == broker);
 }
 
 pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
@@ -139,7 +148,10 @@ pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
     match draft.mechanism.subject() {
         Some(Subject::Broker(broker)) => {
             if let Some(limit) = environment.broker(broker).bandwidth {
-                draft.hosts("host-bandwidth", raised(limit, disk_load(draft)));
+                let rate = raised(limit, disk_load(draft));
+                raise(draft, "host-bandwidth", rate, &show_byte_rate(rate), |it| {
+                    it.bandwidth
+                });
             }
         }
         Some(_) => {
@@ -151,16 +163,25 @@ pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
                     draft.set(
                         &format!("producer.{}", service.name),
                         "host-bandwidth",
-                        raised(limit, busiest),
+                        show_byte_rate(raised(limit, busiest)),
                     );
                 }
             }
         }
         None => {
             let rate = show_byte_rate(ample(busiest));
-            for table in draft.document().tables_having("link", "bandwidth") {
-                draft.set(&table, "bandwidth", &rate);
+            for number in 1..=draft.document().count("link") {
+                let old = draft
+                    .document()
+                    .text("link", &number.to_string(), "bandwidth");
+                if old
+                    .and_then(|it| byte_rate(&it).ok())
+                    .is_some_and(|it| it < ample(busiest))
+                {
+                    draft.set(&format!("link.{number}"), "bandwidth", &rate);
+                }
             }
+            draft.advise();
             if draft
                 .config
                 .link
@@ -235,15 +256,25 @@ pub(super) fn larger_disk(draft: &mut Draft<'_>) {
     }) = smallest(draft, |it| it.disk)
     {
         let need = used as f64 + disk_load(draft) * draft.run.end().as_seconds();
-        draft.hosts(
+        let megabytes = ample(need.max(size as f64) / 1e6);
+        raise(
+            draft,
             "disk-size",
-            format!("{}MB", ample(need.max(size as f64) / 1e6)),
+            megabytes * 1_000_000,
+            &format!("{megabytes}MB"),
+            |it| it.disk.size,
         );
     }
 }
 
 pub(super) fn larger_heap(draft: &mut Draft<'_>) {
     if let Some(size) = smallest(draft, |it| it.heap).and_then(|it| it.size) {
-        draft.hosts("heap-size", format!("{}MiB", 2 * size.div_ceil(MIB)));
+        raise(
+            draft,
+            "heap-size",
+            2 * size,
+            &format!("{}MiB", 2 * size.div_ceil(MIB)),
+            |it| it.heap.size,
+        );
     }
 }

@@ -202,7 +202,9 @@ pub(super) fn longer_retention(draft: &mut Draft<'_>) {
         {
             let written =
                 draft.inflow(topic).bytes * draft.run.end().as_seconds() / it.replicas.len() as f64;
-            draft.topic(topic, "config.retention.bytes", ample(written));
+            if it.settings.retention_bytes < Some(ample(written)) {
+                draft.topic(topic, "config.retention.bytes", ample(written));
+            }
         }
     }
 }

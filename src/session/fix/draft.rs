@@ -3,9 +3,11 @@
 use std::cmp::Reverse;
 use std::fmt::Display;
 
+use super::target::{Kind, Target};
 use super::{Fix, Shown, fit_of};
 use crate::compact::{Sort, push_new};
-use crate::insight::triage::Part;
+use crate::explain::client::{Configured, Library};
+use crate::insight::triage::{Class, Part};
 use crate::insight::warning::Subject;
 use crate::insight::why::{Demand, Mechanism};
 use crate::remedy::Remedy;
@@ -18,7 +20,7 @@ use crate::sim::config::{
     ClientConfig, Config, ConsumerConfig, ExistingTopic, LoadConfig, Peer, ProducerConfig,
 };
 use crate::sim::fact::symptom::SymptomKind;
-use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
 /// The maximum number of services, and of topics, that one fix changes.
 const SUBJECTS_MAX: usize = 16;
@@ -46,6 +48,7 @@ pub(super) struct Service<'a> {
     pub(super) first: ProducerIndex,
     pub(super) instances: usize,
     pub(super) config: &'a ProducerConfig,
+    pub(super) client: Configured<'a>,
     /// That of one instance.
     pub(super) demand: Demand,
 }
@@ -56,6 +59,8 @@ pub(super) struct Draft<'a> {
     /// As of the start of the run.
     pub(super) config: &'a Config,
     pub(super) part: &'a Part,
+    /// That of the symptom.
+    pub(super) class: Class,
     pub(super) causes: &'a [&'a Fault],
     /// The mechanism that calls for the remedy.
     pub(super) mechanism: Mechanism,
@@ -71,6 +76,7 @@ impl<'a> Draft<'a> {
     pub(super) fn new(
         run: &'a Session,
         part: &'a Part,
+        class: Class,
         causes: &'a [&'a Fault],
         mechanism: Mechanism,
     ) -> Self {
@@ -118,6 +124,7 @@ impl<'a> Draft<'a> {
             run,
             config,
             part,
+            class,
             causes,
             mechanism,
             services,
@@ -144,7 +151,19 @@ impl<'a> Draft<'a> {
             return self.is_advice.then_some(self.fix);
         }
         self.add_prerequisites(remedy);
-        (!self.is_overridden()).then_some(self.fix)
+        (self.is_accepted() && !self.is_overridden()).then_some(self.fix)
+    }
+
+    /// Whether each producer starts with its changes and its other settings.
+    fn is_accepted(&self) -> bool {
+        self.services.iter().all(|service| {
+            let table = format!("producer.{}.config.", service.name);
+            let own = self.fix.changes.iter().filter_map(|(path, value)| {
+                Some((path.strip_prefix(&table)?.to_owned(), value.clone()))
+            });
+            let changes: Vec<_> = own.collect();
+            changes.is_empty() || service.client.accepts(&changes)
+        })
     }
 
     fn add_prerequisites(&mut self, remedy: Remedy) {
@@ -221,10 +240,17 @@ impl<'a> Draft<'a> {
         push_new(&mut self.fix.changes, (path, value.to_string()));
     }
 
+    /// Names the last change in the fix's label.
     pub(super) fn show(&mut self, key: &str, text: String) {
+        let path = self.fix.changes.last().map_or("", |(path, _)| path);
+        self.show_on(Target::of(path, self.document()), key, text);
+    }
+
+    pub(super) fn show_on(&mut self, target: Target, key: &str, text: String) {
         push_new(
             &mut self.fix.shown,
             Shown {
+                target,
                 key: key.to_owned(),
                 text,
             },
@@ -233,9 +259,14 @@ impl<'a> Draft<'a> {
 
     /// Sets `key` in the table at `table`.
     pub(super) fn set(&mut self, table: &str, key: &str, value: impl Display) {
-        self.put(format!("{table}.{key}"), &value);
+        let path = format!("{table}.{key}");
         let key = key.trim_start_matches("config.");
-        self.show(key, format!("{key}={value}"));
+        self.show_on(
+            Target::of(&path, self.document()),
+            key,
+            format!("{key}={value}"),
+        );
+        self.put(path, value);
     }
 
     /// Adds a table to a numbered list, such as `quota`.
@@ -249,13 +280,6 @@ impl<'a> Draft<'a> {
         self.put(format!("{kind}.{number}"), table);
     }
 
-    /// Names a changed subject, if the scenario has several of its kind.
-    pub(super) fn name(&mut self, kind: &str, name: &str) {
-        if self.document().count(kind) > 1 {
-            push_new(&mut self.fix.subjects, name.to_owned());
-        }
-    }
-
     pub(super) fn clients(&mut self, change: impl Fn(&ClientConfig) -> Setting) {
         self.each_service(|it| change(&it.config.client));
     }
@@ -263,31 +287,28 @@ impl<'a> Draft<'a> {
     /// Changes a client setting, under the name that each service's library has for it.
     pub(super) fn each_service(&mut self, change: impl Fn(&Service<'_>) -> Setting) {
         for service in self.services.clone() {
-            let Some((mut key, value)) = change(&service) else {
-                continue;
-            };
-            let python = self.run.spec.scenario.python_clients.get(service.name);
-            if key == "delivery.timeout.ms" && python.is_some_and(|it| it.expires_with_request()) {
-                key = "request.timeout.ms";
-            }
-            // Under another alias, the old value would stay beside the new one.
-            let given = service
-                .config
-                .client
-                .component()
-                .given(&service.config.given, key);
-            let key = given.map_or(key, |(alias, _)| alias);
-            let text = format!("{key}={value}");
-            let text = match python {
-                Some(it) => crate::explain::spell_setting(it.id(), &text),
-                None => Some(text),
-            };
-            if let Some(text) = text {
-                self.put(format!("producer.{}.config.{key}", service.name), value);
-                self.show(key, text);
-                self.name("producer", service.name);
+            if let Some((key, value)) = change(&service) {
+                self.client(service, key, &value);
             }
         }
+    }
+
+    /// Does nothing if the library lacks the setting.
+    pub(super) fn client(&mut self, service: Service<'_>, key: &str, value: &str) -> Option<()> {
+        let Configured { library, given } = service.client;
+        let (key, text) = if let Library::Python(_) = library {
+            let key = library.key(key)?;
+            let text = library.spell(&format!("{key}={}", value.trim_matches('"')))?;
+            (key, text)
+        } else {
+            // Under another alias, the old value would stay beside the new one.
+            let alias = service.config.client.component().given(given, key);
+            let key = alias.map_or(key, |(alias, _)| alias);
+            (key.to_owned(), format!("{key}={value}"))
+        };
+        self.put(format!("producer.{}.config.{key}", service.name), value);
+        self.show_on(Target::named(Kind::Producer, service.name), &key, text);
+        Some(())
     }
 
     pub(super) fn loads(&mut self, change: impl Fn(&ClientConfig, &LoadConfig) -> Setting) {
@@ -301,7 +322,6 @@ impl<'a> Draft<'a> {
                         key,
                         value,
                     );
-                    self.name("producer", service.name);
                 }
             }
         }
@@ -318,7 +338,6 @@ impl<'a> Draft<'a> {
     pub(super) fn topic(&mut self, topic: TopicIndex, key: &str, value: impl Display) {
         let name = &self.config.topics[topic.index()].name;
         self.set(&format!("topic.{name}"), key, value);
-        self.name("topic", name);
     }
 
     /// Changes every table of the groups' members, `source` loads included.
@@ -345,9 +364,14 @@ impl<'a> Draft<'a> {
                     .map(|it| format!("producer.{}.load.1.source", it.name)),
             );
             for table in tables {
-                self.set(&table, key, &value);
+                self.put(format!("{table}.{key}"), &value);
             }
-            self.name("consumer", name);
+            let (kind, key) = match key.strip_prefix("config.") {
+                Some(key) => (Kind::Consumer, key),
+                None if key == "isolation" => (Kind::Consumer, "isolation.level"),
+                None => (Kind::Application, key),
+            };
+            self.show_on(Target::named(kind, name), key, format!("{key}={value}"));
         }
     }
 
@@ -355,11 +379,25 @@ impl<'a> Draft<'a> {
         self.set("cluster", &format!("config.{key}"), value);
     }
 
-    /// Sets a property of the brokers' hosts, wherever the scenario has it.
-    pub(super) fn hosts(&mut self, key: &str, value: impl Display) {
-        self.set("cluster", key, &value);
-        for table in self.document().tables_having("broker", key) {
-            self.set(&table, key, &value);
+    /// Sets a property of the hosts that fall short, wherever the scenario has it.
+    pub(super) fn hosts(
+        &mut self,
+        key: &str,
+        value: &str,
+        falls_short: impl Fn(BrokerIndex) -> bool,
+    ) {
+        let own = self.document().tables_having("broker", key);
+        for broker in self.config.broker_indices().filter(|&it| falls_short(it)) {
+            let table = format!("broker.{}", self.config.brokers[broker.index()].id);
+            self.set(
+                if own.contains(&table) {
+                    &table
+                } else {
+                    "cluster"
+                },
+                key,
+                value,
+            );
         }
     }
 }
@@ -386,11 +424,22 @@ pub(super) fn services_of(
     for service in producers.filter_map(|it| setup.focus.service_of(original(it))) {
         let first = service.first();
         if services.iter().all(|it| it.first != first) {
+            let config = &setup.config.producers[first.index()];
+            let python = run
+                .spec
+                .scenario
+                .python_clients
+                .get(service.name.as_str())
+                .copied();
             services.push(Service {
                 name: &service.name,
                 first,
                 instances: service.producers.len(),
-                config: &setup.config.producers[first.index()],
+                config,
+                client: Configured {
+                    library: Library::of(&config.client, python),
+                    given: &config.given,
+                },
                 demand: run.insight.demand(&run.simulation, first, None),
             });
         }

@@ -1,12 +1,11 @@
 //! Fits the remedies for lost, duplicated and reordered records, and for missing replicas.
 
-use super::draft::{Draft, setting};
+use super::draft::{Draft, Service, setting};
 use crate::compact::SortedSet;
 use crate::kafka::settings::Acks;
 use crate::sim::config::{AtEnd, Config, ExistingTopic};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
-pub(super) const IN_FLIGHT: &str = "max.in.flight.requests.per.connection";
 const MIN_ISR: &str = "config.min.insync.replicas";
 /// The default of `retries` in both clients.
 const RETRIES: u32 = i32::MAX.cast_unsigned();
@@ -17,22 +16,33 @@ pub(super) fn replicas(topic: &ExistingTopic) -> u32 {
     topic.replicas.first().map_or(0, Vec::len) as u32
 }
 
+pub(super) fn acks_all(draft: &mut Draft<'_>) {
+    draft.clients(|client| setting(client.acks() != Some(Acks::All), "acks", "all"));
+}
+
+pub(super) fn has_idempotence(service: &Service<'_>) -> bool {
+    service.client.library.key("enable.idempotence").is_some()
+}
+
 /// Enables idempotence, with the settings that it requires.
 pub(super) fn idempotence(draft: &mut Draft<'_>) {
     let all = draft.services.clone();
     draft
         .services
-        .retain(|it| !it.config.client.is_idempotent());
-    draft.clients(|client| setting(client.acks() != Some(Acks::All), "acks", "all"));
-    draft.clients(|_| setting(true, "enable.idempotence", true));
-    draft.clients(|client| setting(client.retries() == 0, "retries", RETRIES));
-    // librdkafka lowers the limit by itself, unless it is given.
-    draft.each_service(|it| {
-        let client = &it.config.client;
-        client.component().given(&it.config.given, IN_FLIGHT)?;
-        setting(client.max_in_flight() > 5, IN_FLIGHT, 5)
-    });
-    draft.services = all;
+        .retain(|it| !it.config.client.is_idempotent() && has_idempotence(it));
+    acks_all(draft);
+    for service in std::mem::replace(&mut draft.services, all) {
+        draft.client(service, "enable.idempotence", "true");
+        for needed in service.client.for_idempotence() {
+            draft.client(service, needed.name, needed.value);
+        }
+    }
+}
+
+pub(super) fn upgrade_client(draft: &mut Draft<'_>) {
+    if !draft.services.iter().all(has_idempotence) {
+        draft.advise();
+    }
 }
 
 pub(super) fn retry(draft: &mut Draft<'_>) {

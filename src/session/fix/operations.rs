@@ -145,8 +145,17 @@ pub(super) fn stagger_restarts(draft: &mut Draft<'_>) {
     };
     let down = |fault: &Fault| fault.duration().unwrap_or_default();
     let busy = faults.iter().fold(first.at, |end, it| end + down(it)) - down(last);
-    let spare =
-        (draft.run.end() - CATCH_UP).since(busy).as_millis() / 1_000 / (faults.len() as u64 - 1);
+    let spare = (draft.run.end() - CATCH_UP.max(down(last) + SimSpan::from_seconds(1)))
+        .since(busy)
+        .as_millis()
+        / 1_000
+        / (faults.len() as u64 - 1);
+    if faults
+        .windows(2)
+        .any(|it| it[1].at < it[0].at + down(&it[0]))
+    {
+        draft.advise();
+    }
     let mut earliest = first.at;
     for fault in faults.iter().filter(|_| spare > 0) {
         let delay = earliest.since(fault.at);
@@ -270,7 +279,9 @@ pub(super) fn repair_broker(draft: &mut Draft<'_>) {
         && let Some(fastest) = brokers.iter().map(|it| it.request_time).min()
         && fastest < brokers[slow.index()].request_time
     {
-        draft.hosts("request-time", show_duration(fastest));
+        draft.hosts("request-time", &show_duration(fastest), |it| {
+            fastest < brokers[it.index()].request_time
+        });
     }
 }
 

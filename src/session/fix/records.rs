@@ -1,12 +1,14 @@
 //! Fits the remedies for record sizes, keys and partitioners.
 
-use super::draft::{Draft, MIB, setting};
+use super::draft::{Draft, MIB, services_of, setting};
 use crate::insight::placing::family::{Form, can_divide, deserialized, families, weighted_list};
 use crate::insight::warning::WarningKind;
+use crate::insight::why::Mechanism;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::config::{ClientConfig, KeyChoice, LoadConfig};
 
+const REFRESH_MS: f64 = 5_000.0;
 /// Stands in for the keys that an application would have.
 const MANY_KEYS: &str = "{uniform=100000}";
 
@@ -178,13 +180,19 @@ pub(super) fn same_serializer(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn adaptive_partitioner(draft: &mut Draft<'_>) {
+    if !draft.part.cause.has(Mechanism::Partitioner) {
+        return;
+    }
+    // A slow broker's other clients need no change.
+    if draft.part.producers().next().is_some() {
+        draft.services = services_of(draft.run, draft.part.producers());
+    }
     for service in draft.services.clone() {
         let Some(java) = service.config.client.java() else {
             continue;
         };
         if !java.version.at_least(3, 3) {
             draft.set(&format!("producer.{}", service.name), "version", "3.9");
-            draft.name("producer", service.name);
         }
         let mut sets = draft.run.spec.scenario.origin.overrides.set.clone();
         let known = sets.len();
@@ -223,14 +231,15 @@ pub(super) fn refresh_metadata(draft: &mut Draft<'_>) {
             .config
             .has_grown(it, draft.run.simulation.partitions_of(it))
     });
-    draft.clients(|it| {
+    draft.each_service(|it| {
+        let key = match it.config.client {
+            ClientConfig::Java(_) => "metadata.max.age.ms",
+            ClientConfig::Rdkafka(_) => "topic.metadata.refresh.interval.ms",
+        };
         setting(
-            has_grown,
-            it.java().map_or(
-                "topic.metadata.refresh.interval.ms",
-                |_| "metadata.max.age.ms",
-            ),
-            5_000,
+            has_grown && REFRESH_MS < it.client.value(key).ok()?,
+            key,
+            REFRESH_MS,
         )
     });
 }

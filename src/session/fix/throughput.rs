@@ -2,9 +2,12 @@
 
 use super::capacity::raised;
 use super::draft::{Draft, HEADROOM, Service, ample, services_of, setting};
-use super::durability::{IN_FLIGHT, replicas};
+use super::durability::{has_idempotence, replicas};
 use crate::command::units::show_byte_rate;
+use crate::explain::client::IN_FLIGHT;
+use crate::insight::triage::Class;
 use crate::insight::warning::Subject;
+use crate::insight::why::{Mechanism, RequestLimit};
 use crate::insight::{names, obstacle};
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{quoted, set_value};
@@ -30,11 +33,12 @@ pub(super) fn raise_quota(draft: &mut Draft<'_>) {
             .map(|it| it.demand.bytes * it.instances as f64)
             .sum();
         if need > 0.0 {
-            draft.set(
-                &format!("quota.{number}"),
-                "producer-byte-rate",
-                raised(quota.producer_byte_rate, need),
+            let rate = raised(quota.producer_byte_rate, need);
+            draft.put(
+                format!("quota.{number}.producer-byte-rate"),
+                show_byte_rate(rate),
             );
+            draft.show("quota", format!("producer_byte_rate={rate}"));
         }
     }
 }
@@ -69,23 +73,21 @@ pub(super) fn add_quota(draft: &mut Draft<'_>) {
         .filter_map(|&it| draft.existing(it))
         .map(replicas)
         .max();
-    let rate = show_byte_rate(ample(
-        capacity as f64 / 10.0 / HEADROOM / f64::from(copies.unwrap_or(1)),
-    ));
-    own_quota(draft, service, &rate);
+    let rate = ample(capacity as f64 / 10.0 / HEADROOM / f64::from(copies.unwrap_or(1)));
+    own_quota(draft, service, rate);
 }
 
-fn own_quota<'a>(draft: &mut Draft<'a>, service: Service<'a>, rate: &str) {
+fn own_quota<'a>(draft: &mut Draft<'a>, service: Service<'a>, rate: u64) {
     draft.services = vec![service];
     draft.clients(|_| setting(true, "client.id", set_value(service.name)));
     draft.append(
         "quota",
         &format!(
-            "{{client-id={},producer-byte-rate=\"{rate}\"}}",
+            "{{client-id={},producer-byte-rate=\"{rate}B/s\"}}",
             quoted(service.name)
         ),
     );
-    draft.show("quota", format!("producer-byte-rate={rate}"));
+    draft.show("quota", format!("producer_byte_rate={rate}"));
 }
 
 /// Takes the heaviest of the services that have one `client.id` out of their quota.
@@ -103,15 +105,19 @@ pub(super) fn separate_quota(draft: &mut Draft<'_>) {
         .max_by_key(|it| need(it))
         .filter(|_| sharing.len() > 1)
     {
-        own_quota(draft, heaviest, &show_byte_rate(need(&heaviest)));
+        own_quota(draft, heaviest, need(&heaviest));
     }
 }
 
-/// Lowers a constant rate to a little below what was acknowledged.
+/// Lowers a constant rate to a little below what was acknowledged. That shortens delays, but
+/// delivers no record that failed or stayed unsent.
 pub(super) fn lower_rate(draft: &mut Draft<'_>) {
     let ([service], []) = (&draft.services[..], draft.causes) else {
         return;
     };
+    if draft.class <= Class::Delivery {
+        return draft.advise();
+    }
     let acked = draft
         .run
         .simulation
@@ -186,12 +192,7 @@ pub(super) fn larger_batches(draft: &mut Draft<'_>) {
         socket_buffers(draft);
     }
     // Lingering slows an application that waits for each record.
-    draft.services.retain(|it| {
-        it.config
-            .loads
-            .iter()
-            .all(|it| it.await_acks == AwaitAcks::None)
-    });
+    draft.services.retain(|it| !awaits_acks(it));
     draft.clients(|client| setting(client.linger() < LINGER, "linger.ms", LINGER.as_millis()));
     draft.clients(|client| {
         let fitting = client
@@ -203,12 +204,14 @@ pub(super) fn larger_batches(draft: &mut Draft<'_>) {
         let size = 1 << fitting.min(wanted.into()).checked_ilog2()?;
         setting(client.batch_size() < size, "batch.size", size)
     });
-    draft.clients(|client| {
-        setting(
-            client.rdkafka()?.batch_messages_max < 100,
-            "batch.num.messages",
-            10_000,
-        )
+    larger_requests(draft);
+}
+
+pub(super) fn larger_requests(draft: &mut Draft<'_>) {
+    let run = draft.run;
+    draft.each_service(|it| {
+        let limit = RequestLimit::of(it.first, &run.simulation, &run.insight);
+        setting(true, limit.key, limit.raised?)
     });
 }
 
@@ -230,11 +233,16 @@ pub(super) fn smaller_batches(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn more_in_flight(draft: &mut Draft<'_>) {
+    draft.services.retain(has_idempotence);
     draft.clients(|client| setting(client.max_in_flight() < 5, IN_FLIGHT, 5));
 }
 
 /// The default for a long linger time, and otherwise none.
 pub(super) fn no_linger(draft: &mut Draft<'_>) {
+    // A commit does not wait for `linger.ms`.
+    if draft.mechanism == Mechanism::Synchronous {
+        draft.services.retain(awaits_acks);
+    }
     draft.clients(|client| {
         setting(
             client.linger() > SimSpan::ZERO,
@@ -242,6 +250,14 @@ pub(super) fn no_linger(draft: &mut Draft<'_>) {
             if LINGER < client.linger() { 5 } else { 0 },
         )
     });
+}
+
+fn awaits_acks(service: &Service<'_>) -> bool {
+    service
+        .config
+        .loads
+        .iter()
+        .any(|it| it.await_acks != AwaitAcks::None)
 }
 
 pub(super) fn asynchronous(draft: &mut Draft<'_>) {
@@ -261,9 +277,12 @@ pub(super) fn fast_callbacks(draft: &mut Draft<'_>) {
 
 /// Leaves the TCP window to the operating system at both ends.
 pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
-    draft.clients(|client| match client {
-        ClientConfig::Java(_) => setting(true, "send.buffer.bytes", -1),
-        ClientConfig::Rdkafka(_) => setting(true, "socket.send.buffer.bytes", 0),
+    draft.each_service(|it| {
+        let (key, automatic) = match it.config.client {
+            ClientConfig::Java(_) => ("send.buffer.bytes", -1),
+            ClientConfig::Rdkafka(_) => ("socket.send.buffer.bytes", 0),
+        };
+        setting(it.client.value(key).ok()? > 0.0, key, automatic)
     });
     draft.brokers("socket.receive.buffer.bytes", -1);
 }

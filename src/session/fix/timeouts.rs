@@ -52,7 +52,7 @@ pub(super) fn outlast_outage(draft: &mut Draft<'_>) {
     };
     draft.clients(|client| {
         setting(
-            true,
+            client.delivery_timeout()?.as_millis() < longer(client)?,
             client
                 .java()
                 .map_or("message.timeout.ms", |_| "delivery.timeout.ms"),
@@ -186,7 +186,9 @@ pub(super) fn close_idle(draft: &mut Draft<'_>) {
         .iter()
         .map(|&(_, _, timeout)| timeout);
     if let Some(timeout) = configured.chain(added).min() {
-        draft.clients(|_| setting(true, "connections.max.idle.ms", timeout.as_millis() / 2));
+        let key = "connections.max.idle.ms";
+        let idle = timeout.as_millis() / 2;
+        draft.each_service(|it| setting(it.client.value(key).ok()? > idle as f64, key, idle));
     }
 }
 

@@ -1,8 +1,10 @@
 //! Fits the remedies for transactions and fencing.
 
 use super::draft::{Draft, ample, services_of, setting};
+use super::target::{Kind, Target};
 use super::{operations, timeouts};
 use crate::compact::SortedSet;
+use crate::insight::warning::WarningKind;
 use crate::kafka::settings::IsolationLevel;
 use crate::remedy::Remedy;
 use crate::scenario::set_value;
@@ -23,9 +25,9 @@ pub(super) fn exactly_once(draft: &mut Draft<'_>) {
         .iter()
         .flat_map(|&it| run.simulation.sources_of(it));
     draft.services = services_of(run, sources.map(|it| it.producer));
-    draft
-        .services
-        .retain(|it| it.config.client.transactional_id().is_none());
+    draft.services.retain(|it| {
+        it.config.client.transactional_id().is_none() && super::durability::has_idempotence(it)
+    });
     draft.each_service(|it| setting(true, "transactional.id", set_value(it.name)));
     for service in draft.services.clone() {
         for instance in 1..service.instances {
@@ -67,7 +69,11 @@ fn deploy_id(draft: &mut Draft<'_>, producer: ProducerIndex) {
             &format!("deploy {} {id}", config.name),
         ),
     );
-    draft.show("transactional.id", id);
+    draft.show_on(
+        Target::named(Kind::Producer, &config.name),
+        "transactional.id",
+        id,
+    );
 }
 
 /// The first user of an id keeps it.
@@ -176,6 +182,10 @@ pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
         .causes
         .iter()
         .all(|it| it.repair() != Remedy::RestoreProcess)
+        || !draft
+            .part
+            .cause
+            .has_condition(WarningKind::ReadersWaitForTransaction)
     {
         return;
     }

@@ -29,8 +29,6 @@ pub(crate) struct Findings {
     pub(crate) diagnoses: Vec<Revised>,
     /// The explanation of each warning, in the order of the warnings.
     pub(crate) warnings: Vec<Explained>,
-    /// A lesson's suggestion that improves the run, if it has no problem or one without a fix.
-    pub(crate) suggestion: Option<Trial>,
     /// When a buffer or queue was first full, in seconds.
     pub(crate) buffer_full: Option<f64>,
     pub(crate) peak_lag: u64,
@@ -51,8 +49,10 @@ pub(crate) struct Problem {
     pub(crate) faults: Vec<Fault>,
     /// The best first.
     pub(crate) trials: Vec<Trial>,
-    /// The remedies that the engine cannot express.
+    /// The remedies that no replay can test.
     pub(crate) advice: Vec<Remedy>,
+    /// The run without its fault, unless that is one of the trials.
+    pub(crate) counterfactual: Option<Fix>,
     /// An unrelated problem with the same symptom. Its finding has another main part.
     pub(crate) sibling: Option<Box<Self>>,
 }
@@ -83,13 +83,16 @@ impl Problem {
             && self.finding.subsumes(&lesser.finding)
     }
 
-    /// A remedy that cannot be replayed, if the best trial does no more than leave the fault out.
+    /// A remedy that cannot be replayed, if the best trial is a last resort, or only works around
+    /// faulty hardware.
     pub(crate) fn better_advice(&self) -> Option<Remedy> {
-        let is_stopgap = self.trials.first()?.fix.approach() >= Approach::Repair;
-        self.advice
-            .first()
-            .copied()
-            .filter(|it| is_stopgap && it.definition().approach == Approach::Prevent)
+        let best = &self.trials.first()?.fix;
+        let advice = *self.advice.first()?;
+        let is_better = match best.approach() {
+            Approach::Timer | Approach::Wait => advice.approach() == Approach::Hardware,
+            approach => approach >= Approach::LessTraffic && best.suggestion.is_none(),
+        };
+        (is_better && !best.remedies.contains(&advice)).then_some(advice)
     }
 
     /// The best trial, unless its replay has refuted it.
@@ -164,21 +167,10 @@ impl Findings {
         findings
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
-        if findings.lacks_a_fix() {
-            findings.suggestion = replayer.improvement();
-        }
         findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off.len();
         findings.events = replayer.spent;
         findings.faults = replayer.faults;
         findings
-    }
-
-    /// Whether the answer has a `Fix` line that no trial fills. An intended outcome needs none.
-    fn lacks_a_fix(&self) -> bool {
-        if self.leading().next().is_none() {
-            return self.intended().is_none();
-        }
-        self.leading().any(|it| it.proposed_fix().is_none())
     }
 
     /// The first finding, if the scenario intends it.
@@ -202,7 +194,9 @@ impl Replayer<'_> {
         let fixed = problem
             .tested_fix()
             .filter(|it| it.fix.remedies.len() == 1)
-            .map(|it| self.variation(&it.fix));
+            .map(|it| &it.fix)
+            .or(problem.counterfactual.as_ref())
+            .map(|it| self.variation(it));
         let is_lesser = finding.symptom.class() >= Class::Delay;
         let fault = problem.explained.attribution.fault.filter(|_| is_lesser);
         let root = self.fault_of(&finding.main().cause);
@@ -246,7 +240,7 @@ impl Replayer<'_> {
             .proposals(finding, &faults::behind(&self.faults, finding));
         let fix = proposals
             .iter()
-            .find(|it| it.can_be_replayed())
+            .find(|it| it.can_be_replayed() && !it.is_counterfactual())
             .map(|it| self.variation(it));
         let root = claims[finding.main]
             .fault
@@ -301,6 +295,7 @@ impl Replayer<'_> {
             causes,
             trials: Vec::new(),
             advice: Vec::new(),
+            counterfactual: None,
             sibling: None,
         }
     }
@@ -401,10 +396,12 @@ impl Replayer<'_> {
             let note = "the restart does this, with or without new settings";
             problem.finding.notes.push(note.to_owned());
         }
+        problem.counterfactual = proposals.iter().find(|it| it.is_counterfactual()).cloned();
+        let is_over = |fault: &Fault| fault.is_over(self.run.now());
         problem.advice = proposals
-            .iter()
-            .filter(|it| !it.can_be_replayed())
-            .flat_map(|it| it.remedies.clone())
+            .extract_if(.., |it| !it.can_be_replayed() || it.is_counterfactual())
+            .filter(|it| it.approach() != Approach::Recovery || !it.omitted.iter().all(is_over))
+            .flat_map(|it| it.remedies)
             .collect();
         problem.trials = self.trials(&problem.finding, &proposals, suggestions);
     }

@@ -4,9 +4,8 @@ use std::cell::LazyCell;
 
 use super::Variation;
 use crate::insight::Judgement;
-use crate::insight::judge::gauge::Gauge;
 use crate::insight::triage::{Amounts, Class, Finding, Symptom, Triage};
-use crate::insight::warning::{Warning, WarningKind};
+use crate::insight::warning::{Subject, Warning, WarningKind};
 use crate::insight::why::Diagnosis;
 use crate::remedy::Approach;
 use crate::session::fix::Fix;
@@ -24,18 +23,19 @@ pub(super) struct Outcome {
     pub(super) diagnoses: Vec<Diagnosis>,
     pub(super) findings: Vec<Finding>,
     pub(super) judgements: Vec<Judgement>,
-    /// The measures of the lesson.
-    pub(super) gauges: Vec<Gauge>,
     /// The warnings that hold at the end.
     pub(super) active: Vec<WarningKind>,
     /// The producers that end a replay with late records and a growing backlog.
     pub(super) falling_behind: Vec<ProducerIndex>,
+    /// Those whose backlog shrinks.
+    pub(super) catching_up: Vec<ProducerIndex>,
+    progress: Backlogs,
     /// The problems of a replay for which a setting is known.
     pub(super) leftovers: Vec<Leftover>,
 }
 
 pub(super) struct Leftover {
-    pub(super) finding: Finding,
+    pub(super) victims: Vec<Subject>,
     pub(super) fix: Fix,
 }
 
@@ -81,13 +81,14 @@ impl Outcome {
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
             judgements: insight.judgements().to_vec(),
-            gauges: insight.gauges.clone(),
             active: insight
                 .warnings()
                 .active()
                 .filter_map(Warning::kind)
                 .collect(),
             falling_behind: Vec::new(),
+            catching_up: Vec::new(),
+            progress: Backlogs::of(session),
             leftovers: Vec::new(),
         }
     }
@@ -100,35 +101,34 @@ impl Outcome {
     ) -> Self {
         let triage = Triage::of(&session.simulation, &session.insight, Some(culprits));
         let mut outcome = Self::of(session, &triage);
-        for (before, after) in earlier.0.iter().zip(Backlogs::of(session).0) {
+        for (before, after) in earlier.0.iter().zip(&outcome.progress.0) {
             let latency = session.insight.latency().by_record.producer(after.producer);
             let is_late = latency
                 .and_then(|it| it.last_late)
                 .is_some_and(|at| session.now().since(at) <= SimSpan::from_seconds(1));
-            let gained = after.waiting.saturating_sub(before.waiting);
+            let margin = after.acked.saturating_sub(before.acked) / ACKED_PER_GAINED;
+            if after.waiting + margin < before.waiting {
+                outcome.catching_up.push(after.producer);
+            }
             if is_late
-                && gained > after.acked.saturating_sub(before.acked) / ACKED_PER_GAINED
+                && before.waiting + margin < after.waiting
                 && !session.simulation.is_unpaced(after.producer)
             {
                 outcome.falling_behind.push(after.producer);
             }
         }
-        // Another seed tests no fix, and an omission is extended only for its backlog.
-        let is_extended = |it: &&Finding| {
-            variation.seed == 0
-                && (variation.omitted.is_empty()
-                    || matches!(it.symptom.class(), Class::Delivery | Class::Delay))
-        };
         let all = LazyCell::new(|| session.suspect_faults());
-        for finding in triage.problems().filter(is_extended) {
+        // Another seed tests no fix.
+        for finding in triage.problems().filter(|_| variation.seed == 0) {
             let causes = faults::behind(&all, finding);
-            let is_setting = |it: &Fix| !it.changes.is_empty() && it.approach() <= Approach::Absorb;
+            let is_setting =
+                |it: &Fix| !it.changes.is_empty() && it.approach() < Approach::LessTraffic;
             let fix = session
                 .proposals(finding, &causes)
                 .into_iter()
                 .find(is_setting);
             outcome.leftovers.extend(fix.map(|fix| Leftover {
-                finding: finding.clone(),
+                victims: finding.main().victims.clone(),
                 fix,
             }));
         }
@@ -147,6 +147,15 @@ impl Outcome {
         self.findings
             .iter()
             .any(|it| it.symptom.class() == Class::Loss && original.amount(it.symptom) < it.amount)
+    }
+
+    pub(super) fn acked(&self, producers: &[ProducerIndex]) -> u64 {
+        let own = self
+            .progress
+            .0
+            .iter()
+            .filter(|it| producers.contains(&it.producer));
+        own.map(|it| it.acked).sum()
     }
 
     pub(super) fn amount(&self, symptom: Symptom) -> u64 {

@@ -1,10 +1,9 @@
-//! Replays a lesson's suggestions only as far as a report needs them. A report shows those that
-//! help with a problem, and one that improves the run where it has no other fix.
+//! Replays a lesson's suggestions for as long as they may help with a problem.
 
-use super::fixes::{Trial, is_effect};
-use super::{ESSENTIAL_EVENTS, Replayer};
+use super::Replayer;
+use super::fixes::verdict::EFFECT;
 use crate::insight::triage::{Finding, Symptom};
-use crate::scenario::lesson::{Effect, Suggestion};
+use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 use crate::session::fix::Fix;
 
@@ -33,18 +32,23 @@ impl Cutoff {
     pub(super) fn is_reached(&self, replay: &Session) -> bool {
         let is_missed = |it: &Target| {
             let least = it.symptom.lower_bound(&replay.simulation, &replay.insight);
-            !is_effect(it.amount.saturating_sub(least), it.addressed)
+            (it.amount.saturating_sub(least) as f64) < (1.0 - EFFECT) * it.addressed as f64
         };
         !self.0.is_empty() && self.0.iter().all(is_missed)
     }
 }
 
 impl Replayer<'_> {
-    /// The selected suggestions of an unchanged lesson that promise to change a measure.
-    pub(super) fn suggestions(&self, is_selected: fn(&Suggestion) -> bool) -> Vec<Fix> {
+    /// The suggestions of an unchanged lesson that are meant as fixes, and leave its faults alone.
+    pub(super) fn suggestions(&self) -> Vec<Fix> {
         let run = self.run;
+        let keeps_faults = |it: &Suggestion| {
+            it.changes
+                .iter()
+                .all(|(path, _)| !path.starts_with("timeline"))
+        };
         let all = run.lesson().suggestions.iter();
-        all.filter(|it| it.promise.effect != Effect::Keeps && is_selected(it))
+        all.filter(|it| it.helps && keeps_faults(it))
             .filter(|_| run.follows_its_lesson())
             .map(|it| Fix::suggested(it, run.loaded()))
             .collect()
@@ -55,20 +59,10 @@ impl Replayer<'_> {
         if self.triage.problems().next().is_none() {
             return Vec::new();
         }
-        let mut suggestions = self.suggestions(|_| true);
+        let mut suggestions = self.suggestions();
         let variations = suggestions.iter().map(|it| self.variation(it)).collect();
         self.replay_until(variations, &Cutoff::of(self.triage.problems()));
         suggestions.retain(|it| !self.cut_off.contains(&self.variation(it)));
         suggestions
-    }
-
-    /// The first suggestion that keeps its promise and improves the run. One that is meant to
-    /// raise a harm is not tried.
-    pub(super) fn improvement(&mut self) -> Option<Trial> {
-        self.essential = ESSENTIAL_EVENTS;
-        self.suggestions(|it| it.helps || it.promise.effect != Effect::Raises)
-            .into_iter()
-            .filter_map(|it| self.measure(it))
-            .find(|it| it.gauges.is_some() && it.is_improvement())
     }
 }

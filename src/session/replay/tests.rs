@@ -23,12 +23,11 @@ fn analysis(run: &Session) -> String {
     let fixes = |it| run.proposals(it, &super::super::faults::behind(&faults, it));
     let fixes: Vec<_> = triage.problems().map(fixes).collect();
     format!(
-        "{:?} {:?} {:?} {:?} {:?} {fixes:?}",
+        "{:?} {:?} {:?} {:?} {fixes:?}",
         triage.amounts,
         triage.findings,
         insight.diagnoses().all(),
         insight.judgements(),
-        insight.gauges,
     )
 }
 
@@ -51,7 +50,7 @@ fn check_shortcuts(name: &str) -> usize {
 
     let mut replayer = Replayer::new(&run, &triage, Budget::Automatic);
     let promising = replayer.promising_suggestions();
-    let mut others = replayer.suggestions(|_| true);
+    let mut others = replayer.suggestions();
     others.retain(|it| !promising.contains(it));
     for problem in triage.problems() {
         for fix in &others {
@@ -64,20 +63,18 @@ fn check_shortcuts(name: &str) -> usize {
 
 #[test]
 fn a_suggestion_is_cut_off_only_if_its_whole_replay_has_no_effect() {
-    // A shorter max.block.ms refuses more calls, and retrying them refuses as many.
-    assert_eq!(check_shortcuts("max-block-2s"), 2);
+    // Retrying the refused calls refuses as many.
+    assert_eq!(check_shortcuts("max-block-2s"), 1);
     for name in ["acks-1-loss", "readers", "compression-cost", "too-large"] {
         assert_eq!(check_shortcuts(name), 0, "{name}");
     }
 }
 
 #[test]
-fn a_healthy_lesson_replays_only_the_suggestion_that_it_shows() {
-    // Both suggestions of the first lesson break it; so does one of the second's two.
-    for (name, shown) in [("two-clients-fixed", 0), ("grow-by-refill", 1)] {
+fn a_healthy_lesson_is_not_replayed() {
+    for name in ["two-clients-fixed", "grow-by-refill"] {
         let findings = Findings::of(&finished(open(name)), Budget::Automatic);
-        assert_eq!(findings.replays, shown, "{name}");
-        assert_eq!(findings.suggestion.iter().count(), shown, "{name}");
+        assert_eq!(findings.replays, 0, "{name}");
     }
 }
 

@@ -205,7 +205,7 @@ impl Consumer {
     }
 
     /// The process that has closed this consumer, for a deploy or because `poll()` threw.
-    pub fn closed_process(&self) -> Option<u16> {
+    pub(crate) fn closed_process(&self) -> Option<u16> {
         let source = self.source.as_ref()?;
         (self.state == ProcessState::Closed).then_some(source.process)
     }

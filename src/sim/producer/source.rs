@@ -63,7 +63,7 @@ impl Producer {
     }
 
     /// In a deploy, the client closes next. Otherwise `poll()` threw, which ends the process.
-    pub fn on_consumer_closed(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn on_consumer_closed(&mut self, ctx: &mut Context<'_>) {
         if !self.is_deploying() {
             self.end_process(ctx, ProcessState::Exited);
         } else if self.restart().is_none() {

@@ -21,8 +21,8 @@ use crate::tui::state::view::Relation;
 use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
 
-/// The most fixes that a card offers.
-const FIXES_MAX: usize = 3;
+/// The most what-ifs that a card offers.
+const WHAT_IFS_MAX: usize = 3;
 
 impl Run {
     /// The library scenario to open in place of the picker, when the user leaves this run.
@@ -117,16 +117,30 @@ fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
 fn of_diagnosis(session: &Session) -> EndCard {
     let assessment = Assessment::of(session);
     let mut text = vec![assessment.result, assessment.cause];
-    text.extend(assessment.fixes.is_empty().then_some(assessment.advice));
+    text.extend(assessment.advice);
     text.retain(|paragraph| !paragraph.is_empty());
-    let fixes = assessment.fixes.into_iter().take(FIXES_MAX);
+    let replay = assessment.counterfactual.map(|fix| Choice {
+        title: format!("Replay {}", fix.title()),
+        detail: String::new(),
+        evidence: None,
+        step: Step::Try(Box::new(fix)),
+    });
+    let fixes = assessment
+        .fixes
+        .into_iter()
+        .take(WHAT_IFS_MAX - replay.iter().count());
     let choices = fixes.map(|Proposal { fix, evidence, .. }| Choice {
-        title: format!("Try {}", fix.label()),
+        title: format!("Try {}", fix.title()),
         detail: String::new(),
         evidence: Some(evidence),
         step: Step::Try(Box::new(fix)),
     });
-    card("result".to_owned(), text, choices.collect(), session)
+    card(
+        "result".to_owned(),
+        text,
+        choices.chain(replay).collect(),
+        session,
+    )
 }
 
 fn leaving(next: Option<&str>) -> Choice {

@@ -46,7 +46,7 @@ fn the_details_have_one_chain_one_fix_and_one_message_for_each_warning() {
     let details = words(report.split_once("\nDiagnosis\n").expect("a diagnosis").1);
     for phrase in [
         "← broker 1 killed",
-        "replication-factor=3: failed",
+        "replication-factor=3 on topic events: failed",
         "is filling its buffer",
         "records due, but never sent",
     ] {

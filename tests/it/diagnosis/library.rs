@@ -68,15 +68,15 @@ mod slow {
 
     #[test]
     #[ignore = "the whole library with its replays"]
-    fn at_most_twelve_lessons_open_without_a_tested_fix() {
+    fn a_lessons_first_problem_has_a_tested_fix_unless_it_is_listed() {
         let sandbox = Sandbox::of("remedies");
-        let mut lacking = lessons(&sandbox, "lessons.toml");
-        lacking.retain(|[name, _]| {
-            let fix = report(&sandbox, name)["answer"]["fix"].to_string();
-            !(fix.contains('→') || fix.contains("Nothing needs fixing"))
-                || fix.contains("No change")
-        });
-        println!("{lacking:?}");
-        assert!(lacking.len() <= 12);
+        let unfixed = lessons(&sandbox, "unfixed.toml");
+        for [name, _] in lessons(&sandbox, "lessons.toml") {
+            let report = report(&sandbox, &name);
+            let first = &report["replays"]["problems"][0];
+            let lacks_fix = first["role"] == "problem" && first["fixes"][0]["verdict"] != "helps";
+            let is_listed = unfixed.iter().any(|[lesson, _]| *lesson == name);
+            assert_eq!(lacks_fix, is_listed, "{name}: {:#}", report["answer"]);
+        }
     }
 }

@@ -14,6 +14,9 @@ struct Case {
     run: String,
     why: Vec<String>,
     fix: String,
+    /// Whether no change that can be replayed helps.
+    #[serde(default)]
+    has_none: bool,
     #[serde(default)]
     is_large: bool,
 }
@@ -31,7 +34,14 @@ fn check_cases(is_large: bool) {
     sandbox.write("template.toml", sandbox.run("new", 0).out);
     let file: toml::Table = sandbox.read("cases.toml").parse().expect("well-formed");
     let cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
-    for Case { run, why, fix, .. } in cases.iter().filter(|it| it.is_large == is_large) {
+    for Case {
+        run,
+        why,
+        fix,
+        has_none,
+        ..
+    } in cases.iter().filter(|it| it.is_large == is_large)
+    {
         let original = report(&sandbox, run);
         let answer = &original["answer"];
         let has =
@@ -42,7 +52,10 @@ fn check_cases(is_large: bool) {
         );
 
         let main = &original["replays"]["problems"][0];
-        assert_eq!(main["fixes"][0]["verdict"], "helps", "{run}");
+        assert_eq!(main["fixes"][0]["verdict"] != "helps", *has_none, "{run}");
+        if *has_none {
+            continue;
+        }
         let seconds = 2.0 * original["simulated_seconds"].as_f64().expect("a time");
         let fixed = report(
             &sandbox,

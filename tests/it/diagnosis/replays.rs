@@ -114,13 +114,16 @@ fn replays_report_that_either_of_two_faults_alone_causes_the_problem() {
 #[test]
 fn a_timeout_that_outlasts_the_run_is_no_fix() {
     let endless = orders(&[(40, "link cut app 1")], "");
-    let fix = &problem(&endless, "failed")["fixes"][1];
+    let fix = &problem(&endless, "failed")["fixes"][0];
     assert_eq!(
         (&fix["verdict"], &fix["amount"]),
         (&"postpones".into(), &0.into())
     );
     let answer = endless["answer"]["fix"].as_str().expect("text");
-    assert!(answer.starts_with("Repair the network."), "{answer}");
+    assert!(
+        answer.starts_with("No setting") && answer.ends_with("Repair the network."),
+        "{answer}"
+    );
     let brief = orders(&[(5, "link cut app 1 --for 10s")], "");
     assert_eq!(problem(&brief, "failed")["fixes"][0]["verdict"], "helps");
 }
@@ -165,7 +168,7 @@ fn fixes_are_tried_for_a_scenario_on_standard_input() {
         .replace("partitions = 3", "config.cleanup.policy = 'compact'");
     sandbox
         .pipe(text, "run - --headless", 0)
-        .has("`key={uniform=100000}`: failed");
+        .has("`key={uniform=100000}` in application p: failed");
 }
 
 #[test]
@@ -190,7 +193,7 @@ fn a_cause_in_the_settings_is_named_with_its_fix() {
         |sets: &[&str]| sandbox.run(&format!("run base.toml --set {}", sets.join(" --set ")), 0);
     run(&["topic.t.config.cleanup.policy=compact"])
         .has("is compacted (cleanup.policy), so it rejects a batch in which a record has no key")
-        .has("`key={uniform=100000}`: failed");
+        .has("`key={uniform=100000}` in application p: failed");
     run(&[
         "producer.p.load.partition=3",
         "producer.p.config.max.block.ms=500",
@@ -232,13 +235,16 @@ fn a_fix_for_skew_follows_its_cause() {
         sandbox.run(&format!("{base} --set {}", sets.join(" --set ")), 0)
     };
     let one_key = r#"'producer.p.load.key=["a"]'"#;
-    run(&[one_key]).has("salt={hottest=1,over=12}}`: skewed-partitions 6.0x");
-    run(&[r#"'producer.p.load.key=[""]'"#]).has("`key=none`: skewed-partitions 6.0x → none");
+    run(&[one_key])
+        .has("salt={hottest=1,over=12}}` in application p:")
+        .has("skewed-partitions 6.0x");
+    run(&[r#"'producer.p.load.key=[""]'"#])
+        .has("`key=none` in application p: skewed-partitions 6.0x → none");
     run(&[
         "producer.p.client=librdkafka",
         "producer.p.config.partitioner=consistent",
     ])
-    .has("`partitioner=consistent_random`: skewed-partitions");
+    .has("`partitioner=consistent_random` on producer p:");
     let compacted = run(&[one_key, "topic.t.config.cleanup.policy=compact"]);
     assert!(!compacted.out.contains("salt="), "{}", compacted.out);
 }
@@ -269,7 +275,8 @@ fn the_scenario_that_explain_suggests_shows_its_cause() {
     for (error, words) in [
         (
             "InvalidPidMappingException",
-            "`transactional.id.expiration.ms=604800000`: failed 1 → 0",
+            "`transactional.id.expiration.ms=604800000` on the brokers (needs a restart): \
+             failed 1 → 0",
         ),
         (
             "LEADER_NOT_AVAILABLE",
@@ -305,9 +312,12 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
     let all = run("unlimited");
     let none = run("0");
     let events = all["replays"]["events"].as_u64().expect("a count");
-    let some = run(&(events / 2).to_string());
+    // That covers one of the two replays.
+    let budget = events * 3 / 4;
+    let some = run(&budget.to_string());
+    assert_eq!(some["replays"]["count"], 1);
     assert_eq!(none["replays"]["count"], 0);
-    assert!(some["replays"]["events"].as_u64() <= Some(events / 2));
+    assert!(some["replays"]["events"].as_u64() <= Some(budget));
     assert_eq!(run("unlimited"), all);
     for report in [&none, &some] {
         assert_eq!(report["expectations"], all["expectations"]);

@@ -210,6 +210,7 @@ fn references_and_patterns_are_valid() {
         .into_iter()
         .for_each(assert_platform);
     let assert_setting = |name: &str| {
+        let name = name.trim_end_matches(['<', '>']);
         let mut keys = java::table()
             .chain(consumer::table())
             .chain(broker::table());

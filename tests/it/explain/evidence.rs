@@ -230,10 +230,13 @@ fn a_frameworks_spelling_reaches_its_producer_when_it_is_imported() {
             "mp.messaging.outgoing.a.connector=smallrye-kafka",
         ),
     ] {
-        let error = first(&format!("{framework}: {NO_METADATA}"));
+        let message = NO_METADATA.replace("60000", "500");
+        let error = first(&format!("{framework}: {message}"));
         let line = cause(&error, "short-block")["set"][0]
             .as_str()
             .expect("text");
+        // The proposed default would not show that the line was read.
+        let line = line.replace("60000", "10000");
         let error = with_file(NO_METADATA, &format!("{rest}\n{line}"));
         assert_eq!(error["settings"][0]["conflicts_with"], 10_000, "{line}");
     }

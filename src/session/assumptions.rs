@@ -1,0 +1,125 @@
+//! What a result takes for granted: values that an import has guessed, and hardware without limits.
+
+use serde::{Deserialize, Serialize};
+
+use super::Session;
+use crate::compact::push_new;
+use crate::insight::why::Demand;
+use crate::text::strings::{escaped, listed};
+
+/// From this load on each broker, modest hardware may be the limit. With three replicas, these
+/// bytes per second are half of a 125 MB/s disk or of a 1 Gbit/s interface.
+const HEAVY_BYTES: f64 = 20e6;
+const HEAVY_RECORDS: f64 = 50e3;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Assumptions {
+    /// Such as `partitions=12`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    guesses: Vec<String>,
+    /// Empty unless the result depends on them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unlimited: Vec<Resource>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Resource {
+    Disks,
+    NetworkInterfaces,
+    Cpus,
+}
+
+impl Assumptions {
+    /// `is_sizing` says that the question is about capacity, whatever the load.
+    pub(crate) fn of(session: &Session, is_sizing: bool) -> Self {
+        let simulation = &session.simulation;
+        let config = simulation.config();
+        let demands = config
+            .producer_indices()
+            .map(|it| session.insight.demand(simulation, it, None));
+        let demand: Demand = demands.sum();
+        let brokers = config.brokers.len() as f64;
+        let is_heavy = HEAVY_BYTES * brokers <= demand.bytes
+            || HEAVY_RECORDS * brokers <= demand.records
+            || simulation
+                .exact_producers()
+                .any(|it| simulation.is_unpaced(it));
+        let mut unlimited = Vec::new();
+        if (is_sizing || is_heavy) && !session.is_live() {
+            if config.brokers.iter().any(|it| it.append_rate.is_none()) {
+                unlimited.push(Resource::Disks);
+            }
+            let mut hosts = config
+                .broker_indices()
+                .map(|it| simulation.environment().broker(it));
+            if hosts.any(|it| it.bandwidth.is_none()) {
+                unlimited.push(Resource::NetworkInterfaces);
+            }
+            unlimited.push(Resource::Cpus);
+        }
+        Self {
+            guesses: session.loaded().guesses.clone(),
+            unlimited,
+        }
+    }
+
+    /// What any of several runs assumes, in any order of them.
+    pub(crate) fn union<'a>(runs: impl IntoIterator<Item = &'a Self>) -> Self {
+        let mut all = Self::default();
+        for run in runs.into_iter().collect::<crate::compact::SortedSet<_>>() {
+            for guess in &run.guesses {
+                push_new(&mut all.guesses, guess.clone());
+            }
+            for &resource in &run.unlimited {
+                push_new(&mut all.unlimited, resource);
+            }
+        }
+        all
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Each label with its escaped text.
+    pub(crate) fn rows(&self) -> Vec<(&'static str, String)> {
+        let mut rows = Vec::new();
+        if !self.guesses.is_empty() {
+            let mark = crate::scenario::guesses::MARK;
+            let guesses = escaped(&self.guesses.join(", "));
+            rows.push((
+                "Guessed",
+                format!("{guesses}. To confirm one, remove its `{mark}`."),
+            ));
+        }
+        let names = self.unlimited.iter().map(|it| match it {
+            Resource::Disks => "disks",
+            Resource::NetworkInterfaces => "network interfaces",
+            Resource::Cpus => "CPUs",
+        });
+        if !self.unlimited.is_empty() {
+            let names = listed(&names.collect::<Vec<_>>(), "and");
+            rows.push(("Assumed", format!("Unlimited throughput of {names}.")));
+        }
+        rows
+    }
+
+    /// The rows as indented lines of 80 columns.
+    pub(crate) fn text(&self) -> String {
+        let mut text = String::new();
+        for (label, row) in self.rows() {
+            crate::text::wrap::labelled(&mut text, &format!("  {label}"), 11..80, &row);
+        }
+        text
+    }
+
+    /// The fields that it adds to a JSON report.
+    pub(crate) fn fields(&self) -> serde_json::Map<String, serde_json::Value> {
+        serde_json::json!(self)
+            .as_object()
+            .cloned()
+            .unwrap_or_default()
+    }
+}
