@@ -121,7 +121,7 @@ remedies! {
         needs: [AcksAll, Replicate],
     }
     CleanElections: Setting {
-        advice: "Disable `unclean.leader.election.enable`, and keep `min.insync.replicas=2`.",
+        advice: "Disable `unclean.leader.election.enable`, and use `min.insync.replicas=2`.",
         price: "A partition stays offline until an in-sync replica returns.",
         needs: [TwoInSync],
     }
@@ -159,7 +159,7 @@ remedies! {
 
     // === Outages ===
     Retry: Setting {
-        advice: "Let the client retry until its delivery timeout.",
+        advice: "Let the client retry until its timeout, which is safe only with idempotence.",
         set: ["retries=2147483647"],
         needs: [Idempotence],
     }

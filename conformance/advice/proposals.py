@@ -172,6 +172,7 @@ def installed(client: Client) -> list[str]:
         jars = WORK / f"java-{version}"
         for artifact in [
             "org.slf4j:slf4j-api:1.7.36",
+            "com.github.luben:zstd-jni:1.5.6-10",
             f"org.apache.kafka:kafka-clients:{version}",
         ]:
             if not (jars / f"kafka-clients-{version}.jar").exists():

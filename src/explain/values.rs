@@ -10,6 +10,8 @@ use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::remedy::typical::{Bound, Typical};
 
+const UNCHECKED: &str = "they cannot be checked against your file";
+
 pub(super) struct Known<'a> {
     /// `None` if the user gave a file whose settings cannot be read.
     pub(super) files: Option<&'a [Settings]>,
@@ -28,7 +30,7 @@ impl Known<'_> {
             set_note: Some(format!("No values are proposed: {why}.")),
         };
         let Some(files) = self.files else {
-            return without_values("they cannot be checked against your file");
+            return without_values(UNCHECKED);
         };
         let is_consumer = wanted.iter().any(|it| is_consumers(it.name, client));
         let file = files
@@ -46,6 +48,14 @@ impl Known<'_> {
         let mut wanted = wanted.to_vec();
         wanted.retain(|&it| !self.is_shown(it));
         let set = match file {
+            Some(_)
+                if is_consumer
+                    && self
+                        .stack
+                        .has_any(&["kafka-python", "aiokafka"].map(str::to_owned)) =>
+            {
+                return without_values(UNCHECKED);
+            }
             Some(file) => Configured {
                 library,
                 given: &file.given,
@@ -55,7 +65,7 @@ impl Known<'_> {
             None => return without_values("your file does not configure that client"),
         };
         let Some(set) = set else {
-            return without_values("the usual ones conflict with other settings in your file");
+            return without_values("the usual ones need other changes to your file");
         };
         let role = if is_consumer { "consumer" } else { "producer" };
         let mut spelled = self.stack.spell(&set, role);

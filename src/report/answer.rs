@@ -254,6 +254,12 @@ fn fix(problem: &Problem, details: &Details) -> String {
             && problem.finding.symptom.class() >= Class::Delivery,
     );
     let sentences = match problem.proposed_fix() {
+        Some(trial) if trial.fix.approach() < Approach::LessTraffic => [
+            Some(replays.recommendation(trial, gains)),
+            problem
+                .better_advice()
+                .map(|it| format!("Not replayed: {}", it.advice())),
+        ],
         Some(trial) => [
             problem.better_advice().and(untested),
             Some(replays.recommendation(trial, gains)),

@@ -112,7 +112,7 @@ fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<Stri
         .finding;
     let part = own.part_of(warning.subject)?;
     Some(tested_fix(symptom, findings).map_or_else(
-        || session.advice(own, part),
+        || session.advice(own, part, &findings.faults),
         |it| escaped(&format!("{} Tested: {}.", it.fix.advice(), it.fix.label())),
     ))
 }

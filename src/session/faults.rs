@@ -86,7 +86,7 @@ impl Fault {
     }
 
     pub(super) fn is_over(&self, now: SimTime) -> bool {
-        self.end.is_some_and(|end| end < now)
+        self.end.is_some_and(|end| end < now) || matches!(self.steps(), [Step::Restart(_), ..])
     }
 
     /// Whether it begins, is repeated or ends at this time.

@@ -245,7 +245,7 @@ fn code(text: &str) -> String {
 
 impl Session {
     /// Untested advice for one part of a finding: the first remedies that apply to its cause.
-    pub(crate) fn advice(&self, finding: &Finding, part: usize) -> String {
+    pub(crate) fn advice(&self, finding: &Finding, part: usize, faults: &[Fault]) -> String {
         let finding = Finding {
             symptom: finding.symptom,
             amount: finding.amount,
@@ -257,9 +257,8 @@ impl Session {
         if finding.main().is_intended {
             return remedy::NONE_NEEDED.to_owned();
         }
-        let faults = self.suspect_faults();
         let mut remedies = Vec::new();
-        let proposals = self.proposals(&finding, &super::faults::behind(&faults, &finding));
+        let proposals = self.proposals(&finding, &super::faults::behind(faults, &finding));
         // A tuning hint gets no replay that would give its values.
         if let Some(hint) = proposals
             .first()
@@ -272,7 +271,7 @@ impl Session {
         }
         // Only a replay shows whether a cause passes while records wait.
         remedies.stable_sort_by_key(|it| {
-            it.approach() == Approach::Wait || it.approach() >= Approach::LessTraffic
+            matches!(it.approach(), Approach::Wait | Approach::LessTraffic)
         });
         remedies.retain(|it| it.approach() != Approach::Weaken);
         remedies.truncate(2);
@@ -292,7 +291,11 @@ impl Session {
             .findings
             .iter()
             .find(|it| Some(it.symptom) == warning.kind().map(Symptom::Warning))?;
-        Some(self.advice(finding, finding.part_of(warning.subject)?))
+        Some(self.advice(
+            finding,
+            finding.part_of(warning.subject)?,
+            &self.suspect_faults(),
+        ))
     }
 
     /// The fixes for a finding, by [`Approach`]. `causes` are the faults behind it.

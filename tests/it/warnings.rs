@@ -165,7 +165,11 @@ fn assert_fixed(sandbox: &Sandbox, case: &Case, client: &str) {
         "{label}"
     );
     let said = format!("{} {}", warning["text"], warning["fix"]);
-    assert!(said.contains(&case.advice), "{label}: {said}");
+    // An alternative starts in lower case.
+    assert!(
+        said.to_lowercase().contains(&case.advice.to_lowercase()),
+        "{label}: {said}"
+    );
     if before["producers"].as_object().expect("well-formed").len() == 1 {
         assert_own_settings(client, &before["warnings"].to_string());
     }

@@ -20,7 +20,7 @@ enum Harm {
     Delay,
     /// Records are not where readers expect them, or did not arrive although no error was reported.
     Shortfall,
-    /// Records failed, were refused, or are stored twice or out of order.
+    /// Records failed, were refused, or are stored twice.
     Failure,
     /// Acknowledged records are gone, or can never be read.
     Loss,
@@ -31,6 +31,7 @@ impl Severity {
         let harm = match (symptom, symptom.class()) {
             (_, Class::Loss) => Harm::Loss,
             _ if part.cause.has(Mechanism::Hanging) => Harm::Loss,
+            (Symptom::Records(Measure::Reordered), _) => Harm::Shortfall,
             (Symptom::Records(Measure::Failed | Measure::Refused), _) | (_, Class::Integrity) => {
                 Harm::Failure
             }
@@ -136,6 +137,7 @@ mod tests {
             Severity::of(Symptom::Records(Measure::Duplicated), &any, 20),
             Severity::of(FAILED, &any, 10),
             Severity::of(Symptom::Unsent, &any, 1_000),
+            Severity::of(Symptom::Records(Measure::Reordered), &any, 900),
             Severity::of(LAG, &any, 2_000_000),
             Severity::of(Symptom::Late, &any, 1_000_000),
             Severity::of(Symptom::Unsent, &part(Mechanism::Stopped), 9_000_000),

@@ -26,7 +26,7 @@ pub(crate) enum Symptom {
     Expectations,
     /// The seconds for which warnings of one kind held, at least one for each. For skewed
     /// partitions, the percentage by which the fullest exceeds the mean;
-    /// for skipped offsets, their number.
+    /// for skipped offsets, their number; for blocked readers, their longest wait.
     Warning(WarningKind),
 }
 
@@ -153,7 +153,10 @@ impl Symptom {
 impl WarningKind {
     /// Whether its amount is the time for which it held.
     const fn is_timed(self) -> bool {
-        !matches!(self, Self::SkewedPartitions | Self::OffsetsSkipped)
+        !matches!(
+            self,
+            Self::SkewedPartitions | Self::OffsetsSkipped | Self::ReadersWaitForTransaction
+        )
     }
 }
 
@@ -215,6 +218,11 @@ impl Amounts {
                 partitions
                     .map(|it| simulation.skipped(group, it.partition).total())
                     .sum()
+            }
+            // The waits for regular commits would outweigh one long stall.
+            (Some(WarningKind::ReadersWaitForTransaction), _) => {
+                let lengths = history.periods.iter().map(|it| it.last.since(it.first));
+                lengths.max().unwrap_or_default().as_seconds() as u64
             }
             _ => history.held.as_seconds() as u64,
         };

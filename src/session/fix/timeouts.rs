@@ -1,10 +1,12 @@
 //! Fits the remedies that outlast or shorten an outage, from its length and the producers' rates.
 
 use super::draft::{Draft, HEADROOM, MIB, Service, ample, setting};
+use crate::explain::client::Library;
 use crate::insight::warning::WarningKind;
 use crate::insight::why::Mechanism;
 use crate::remedy::Remedy;
 use crate::sim::command::operation::Step;
+use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::ClientConfig;
 use crate::sim::time::SimTime;
 
@@ -12,6 +14,10 @@ use crate::sim::time::SimTime;
 const BUFFER_BYTES_MAX: u64 = 1 << 30;
 /// The time in which a client reconnects and drains its backlog, at least.
 const RECOVERY_MS: u64 = 10_000;
+/// The default `request.timeout.ms`.
+const REQUEST_TIMEOUT_MS: u64 = 30_000;
+/// The longest wait of Linux between two retransmissions.
+const RETRANSMISSION_MS_MAX: u64 = 120_000;
 /// Twice the default `broker.heartbeat.interval.ms`.
 const BROKER_SESSION_MS: u64 = 4_000;
 /// A third of the default request timeout and of the default `replica.lag.time.max.ms`.
@@ -34,7 +40,27 @@ pub(super) fn outage_ms(draft: &Draft<'_>) -> u64 {
         .max()
         .unwrap_or_else(|| last.since(part.first))
         .as_millis();
-    (length + RECOVERY_MS.max(length / 10)).next_multiple_of(10_000)
+    let recovery = RECOVERY_MS
+        .max(length / 10)
+        .max(length.min(backoff_ms_max(draft)));
+    (length + recovery).next_multiple_of(10_000)
+}
+
+/// TCP's backoff can double a cut, until a request times out and the client reconnects.
+fn backoff_ms_max(draft: &Draft<'_>) -> u64 {
+    let mut steps = draft
+        .causes
+        .iter()
+        .filter(|it| it.duration().is_some())
+        .flat_map(|it| it.steps());
+    let has_one_timeout = |service: &Service<'_>| matches!(service.client.library, Library::Python(it) if it.expires_with_request());
+    if !steps.any(|it| matches!(it, Step::Command(Command::Link(_, _, LinkFault::Cut)))) {
+        0
+    } else if draft.services.iter().any(has_one_timeout) {
+        RETRANSMISSION_MS_MAX
+    } else {
+        REQUEST_TIMEOUT_MS
+    }
 }
 
 /// Raises the delivery timeout, with the buffer and the transaction timeout that this needs.
@@ -118,7 +144,12 @@ fn hold_backlog(draft: &mut Draft<'_>, was_full: bool) {
 }
 
 pub(super) fn longer_block(draft: &mut Draft<'_>) {
-    let outage = outage_ms(draft);
+    // Without a fault, `send()` only waits for its first metadata.
+    let outage = if draft.causes.is_empty() {
+        RECOVERY_MS
+    } else {
+        outage_ms(draft)
+    };
     let exists = draft
         .topics
         .iter()

@@ -8,6 +8,7 @@ use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
 use crate::insight::triage::{Class, Finding, Role, Symptom, Triage};
+use crate::insight::why::Explanation;
 use crate::remedy::{Approach, Remedy};
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
@@ -195,7 +196,10 @@ impl Replayer<'_> {
             .tested_fix()
             .filter(|it| it.fix.remedies.len() == 1)
             .map(|it| &it.fix)
-            .or(problem.counterfactual.as_ref())
+            .or(problem
+                .counterfactual
+                .as_ref()
+                .filter(|_| problem.finding.subsumes(finding)))
             .map(|it| self.variation(it));
         let is_lesser = finding.symptom.class() >= Class::Delay;
         let fault = problem.explained.attribution.fault.filter(|_| is_lesser);
@@ -269,6 +273,7 @@ impl Replayer<'_> {
                 .iter()
                 .any(|it| it.fault.is_some_and(|it| self.faults[it] == *fault))
         });
+        let standing = standing_cause(&finding, &causes, attribution.fault);
         let cause = &mut finding.parts[finding.main].cause;
         if self.fault_of(cause) != attribution.fault {
             behind = Vec::from_iter(attribution.fault.map(|it| &self.faults[it]));
@@ -278,6 +283,8 @@ impl Replayer<'_> {
             {
                 *cause = seen;
             }
+        } else if let Some(standing) = standing {
+            *cause = standing;
         }
         // A change of settings can be a cause without being in the chain.
         for &(index, _) in &causes.effects {
@@ -405,4 +412,20 @@ impl Replayer<'_> {
             .collect();
         problem.trials = self.trials(&problem.finding, &proposals, suggestions);
     }
+}
+
+/// The limit that harmed the same victims before a fault, if much of the harm that followed the
+/// fault remains without it. The fault has then only made that limit worse.
+fn standing_cause(finding: &Finding, causes: &Causes, fault: Option<usize>) -> Option<Explanation> {
+    let main = finding.main();
+    let &(_, without) = causes.effects.iter().find(|it| Some(it.0) == fault)?;
+    let unexplained = main
+        .amount
+        .saturating_sub(finding.amount.saturating_sub(without));
+    let earlier = finding.parts.iter().filter(|it| {
+        it.first < main.first && it.victims == main.victims && it.cause.command().is_none()
+    });
+    let limit = earlier.max_by_key(|it| it.amount)?;
+    let is_lasting = main.first.since(limit.last) < limit.last.since(limit.first);
+    (is_lasting && main.amount <= unexplained * PARTS).then(|| limit.cause.clone())
 }

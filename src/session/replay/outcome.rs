@@ -127,9 +127,13 @@ impl Outcome {
                 .proposals(finding, &causes)
                 .into_iter()
                 .find(is_setting);
-            outcome.leftovers.extend(fix.map(|fix| Leftover {
-                victims: finding.main().victims.clone(),
-                fix,
+            outcome.leftovers.extend(fix.map(|fix| {
+                Leftover {
+                    victims: faults::addressed(finding)
+                        .flat_map(|it| it.victims.clone())
+                        .collect(),
+                    fix,
+                }
             }));
         }
         outcome

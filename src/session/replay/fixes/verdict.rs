@@ -14,6 +14,7 @@ use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
 use crate::session::replay::outcome::{Backlogs, Outcome};
 use crate::session::replay::{Priority, Replayer, Skipped, Variation};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 
 /// The largest share of its problem that a fix may leave.
 pub(crate) const EFFECT: f64 = 0.75;
@@ -59,7 +60,7 @@ impl Replayer<'_> {
         trial.amount = Some(amount);
         trial.left = (1e3 * left).ceil() as u64;
         trial.stuck = after.amounts.stuck(&victims);
-        trial.is_cure = is_cure(finding, left, &before, &after);
+        trial.is_cure = is_cure(finding, left, self.run.now(), &before, &after);
         // The expectations of a lesson or a library incident describe its fault.
         let scenario = self.run.loaded();
         if !scenario.has_lesson_expectations()
@@ -98,8 +99,8 @@ impl Replayer<'_> {
             .remedies
             .iter()
             .any(|it| it.approach() == Approach::Wait);
-        let grows = (waits || Backlogs::start(end) <= finding.main().last)
-            && has_victim(&after.falling_behind);
+        let grows =
+            Backlogs::start(end) <= finding.main().last && has_victim(&after.falling_behind);
         let drains = has_victim(&after.catching_up)
             && behind(&self.faults, finding)
                 .iter()
@@ -190,14 +191,14 @@ fn share_left(
 }
 
 /// Whether little of a problem is left, in this form or as failures or growing lag.
-fn is_cure(finding: &Finding, left: f64, before: &Outcome, after: &Outcome) -> bool {
+fn is_cure(finding: &Finding, left: f64, end: SimTime, before: &Outcome, after: &Outcome) -> bool {
     let main = finding.main();
     let continues = after.findings.iter().any(|it| {
         let is_harm = match it.symptom {
             Symptom::Records(Measure::Failed | Measure::Refused) => {
                 finding.symptom.class() == Class::Delivery
             }
-            Symptom::Warning(kind @ WarningKind::LagGrows) => after.active.contains(&kind),
+            Symptom::Warning(WarningKind::LagGrows) => Backlogs::start(end) <= it.main().last,
             _ => false,
         };
         is_harm && it.symptom != finding.symptom && it.main().cause.has_root_of(&main.cause)
@@ -240,7 +241,13 @@ fn is_postponed(
     let saved = before.amount(symptom) as f64 - after.amount(symptom) as f64;
     let increase =
         |measure| after.amounts.total(measure) as f64 - before.amounts.total(measure) as f64;
-    let undelivered: f64 = UNDELIVERED.into_iter().map(increase).sum();
+    // The records that happen to be in flight at the end vary by chance.
+    let is_backlog = after.amount(Symptom::Stuck) > 0
+        || 2.0 * increase(Measure::Pending) > before.amounts.total(Measure::Pending) as f64;
+    let counted = UNDELIVERED
+        .into_iter()
+        .filter(|&it| is_backlog || it != Measure::Pending);
+    let undelivered: f64 = counted.map(increase).sum();
     // An aborted record is acknowledged, but not delivered.
     let delivered =
         after.acked(victims) as f64 - before.acked(victims) as f64 - increase(Measure::Aborted);
