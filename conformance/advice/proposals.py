@@ -226,9 +226,7 @@ def failures(client: Client, cases: list[Case], address: str) -> int:
 
 
 def main() -> int:
-    fixtures = [
-        it for it in FIXTURES.glob("*.toml") if it.stem not in TABLES
-    ]
+    fixtures = [it for it in FIXTURES.glob("*.toml") if it.stem not in TABLES]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         reports = pool.map(of_report, [*ROOT.glob("scenarios/*/*.toml"), *fixtures])
         cases = [case for report in reports for case in report]

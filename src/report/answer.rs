@@ -254,7 +254,7 @@ fn fix(problem: &Problem, details: &Details) -> String {
             && problem.finding.symptom.class() >= Class::Delivery,
     );
     let sentences = match problem.proposed_fix() {
-        Some(trial) if trial.fix.approach() < Approach::LessTraffic => [
+        Some(trial) if !trial.fix.is_last_resort() => [
             Some(replays.recommendation(trial, gains)),
             problem
                 .better_advice()

@@ -19,7 +19,7 @@ pub(crate) struct Assessment {
     pub(crate) cause: String,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
-    /// What the report says in place of a fix, if the main problem has none.
+    /// What the report advises for the main problem, apart from its fixes.
     pub(crate) advice: Option<String>,
     /// The run without the main problem's fault.
     pub(crate) counterfactual: Option<Fix>,
@@ -51,11 +51,7 @@ impl Assessment {
         let mut fixes: Vec<Proposal> = Vec::new();
         for (_, problem, trial) in trials {
             let evidence = match trial.verdict {
-                Verdict::Untested => escaped(&format!(
-                    "{} Enter tests {}.",
-                    trial.fix.advice(),
-                    trial.fix.label()
-                )),
+                Verdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
                 _ => unbound(&details.replays(problem).recommendation(trial, 1)),
             };
             if fixes.iter().all(|it| it.fix != trial.fix) {
@@ -71,10 +67,10 @@ impl Assessment {
             result: super::result::text(&report, &details, false),
             cause: unbound(&answer.main.why.join(" ")),
             fixes,
-            advice: main
-                .and_then(Problem::proposed_fix)
-                .is_none()
-                .then(|| unbound(&answer.main.fix)),
+            advice: match main.filter(|it| it.proposed_fix().is_some()) {
+                Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),
+                None => Some(unbound(&answer.main.fix)),
+            },
             counterfactual: main.and_then(|it| it.counterfactual.clone()),
         }
     }

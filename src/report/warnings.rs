@@ -120,7 +120,8 @@ fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<Stri
 fn tested_fix(symptom: Symptom, findings: &Findings) -> Option<&Trial> {
     findings.leading().find_map(|it| {
         it.tested_fix()
-            .filter(|fix| fix.relieved.contains(&symptom) && it.better_advice().is_none())
+            .filter(|fix| fix.relieved.contains(&symptom))
+            .filter(|trial| !trial.fix.is_last_resort() || it.better_advice().is_none())
     })
 }
 

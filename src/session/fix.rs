@@ -6,6 +6,7 @@ mod capacity;
 mod consumers;
 mod draft;
 mod durability;
+mod label;
 mod operations;
 mod records;
 mod target;
@@ -26,10 +27,7 @@ use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::text::strings::escaped;
 use draft::Draft;
-use target::{Group, Target};
-
-/// A label gives the settings of this many targets of one kind.
-const GROUPS_MAX: usize = 2;
+use target::Target;
 
 /// Changes to a run that are tried together. Without any, it is only advice.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -108,6 +106,10 @@ impl Fix {
         all.max().unwrap_or(Approach::LessTraffic)
     }
 
+    pub(crate) fn is_last_resort(&self) -> bool {
+        self.approach() >= Approach::LessTraffic
+    }
+
     /// What to do, in whole sentences.
     pub(crate) fn advice(&self) -> String {
         match &self.suggestion {
@@ -127,79 +129,6 @@ impl Fix {
             .iter()
             .map(|it| it.definition().price)
             .filter(|it| !it.is_empty())
-    }
-
-    /// `acks=all linger.ms=0`, or `without broker kill 1`.
-    pub(crate) fn settings(&self) -> String {
-        self.describe(str::to_owned)
-    }
-
-    /// The same, marked as code.
-    pub(crate) fn title(&self) -> String {
-        self.describe(code)
-    }
-
-    pub(crate) fn targets(&self) -> Vec<Group> {
-        target::grouped(&self.shown)
-    }
-
-    /// `` `acks=all` on producer trips, `min.insync.replicas=2` on topic events ``.
-    pub(crate) fn label(&self) -> String {
-        let mut parts = Vec::from_iter(self.without(code));
-        for groups in self
-            .targets()
-            .chunk_by(|a, b| a.target.kind == b.target.kind)
-        {
-            for Group { target, settings } in groups.iter().take(GROUPS_MAX) {
-                let separator = if *target == Target::default() {
-                    "`, `"
-                } else {
-                    " "
-                };
-                parts.push(code(&settings.join(separator)) + &target.phrase());
-            }
-            let others: usize = groups
-                .iter()
-                .skip(GROUPS_MAX)
-                .map(|it| it.target.names.len())
-                .sum();
-            parts.extend((others > 0).then(|| format!("similar values on {others} more")));
-        }
-        parts.join(", ")
-    }
-
-    fn without(&self, quote: fn(&str) -> String) -> Option<String> {
-        let name = self.omitted.first()?.name(quote);
-        Some(match self.omitted.len() - 1 {
-            0 => format!("without {name}"),
-            others => format!("without {name} and {others} more"),
-        })
-    }
-
-    /// A key with a value for each subject shows the first.
-    fn describe(&self, quote: fn(&str) -> String) -> String {
-        let mut first: Vec<&Shown> = Vec::new();
-        let mut more = "";
-        for shown in &self.shown {
-            match first.iter().find(|it| it.key == shown.key) {
-                None => first.push(shown),
-                Some(it) if it.text != shown.text => more = " and the like",
-                Some(_) => {}
-            }
-        }
-        let (commands, settings): (Vec<_>, Vec<_>) = first
-            .into_iter()
-            .partition(|it| it.target == Target::default());
-        let joined =
-            |all: &Vec<&Shown>| all.iter().map(|it| &*it.text).collect::<Vec<_>>().join(" ");
-        let texts: Vec<_> = [settings, commands]
-            .iter()
-            .filter(|it| !it.is_empty())
-            .map(joined)
-            .collect();
-        let mut parts = Vec::from_iter(self.without(quote));
-        parts.extend((!texts.is_empty()).then(|| quote(&texts.join(", ")) + more));
-        parts.join(", with ")
     }
 
     /// The `--set` arguments that apply the fix, with secrets masked.
@@ -237,10 +166,6 @@ impl Fix {
         }
         Some(fix)
     }
-}
-
-fn code(text: &str) -> String {
-    format!("`{text}`")
 }
 
 impl Session {

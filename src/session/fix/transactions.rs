@@ -1,6 +1,6 @@
 //! Fits the remedies for transactions and fencing.
 
-use super::draft::{Draft, ample, services_of, setting};
+use super::draft::{Draft, Service, ample, services_of, setting};
 use super::target::{Kind, Target};
 use super::{operations, timeouts};
 use crate::compact::SortedSet;
@@ -166,14 +166,24 @@ pub(super) fn larger_transactions(draft: &mut Draft<'_>) {
 pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
     let outage = timeouts::outage_ms(draft);
     let cap = draft.config.brokers[0].settings.transactions.max_timeout_ms;
-    draft.clients(|client| {
-        let timeout = client.transaction_timeout_ms()?;
-        setting(
-            timeout < cap,
-            TIMEOUT,
-            (timeout + timeout.max(outage)).min(cap),
-        )
+    draft.each_service(|service| {
+        let timeout = service.config.client.transaction_timeout_ms()?;
+        let longer = (timeout + timeout.max(outage)).max(safe_timeout_ms(service));
+        setting(timeout < cap, TIMEOUT, longer.min(cap))
     });
+}
+
+/// Over twice the length of a service's transactions.
+fn safe_timeout_ms(service: &Service<'_>) -> u64 {
+    let lengths = service
+        .config
+        .loads
+        .iter()
+        .filter_map(|it| match it.transaction?.ends {
+            TransactionEnd::Every(span) => Some(ample(2e3 * span.as_seconds())),
+            TransactionEnd::Records(_) => None,
+        });
+    lengths.fold(SHORT_TIMEOUT_MS, u64::max)
 }
 
 /// For a producer that has stopped. The timeout stays above the length of its transactions.
@@ -190,15 +200,7 @@ pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
         return;
     }
     draft.each_service(|service| {
-        let lengths = service
-            .config
-            .loads
-            .iter()
-            .filter_map(|it| match it.transaction?.ends {
-                TransactionEnd::Every(span) => Some(ample(2e3 * span.as_seconds())),
-                TransactionEnd::Records(_) => None,
-            });
-        let timeout = lengths.fold(SHORT_TIMEOUT_MS, u64::max);
+        let timeout = safe_timeout_ms(service);
         setting(
             timeout < service.config.client.transaction_timeout_ms()?,
             TIMEOUT,

@@ -91,7 +91,7 @@ impl Problem {
         let advice = *self.advice.first()?;
         let is_better = match best.approach() {
             Approach::Timer | Approach::Wait => advice.approach() == Approach::Hardware,
-            approach => approach >= Approach::LessTraffic && best.suggestion.is_none(),
+            _ => best.is_last_resort() && best.suggestion.is_none(),
         };
         (is_better && !best.remedies.contains(&advice)).then_some(advice)
     }

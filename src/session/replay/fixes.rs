@@ -12,7 +12,7 @@ use crate::scenario::lesson;
 use crate::session::fix::Fix;
 
 /// The most proposals that are tried for one problem.
-const FIXES_MAX: usize = 5;
+const FIXES_MAX: usize = 8;
 /// The most times that a fix is extended by what its replay calls for.
 const EXTENSIONS_MAX: usize = 2;
 /// The ways in which a record is not delivered by the end of a run.
@@ -89,14 +89,13 @@ impl Trial {
     }
 
     fn rank(&self) -> Rank {
-        let approach = self.fix.approach();
         Rank {
             verdict: self.verdict,
-            is_last_resort: approach >= Approach::LessTraffic,
+            is_last_resort: self.fix.is_last_resort(),
             added_harms: self.added_harms(),
             is_partial: !self.is_cure,
             left: if self.is_cure { 0 } else { self.left },
-            approach,
+            approach: self.fix.approach(),
             remedies: self.fix.remedies.len(),
         }
     }

@@ -7,7 +7,6 @@ use crate::insight::Judgement;
 use crate::insight::triage::{Amounts, Class, Finding, Symptom, Triage};
 use crate::insight::warning::{Subject, Warning, WarningKind};
 use crate::insight::why::Diagnosis;
-use crate::remedy::Approach;
 use crate::session::fix::Fix;
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;
@@ -121,8 +120,7 @@ impl Outcome {
         // Another seed tests no fix.
         for finding in triage.problems().filter(|_| variation.seed == 0) {
             let causes = faults::behind(&all, finding);
-            let is_setting =
-                |it: &Fix| !it.changes.is_empty() && it.approach() < Approach::LessTraffic;
+            let is_setting = |it: &Fix| !it.changes.is_empty() && !it.is_last_resort();
             let fix = session
                 .proposals(finding, &causes)
                 .into_iter()

@@ -50,19 +50,29 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     (&title(scene, card, area.width)).render(outline, buffer);
     let mut lines = summary(theme, card, area.width);
     let room = usize::from(area.height).saturating_sub(card.choices.len());
-    if lines.len() > room {
-        lines.truncate(room);
-        if let Some(last) = lines.last_mut() {
-            last.push_span(theme.dim(theme.glyphs.ellipsis));
-        }
-    }
+    truncate(&mut lines, room, theme);
     let selected = lines.len() + card.selected;
     lines.extend(choices(theme, card, area.width));
-    lines.extend(evidence(theme, card, card.selected, area.width));
+    let mut evidence = evidence(theme, card, card.selected, area.width);
+    truncate(
+        &mut evidence,
+        usize::from(area.height).saturating_sub(lines.len()),
+        theme,
+    );
+    lines.extend(evidence);
     for (index, (row, line)) in area.rows().zip(&lines).enumerate() {
         text::put_line_cut(buffer, row, 0, line, theme.glyphs.ellipsis);
         if index == selected {
             highlight(buffer, theme, row);
+        }
+    }
+}
+
+fn truncate(lines: &mut Vec<Line<'static>>, most: usize, theme: &Theme) {
+    if lines.len() > most {
+        lines.truncate(most);
+        if let Some(last) = lines.last_mut() {
+            last.push_span(theme.dim(theme.glyphs.ellipsis));
         }
     }
 }

@@ -130,7 +130,7 @@ fn of_diagnosis(session: &Session) -> EndCard {
         .into_iter()
         .take(WHAT_IFS_MAX - replay.iter().count());
     let choices = fixes.map(|Proposal { fix, evidence, .. }| Choice {
-        title: format!("Try {}", fix.title()),
+        title: format!("Try {}", fix.label()),
         detail: String::new(),
         evidence: Some(evidence),
         step: Step::Try(Box::new(fix)),
