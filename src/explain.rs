@@ -17,8 +17,8 @@ mod scan;
 mod search;
 mod values;
 
-pub(crate) use diagnosis::{Basis, Diagnosis, Revealed, Suspect, Verdict};
-pub(crate) use evidence::Settings;
+pub(crate) use diagnosis::{Basis, Diagnosis, Suspect, Verdict};
+pub(crate) use evidence::{Revealed, Settings};
 pub(crate) use platform::{ClientLibrary, unread_client};
 use scan::{Finding, findings};
 pub(crate) use search::{Symptom, has_words, symptoms};

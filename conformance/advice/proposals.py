@@ -87,7 +87,7 @@ def pairs(settings: list[str]) -> Settings:
 
 
 def flattened(table: dict[str, Any], prefix: str = "") -> Settings:
-    settings = {}
+    settings: Settings = {}
     for key, value in table.items():
         if isinstance(value, dict):
             settings |= flattened(value, f"{prefix}{key}.")

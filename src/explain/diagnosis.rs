@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use serde::{Deserialize, Serialize};
 
 use super::catalog::{self, Case, Client, Link, Number, Rank, Rule, Stored};
-use super::evidence::{Evidence, Settings, default};
+use super::evidence::{Evidence, Revealed, Settings, default};
 use super::platform::{Spelled, Stack};
 use super::scan::Finding;
 use super::values::Known;
@@ -61,20 +61,6 @@ pub(crate) enum Basis {
     UsualOrder,
     /// There is no known message, and words suggest this problem.
     Symptom,
-}
-
-/// A setting's value, as a number in the message implies it.
-#[derive(Serialize)]
-pub(crate) struct Revealed {
-    pub(crate) name: &'static str,
-    /// The number as written in the message, before scaling and rounding.
-    pub(crate) number: u64,
-    pub(crate) value: u64,
-    pub(crate) approximate: bool,
-    pub(crate) is_default: bool,
-    /// The value in the user's file, if it disagrees.
-    pub(crate) conflicts_with: Option<u64>,
-    pub(crate) note: Option<&'static str>,
 }
 
 /// A cause, with the evidence about it.

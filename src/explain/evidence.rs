@@ -47,6 +47,20 @@ pub(super) fn default(
     }
 }
 
+/// A setting's value, as a number in the message implies it.
+#[derive(serde::Serialize)]
+pub(crate) struct Revealed {
+    pub(crate) name: &'static str,
+    /// The number as written in the message, before scaling and rounding.
+    pub(crate) number: u64,
+    pub(crate) value: u64,
+    pub(crate) approximate: bool,
+    pub(crate) is_default: bool,
+    /// The value in the user's file, if it disagrees.
+    pub(crate) conflicts_with: Option<u64>,
+    pub(crate) note: Option<&'static str>,
+}
+
 /// What is known about one finding.
 pub(super) struct Evidence<'a> {
     pub(super) finding: &'a Finding,

@@ -2,8 +2,7 @@
 
 use super::catalog::Client;
 use super::client::{Configured, Library};
-use super::diagnosis::Revealed;
-use super::evidence::Settings;
+use super::evidence::{Revealed, Settings};
 use super::platform::{Spelled, Stack};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::rdkafka_version::RdkafkaVersion;

@@ -210,7 +210,6 @@ fn references_and_patterns_are_valid() {
         .into_iter()
         .for_each(assert_platform);
     let assert_setting = |name: &str| {
-        let name = name.trim_end_matches(['<', '>']);
         let mut keys = java::table()
             .chain(consumer::table())
             .chain(broker::table());
@@ -251,7 +250,7 @@ fn references_and_patterns_are_valid() {
             .map(text)
             .for_each(assert_platform);
         for setting in list(cause, "set") {
-            assert_setting(text(setting).split_once('=').expect("a value").0);
+            assert_setting(text(setting).split_once(['<', '>', '=']).unwrap().0);
         }
     }
     let links = catalog.iter().flat_map(|it| list(it, "causes"));
