@@ -331,9 +331,9 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
 #[test]
 fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
     let explained = || {
-        Stage::narrated("acks-1-loss", (80, 24))
-            .at(30.0)
-            .type_in("1w")
+        let mut stage = Stage::narrated("acks-1-loss", (80, 24));
+        stage.run.patience = kdrill::tui::Patience::Whole;
+        stage.at(30.0).type_in("1w")
     };
     let without = explained()
         .shows("a replay without `broker kill 1` at 10.5 s")
