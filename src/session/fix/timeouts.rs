@@ -53,7 +53,10 @@ fn backoff_ms_max(draft: &Draft<'_>) -> u64 {
         .iter()
         .filter(|it| it.duration().is_some())
         .flat_map(|it| it.steps());
-    let has_one_timeout = |service: &Service<'_>| matches!(service.client.library, Library::Python(it) if it.expires_with_request());
+    let has_one_timeout = |service: &Service<'_>| match service.client.library {
+        Library::Python(it) => it.expires_with_request(),
+        _ => false,
+    };
     if !steps.any(|it| matches!(it, Step::Command(Command::Link(_, _, LinkFault::Cut)))) {
         0
     } else if draft.services.iter().any(has_one_timeout) {
