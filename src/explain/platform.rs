@@ -58,19 +58,19 @@ struct Spelling {
     note: Option<String>,
 }
 
-/// Every platform with its compiled pattern, the more specific first.
-static PLATFORMS: LazyLock<Vec<(Platform, Regex)>> = LazyLock::new(|| {
+/// Every platform, the more specific first.
+static PLATFORMS: LazyLock<Vec<Platform>> = LazyLock::new(|| {
     #[derive(Deserialize)]
     struct File {
         platform: Vec<Platform>,
     }
     let file: File = toml::from_str(include_str!("platforms.toml")).expect("a valid catalogue");
-    let compile = |it: Platform| {
-        let pattern = regex(&it.pattern);
-        (it, pattern)
-    };
-    file.platform.into_iter().map(compile).collect()
+    file.platform
 });
+
+/// The pattern of each platform. A report only spells settings, and does not compile these.
+static PATTERNS: LazyLock<Vec<Regex>> =
+    LazyLock::new(|| PLATFORMS.iter().map(|it| regex(&it.pattern)).collect());
 
 fn regex(pattern: &str) -> Regex {
     Regex::new(&format!("(?i-u){pattern}")).expect("a valid pattern")
@@ -95,10 +95,11 @@ pub(super) fn mentioned(text: &str) -> Vec<&'static Platform> {
 
 /// [`mentioned`] for the result of [`searched`].
 pub(super) fn found_in(head: &str) -> Vec<&'static Platform> {
-    let found = PLATFORMS.iter().filter(|it| it.1.is_match(head.as_bytes()));
+    let all = PLATFORMS.iter().zip(PATTERNS.iter());
+    let found = all.filter(|it| it.1.is_match(head.as_bytes()));
     let holds = |pattern: &String| regex(pattern).is_match(head.as_bytes());
     let found = found.filter(|it| !it.0.unless.as_ref().is_some_and(holds));
-    found.map(|it| &it.0).collect()
+    found.map(|it| it.0).collect()
 }
 
 /// Whether the clients and frameworks cannot all belong to one application.
@@ -118,7 +119,7 @@ pub(super) fn unambiguous(mut platforms: Vec<&'static Platform>) -> Vec<&'static
 }
 
 pub(super) fn by_id(id: &str) -> Option<&'static Platform> {
-    PLATFORMS.iter().map(|it| &it.0).find(|it| it.id == id)
+    PLATFORMS.iter().find(|it| it.id == id)
 }
 
 /// The name of a client that `text` mentions, and whose configuration cannot be imported.
