@@ -185,7 +185,11 @@ impl PythonClient {
 impl Imported {
     /// Applies a Python client's defaults and default port, and notes what settings cannot express.
     pub(super) fn add_python_defaults(&mut self, client: PythonClient, selection: &Selection) {
-        self.refusal = client.refusal(&[self.pairs(), selection.overrides.clone()].concat());
+        // In a scenario, the delivery timeout stands for whichever setting expires the batches.
+        let overrides = selection.overrides.iter().cloned();
+        let mut pairs = self.pairs();
+        pairs.extend(overrides.filter(|(key, _)| key != "delivery.timeout.ms"));
+        self.refusal = client.refusal(&pairs);
         let defaults = client.defaults(|key| selection.get(key).or(self.get(key)));
         if !client.is_before(2, 1, 5) && self.get("buffer.memory").is_some() {
             self.remove("buffer.memory");

@@ -50,6 +50,22 @@ fn a_python_client_that_does_not_start_is_refused_but_its_scenario_opens() {
 }
 
 #[test]
+fn a_scenario_can_set_the_expiry_of_a_python_client_without_a_delivery_timeout() {
+    let sandbox = Sandbox::of("remedies");
+    sandbox.write(
+        "idempotent.py",
+        "from aiokafka import AIOKafkaProducer\nAIOKafkaProducer(acks=1)\n",
+    );
+    sandbox
+        .run(
+            "python.toml --headless --until 1s --set delivery.timeout.ms=90000",
+            0,
+        )
+        .has("aiokafka")
+        .lacks("DOES NOT START");
+}
+
+#[test]
 fn an_answer_about_capacity_names_its_guesses_and_unlimited_resources() {
     let sandbox = Sandbox::of("answers");
     sandbox.write(
