@@ -36,7 +36,7 @@ pub mod select;
 pub(crate) mod served;
 mod set;
 mod shape;
-mod short_name;
+pub(crate) mod short_name;
 mod snapshot;
 mod sources;
 #[cfg(test)]

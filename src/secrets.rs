@@ -46,6 +46,8 @@ pub(crate) struct Secrets {
     listed: Arc<[String]>,
     /// The names of a challenge's controls, such as `key`, whose values are not credentials.
     controls: Arc<[String]>,
+    /// The short names of scenario keys, which `what-if` takes beside the settings of clients.
+    short_names: &'static [String],
     /// The work of learning since [`Secrets::take_cost`], in about nanoseconds of a release build.
     cost: usize,
 }
@@ -87,6 +89,10 @@ impl Secrets {
             self.listed = names.iter().map(|it| (*it).to_owned()).collect();
             self.public = Arc::new(self.listed.iter().cloned().collect());
         }
+    }
+
+    pub(crate) const fn set_short_names(&mut self, names: &'static [String]) {
+        self.short_names = names;
     }
 
     pub(crate) fn set_controls(&mut self, names: impl Iterator<Item = String>) {
@@ -269,7 +275,10 @@ impl Secrets {
         let mut found = rules::find(text, syntax, &|name| self.public.contains(name));
         let is_control = |it: &rules::Found| {
             let name = text[it.label..it.value.start].split('=').next();
-            self.controls.iter().any(|it| Some(it.as_str()) == name)
+            self.controls
+                .iter()
+                .chain(self.short_names)
+                .any(|it| Some(it.as_str()) == name)
         };
         found.retain(|it| !(text.starts_with("what-if ") && is_control(it)));
         found

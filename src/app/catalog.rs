@@ -13,7 +13,7 @@ use crate::compact::Sort;
 use crate::explain;
 use crate::insight::metrics::listing;
 use crate::os::{Exit, paint_for, print_error};
-use crate::scenario::library::{Entry, Match};
+use crate::scenario::library::{Entry, Match, Reason};
 use crate::scenario::transplant::standalone;
 use crate::scenario::{self, Overrides, Verdict, library, select};
 use crate::text::strings::escaped;
@@ -23,8 +23,8 @@ pub use compat::{check, list, metrics, show};
 
 #[derive(Default, Args)]
 pub(crate) struct ListOptions {
-    /// List only the scenarios with these words in their name, title or question, or those for
-    /// this symptom, error message or class.
+    /// List only the scenarios with these words in their name, title, question, description or
+    /// captions, or those for this symptom, error message or class.
     #[arg(value_name = "TERM", allow_negative_numbers = true)]
     terms: Vec<String>,
 }
@@ -145,10 +145,12 @@ pub(crate) fn print_library(options: &ListOptions) -> Exit {
     text.extend(first.filter(|_| results.is_symptom).map(symptoms::summary));
     let mut heading = "";
     for found in &matches {
-        let own = match found.run {
-            Some(_) if results.is_symptom => "scenarios for this symptom",
-            Some(_) => "scenarios for this error (`kdrill explain` tells them apart)",
-            None => &found.entry.category,
+        let own = match found.reason {
+            Reason::Error => "scenarios for this error (`kdrill explain` tells them apart)",
+            Reason::Title if results.is_symptom => "scenarios with these words",
+            Reason::Title => &found.entry.category,
+            Reason::Text => "lessons that mention these words",
+            Reason::Symptom => "scenarios for this symptom",
         };
         if own != heading {
             let _written = writeln!(text, "\n{own}");

@@ -133,17 +133,27 @@ fn go_to_time(run: &mut Run, at: Option<SimSpan>, interrupted: &AtomicBool) {
     run.go_showing_progress(at, interrupted);
 }
 
-/// Advances to the key caption or, in a rehearsal without one, to the first page.
+/// Advances to the key moment or, in a rehearsal without a key caption, to the first page.
 fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str> {
     let has_key = run.session.narration().iter().any(|it| it.is_key);
     if !has_key && run.session.rehearsal().is_none() {
-        return Err("the scenario has no [[narration]] with `key = true`");
+        let mut whole = run.clone();
+        whole.go_showing_progress(SimTime::NEVER, interrupted);
+        if !interrupted.load(Ordering::Relaxed) {
+            let key = whole
+                .session
+                .key_moment()
+                .ok_or("the run has no problem, and no [[narration]] with `key = true`")?;
+            run.send(PanesMsg::Problem(key));
+            run.go_showing_progress(key.at, interrupted);
+        }
+        return Ok(());
     }
 
     let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
     while progress.continues(run.session.now(), interrupted) {
         let session = &run.session;
-        if session.key_moment().is_some() {
+        if session.key_caption_time().is_some() {
             // Another caption may have fired at the same sample.
             let key = session.captions().find(|(_, caption)| caption.is_key);
             if let Some((_, key)) = key

@@ -88,6 +88,7 @@ pub(super) fn browse(
             if is_watched { Speed::REAL } else { Speed::Max },
             Speed::nearest,
         ),
+        paces_lessons: screen.speed.is_none() && extras.exporter.is_none(),
         load: match (&start, &extras.library) {
             (Start::Picker, Some(library)) => library.load,
             _ => &reload,

@@ -113,13 +113,19 @@ impl Change {
 
     /// [`Change::text`] after the label: the text before the second value, and that value.
     pub(crate) fn parts(&self, arrow: &str) -> [String; 2] {
+        let [before, after] = self.phrases();
+        [format!(" {before} {arrow} "), after]
+    }
+
+    /// [`Change::shown`] to follow the label, as in `buffer full at 7.7 s`.
+    pub(crate) fn phrases(&self) -> [String; 2] {
         let [before, after] = self.shown();
         let at = match self.measured() {
             Some((Measure::BufferFull, [Some(_), _])) => ["at ", ""],
             Some((Measure::BufferFull, _)) => ["", "at "],
             _ => ["", ""],
         };
-        [format!(" {}{before} {arrow} {}", at[0], at[1]), after]
+        [format!("{}{before}", at[0]), format!("{}{after}", at[1])]
     }
 
     /// An expectation is neither worse nor better, because it may describe a fault.

@@ -126,6 +126,11 @@ impl Measure {
     /// From here on, measures count the brokers' work, which matters less than an expectation.
     pub(super) const FIRST_VOLUME: Self = Self::Requests;
 
+    /// Whether it counts records that are missing, repeated or misplaced.
+    pub(crate) fn is_harm(self) -> bool {
+        self <= Self::SplitKeys || self == Self::Unsent
+    }
+
     pub(super) fn show(self, value: Option<f64>, is_final: bool) -> String {
         match (value, self.unit()) {
             (None, Unit::Time) if is_final => "never".to_owned(),

@@ -199,6 +199,20 @@ pub(super) fn overdue(producer: ProducerIndex, simulation: &Simulation) -> SimTi
     simulation.now() - simulation.client_settings(producer).linger() - BACKED_UP
 }
 
+/// A producer's queues that are backed up.
+pub(super) fn backed_up(view: &ProducerView, simulation: &Simulation) -> Vec<PartitionQueue> {
+    let overdue = overdue(view.index, simulation);
+    if view
+        .oldest_age()
+        .is_none_or(|age| overdue <= simulation.now() - age)
+    {
+        return Vec::new();
+    }
+    let mut queues = simulation.partition_queues(view.index);
+    queues.retain(|it| it.oldest < overdue);
+    queues
+}
+
 /// Offline partitions first, then by broker.
 pub(super) fn routes(view: &ProducerView, simulation: &Simulation) -> Vec<Route> {
     let mut queues = simulation.partition_queues(view.index);

@@ -1,12 +1,12 @@
 //! The data of the dashboard's flow view: the path of one producer's records from `send()` to the
 //! partition leaders, and the obstacles that delay them.
 
-use super::obstacle::{self, Bottleneck, Route, Urgency};
+use super::obstacle::{self, Bottleneck, Obstacle, Route, Urgency};
 use crate::insight::events::message::count;
 use crate::sim::Simulation;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
-use crate::sim::view::ProducerView;
+use crate::sim::view::{PartitionView, ProducerView};
 
 #[derive(Debug)]
 pub(crate) struct Pipeline {
@@ -38,6 +38,40 @@ impl Pipeline {
             in_flight_max: simulation.client_settings(producer).max_in_flight(),
             overdue: obstacle::overdue(producer, simulation),
         }
+    }
+}
+
+/// By partition index: a producer whose queue for that partition is backed up.
+pub(crate) struct Backlogs(Vec<Option<ProducerIndex>>);
+
+impl Backlogs {
+    /// Reads the queues of those `producers` that had an overdue record in their last sample.
+    pub(crate) fn of(producers: &[ProducerView], simulation: &Simulation) -> Self {
+        let mut waiting = vec![None; simulation.partition_count()];
+        for view in producers {
+            for queue in obstacle::backed_up(view, simulation) {
+                waiting[queue.partition.index()].get_or_insert(view.index);
+            }
+        }
+        Self(waiting)
+    }
+
+    pub(crate) fn producer(&self, partition: PartitionIndex) -> Option<ProducerIndex> {
+        *self.0.get(partition.index())?
+    }
+
+    pub(crate) fn has(&self, partition: &PartitionView) -> bool {
+        self.producer(partition.index).is_some()
+    }
+
+    /// The fault behind a partition's backlog, if it has both.
+    pub(crate) fn fault(
+        &self,
+        partition: &PartitionView,
+        simulation: &Simulation,
+    ) -> Option<Obstacle> {
+        let view = simulation.producer(self.producer(partition.index)?);
+        obstacle::at_leader(&view, partition.leader?, &[partition.index], simulation)
     }
 }
 

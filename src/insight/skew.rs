@@ -10,8 +10,9 @@ pub(super) mod sticky;
 use std::collections::BTreeSet;
 
 use crate::compact::SortedSet;
+use crate::insight::obstacle::backed_up;
 use crate::sim::Simulation;
-use crate::sim::config::{Config, Peer};
+use crate::sim::config::Config;
 use crate::sim::fact::{LinkState, Node};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
@@ -346,26 +347,8 @@ fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerInd
     })
 }
 
-/// Why the leader of a partition is slow to take its records, if a broker or a link is at fault.
-/// `slow` is the result of [`slow_brokers`].
-pub(crate) fn slow_leader(
-    simulation: &Simulation,
-    partition: &PartitionView,
-    slow: &BTreeSet<BrokerIndex>,
-) -> Option<Cause> {
-    let leader = partition.leader?;
-    if slow.contains(&leader) {
-        return Some(Cause::SlowBroker(leader));
-    }
-    let is_degraded = |load: Placer<'_>| {
-        let state = simulation.link_state(Peer::Producer(load.producer), Peer::Broker(leader));
-        state == LinkState::Degraded
-    };
-    let mut loads = placers(simulation.config(), partition.topic);
-    loads.any(is_degraded).then_some(Cause::SlowLink(leader))
-}
-
-/// The slow brokers: those with a write backlog, many pending requests or slow request handlers.
+/// The slow brokers: those with a write backlog, slow request handlers, or many pending requests
+/// that hold up a producer.
 pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
     let brokers = simulation.config().broker_indices();
     let views: Vec<BrokerView> = brokers.map(|index| simulation.broker(index)).collect();
@@ -377,7 +360,13 @@ pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
             REQUESTS_MIN <= view.requests && REQUESTS_OVER_MEAN * mean < f64::from(view.requests);
         let takes_long =
             quickest.is_some_and(|least| least + REQUEST_TIME_BEHIND <= view.request_time);
-        DISK_SKEWS <= view.disk_backlog || has_many || takes_long
+        let is_awaited = |producer| {
+            let queues = backed_up(&simulation.producer(producer), simulation);
+            queues.iter().any(|it| it.leader == Some(view.index))
+        };
+        DISK_SKEWS <= view.disk_backlog
+            || (has_many && simulation.exact_producers().any(is_awaited))
+            || takes_long
     };
     views
         .iter()

@@ -17,7 +17,7 @@ use crate::text::pattern::is_in;
 use crate::text::strings::nearest;
 
 pub(crate) use head::title_of;
-pub(crate) use search::{Match, Query, heading, search};
+pub(crate) use search::{Match, Query, Reason, heading, search};
 
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/scenarios");
 

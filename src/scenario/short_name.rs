@@ -1,11 +1,52 @@
 //! The short name of a setting, such as `acks` for `producer.trips.config.acks`. Cards and headers
 //! print it, and `--set` and `what-if` accept it where it means one setting.
 
-use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT};
+use std::sync::LazyLock;
 
+use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT};
+use super::secrets::redact_override;
 use super::set::{name_of, set_value};
 use super::tree::{Node, Table};
 use crate::kafka::config::catalog::Component;
+
+/// The arrays of tables whose keys have short names, apart from loads.
+const OWNERS: [&str; 3] = ["producer", "topic", "consumer"];
+
+/// The short names of scenario keys whose values are no secret, such as `partitions` and
+/// `throttle.above`.
+pub(crate) fn public_names() -> &'static [String] {
+    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let mut names = Vec::new();
+        let owners = OWNERS.iter().filter_map(|it| match ROOT.field(it)?.kind {
+            Kind::Tables(spec, _) => Some(spec),
+            _ => None,
+        });
+        for spec in owners.chain([&LOAD, &CLUSTER]) {
+            add_names(Kind::Table(spec), "", &mut names);
+        }
+        names.retain(|name| redact_override(&format!("{name}=1")).ends_with("=1"));
+        names
+    });
+    &NAMES
+}
+
+fn add_names(kind: Kind, prefix: &str, names: &mut Vec<String>) {
+    match kind {
+        Kind::Table(spec) => {
+            for field in spec.fields {
+                let name = format!("{prefix}{}", field.name);
+                add_names(field.kind, &format!("{name}."), names);
+                names.push(name);
+            }
+        }
+        Kind::Either(kinds) => {
+            for &kind in kinds {
+                add_names(kind, prefix, names);
+            }
+        }
+        _ => {}
+    }
+}
 
 /// `PATH=VALUE` without the producer, load, topic or consumer that it is about. A name may have
 /// dots.
@@ -89,7 +130,7 @@ pub(super) fn config_tables(root: &Table, key: &str) -> Vec<String> {
 /// The paths of the clients, loads, topics and cluster whose tables can have this key.
 fn tables_with_field(root: &Table, key: &str) -> Vec<String> {
     let mut paths = Vec::new();
-    for kind in ["producer", "topic", "consumer"] {
+    for kind in OWNERS {
         let Some(Kind::Tables(spec, _)) = ROOT.field(kind).map(|field| field.kind) else {
             continue;
         };

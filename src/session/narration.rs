@@ -158,7 +158,7 @@ impl Session {
 
     /// The time of the key caption, once it has fired. A changed lesson has that of the unchanged
     /// one, once that has been played, so that both are seen at the same time.
-    pub(crate) fn key_moment(&self) -> Option<SimTime> {
+    pub(crate) fn key_caption_time(&self) -> Option<SimTime> {
         let is_inherited = self
             .narration()
             .iter()

@@ -10,6 +10,7 @@ use crate::command::{CommandProblem, Names, Problem, Reply};
 use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::rehearsal::log::{Entry, Kind};
+use crate::scenario::short_name;
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Caveats, Watch};
 use crate::sim::Simulation;
@@ -126,6 +127,9 @@ impl Session {
         self.shell
             .secrets
             .set_controls(controls.map(|it| it.name.clone()));
+        self.shell
+            .secrets
+            .set_short_names(short_name::public_names());
         &mut self.shell.secrets
     }
 }

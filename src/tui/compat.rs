@@ -34,6 +34,7 @@ impl Options {
         front_end(Launch {
             settings: self.settings.clone(),
             speed: self.speed,
+            paces_lessons: false,
             load: &|name| (self.load)(name).map(Loaded::restore),
             state: &self.state,
             config_file: self.config_file.as_deref(),

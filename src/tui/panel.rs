@@ -4,6 +4,7 @@
 
 mod activity;
 mod background;
+mod before_after;
 pub(super) mod board;
 pub mod caption;
 pub mod card;

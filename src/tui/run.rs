@@ -13,6 +13,7 @@ mod fork;
 mod learning;
 mod live;
 mod navigate;
+mod pacing;
 mod prompt;
 mod rehearsing;
 mod runbook;
@@ -46,6 +47,7 @@ use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::pacing::Pacing;
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
 use crate::tui::state::update::end_card::CardMsg;
@@ -236,6 +238,7 @@ impl Run {
                 Task::TryEdits => controls::try_edits(self).map(Message::from),
                 Task::AcceptOffer(index) => Some(what_if::accept(self, index).into()),
                 Task::UndoWhatIf => Some(what_if::undo(self).into()),
+                Task::ListDifferences => Some(what_if::list_differences(self)),
                 Task::OpenEndCard => {
                     end_card::open(self);
                     None
@@ -419,21 +422,20 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
 }
 
 /// Advances the session by one frame at the current pace, within the frame's real-time budget.
-/// Presenter mode advances in steps, and pauses at the first cue.
+/// Presenter mode and paced lessons advance in steps, and stop at the first cue or caption.
 fn advance(run: &mut Run, elapsed: Duration) -> Msg {
     let from = run.session.now();
-    let target = run
-        .model
-        .pace
-        .target(from, elapsed)
-        .min(run.horizon.max(from));
+    let pacing = pacing::next(run, elapsed);
+    let captions = run.session.captions().count();
+    let target = pacing.map_or(run.model.pace.target(from, elapsed), |it| it.at);
+    let target = target.min(run.horizon.max(from));
     let presents =
         run.model.settings.presenter == Switch::On && run.model.pace.motion == Motion::Running;
     let began = Instant::now();
     let patience = run.patience;
     let is_late = || patience == Patience::Frame && SLICE_TIME <= began.elapsed();
     loop {
-        let stop = if presents {
+        let stop = if presents || pacing.is_some() {
             next_step(run.session.now()).min(target)
         } else {
             target
@@ -444,11 +446,17 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
             elapsed,
             ..movement
         });
-        if !presents || movement.life == Life::Over {
+        if let Some(pacing) = pacing {
+            run.send(FrontEndMsg::Pacing(Pacing {
+                at: movement.to,
+                ..pacing
+            }));
+            if captions < run.session.captions().count() || movement.life == Life::Over {
+                return advanced;
+            }
+        } else if !presents || movement.life == Life::Over {
             return advanced;
-        }
-        let scene = run.scene();
-        if let Some(text) = cue::pause_text(&scene, from) {
+        } else if let Some(text) = cue::pause_text(&run.scene(), from) {
             return Msg::Cued(text);
         }
         if target <= movement.to || is_late() {

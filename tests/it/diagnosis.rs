@@ -4,7 +4,7 @@
 mod advice;
 mod answers;
 mod decoys;
-mod generated;
+pub mod generated;
 mod library;
 mod remedies;
 mod replays;

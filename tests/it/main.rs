@@ -53,6 +53,7 @@ mod looks;
 mod masking;
 mod metrics;
 mod monitoring;
+mod motion;
 mod narration;
 mod observed;
 mod old_versions;

@@ -57,7 +57,11 @@ impl Stage {
     pub fn narrated(name: &str, size: (u16, u16)) -> Self {
         let source = Source::Embedded(name.to_owned());
         let scenario = kdrill::scenario::open(source, &Overrides::default()).expect("valid");
-        let mut stage = Self::new(name, size);
+        Self::opened(scenario, size)
+    }
+
+    pub fn opened(scenario: kdrill::scenario::Loaded, size: (u16, u16)) -> Self {
+        let mut stage = Self::new("zombie", size);
         stage.run = Run::new(
             Session::open(scenario, kdrill::session::Memory::Snapshots),
             stage.run.model.settings,

@@ -4,11 +4,10 @@
 //! proportion to its square root, and passes fastest in the middle. Lengths in `f64` are seconds of
 //! the recording.
 
-use super::findings::DryRun;
+use super::findings::{DryRun, Stop};
 use super::fix::{self, Change, Wanted};
 use super::script::Action;
 use crate::app::refuse;
-use crate::command::screen::Moment;
 use crate::compact::Sort;
 use crate::os::{Exit, interrupt, print_error};
 use crate::sim::fact::Fact;
@@ -17,18 +16,14 @@ use crate::tui::panel::what_if::lesson_outcome;
 use crate::tui::render::cue::{self, What};
 use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
-use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
-use crate::tui::state::seek::Target;
+use crate::tui::state::pacing;
 
 const LENGTH_MIN: f64 = 30.0;
 /// 90 s, less a debrief and the last frame.
 const LENGTH_MAX: f64 = 83.0;
 /// The target length is the reading time plus this.
 const WATCHING: f64 = 15.0;
-const CHARACTERS_PER_SECOND: f64 = 18.0;
-/// The shortest pause at a caption. The key caption pauses for its whole reading time.
-const PAUSE_MIN: f64 = 1.5;
 /// The maximum total reading time of the captions generated from alerts and events.
 const GENERATED_MAX: f64 = 60.0;
 /// Events closer together than this fraction of the run count as one.
@@ -36,37 +31,13 @@ const EVENT_SPACING: u64 = 12;
 
 /// Clients have connected by this time.
 const STARTED: SimTime = SimTime::from_seconds(4);
-/// The screen time for replaying a fix up to the key moment, and for reading its comparison.
-const REPLAYING: f64 = 5.0;
-const COMPARING: SimSpan = SimSpan::from_seconds(6);
-
-/// A caption to stop at.
-#[derive(Clone)]
-pub(super) struct Stop {
-    at: SimTime,
-    text: String,
-    is_key: bool,
-}
+/// With a fix: the screen time for playing up to the key moment, and for reading the comparison.
+const REPLAYING: f64 = 3.0;
+const COMPARING: SimSpan = SimSpan::from_seconds(4);
 
 impl Stop {
-    pub(super) const fn new(at: SimTime, text: String) -> Self {
-        Self {
-            at,
-            text,
-            is_key: false,
-        }
-    }
-
-    pub(super) const fn key(at: SimTime, text: String) -> Self {
-        Self {
-            at,
-            text,
-            is_key: true,
-        }
-    }
-
     fn reading_time(&self) -> f64 {
-        (1.0 + self.text.chars().count() as f64 / CHARACTERS_PER_SECOND).max(3.0)
+        pacing::reading_time(&self.text)
     }
 }
 
@@ -93,66 +64,69 @@ pub(super) fn script(
         .map(|it| it.map_or_else(|| fix::tested(&dry), Ok))
         .transpose();
     let scene = Scene::new(&run.model, &dry.session);
-    let mut board = Storyboard::of(&scene, from, dry.captions(from), fps);
+    let mut board = Storyboard::of(&scene, from, dry.captions(from)?, fps);
     interrupt::check()?;
-    let choice = choice.map_err(refuse)?;
-    let key = choice
-        .as_ref()
-        .map(|it| dry.key_moment().min(it.end).max(start));
-    if let Some(at) = key.filter(|_| !board.stops.iter().any(|it| it.is_key)) {
-        board.stops.push(Stop::key(
-            at,
-            format!("The moment to compare: {:.1} s.", at.as_seconds()),
-        ));
-        board.stops.stable_sort_by_key(|stop| stop.at);
-    }
     for stop in &mut board.stops {
         stop.at = stop.at.max(start);
     }
-    let reading = board.reading_time();
-    let watching = if choice.is_some() {
-        WATCHING / 2.0
-    } else {
-        WATCHING
-    };
-    let target = (reading + watching)
-        .clamp(LENGTH_MIN + 5.0, LENGTH_MAX)
-        .max(reading + 5.0);
-    let scale = board.scale_for(target);
-    let length = board.script(scale, 0.0).1;
-    if LENGTH_MAX + 5.0 < length && choice.is_none() {
-        print_error("note: the captions need more than 90 s; select a part with --from and --to");
-    }
-    let (mut actions, _) = board.script(
-        scale,
-        (LENGTH_MIN - length).max(0.0) / board.stops.len() as f64,
-    );
-    actions.splice(..0, dry.victim().map(Action::Pin));
-    if let Some((change, key)) = choice.zip(key) {
-        actions.extend(board.again(change, start, key));
-    }
+    let mut actions = Vec::from_iter(dry.tells_findings().then_some(Action::Show(dry.key)));
+    actions.extend(match choice.map_err(refuse)? {
+        Some(change) => board.with_fix(change, start, &dry),
+        None => board.whole(),
+    });
     Ok(actions)
 }
 
 impl Storyboard {
-    /// Plays the run again with a change, from `start` to the key moment, and compares the two.
-    fn again(self, change: Change, start: SimTime, key: SimTime) -> Vec<Action> {
-        let moment = format!(
-            "The same moment as before, {:.1} s, with that change.",
-            key.as_seconds()
-        );
-        let board = Self {
-            stops: vec![Stop::key(start, change.caption), Stop::key(key, moment)],
-            end: key,
-            ..self
+    fn whole(&self) -> Vec<Action> {
+        let reading = self.reading_time();
+        let target = (reading + WATCHING)
+            .clamp(LENGTH_MIN + 5.0, LENGTH_MAX)
+            .max(reading + 5.0);
+        let scale = self.scale_for(target);
+        let length = self.script(scale, 0.0).1;
+        if LENGTH_MAX + 5.0 < length {
+            print_error(
+                "note: the captions need more than 90 s; select a part with --from and --to",
+            );
+        }
+        self.script(
+            scale,
+            (LENGTH_MIN - length).max(0.0) / self.stops.len() as f64,
+        )
+        .0
+    }
+
+    /// Plays from `start` to the key moment, then again with a change, and compares the two runs.
+    fn with_fix(mut self, change: Change, start: SimTime, dry: &DryRun) -> Vec<Action> {
+        let key = dry.key.at.min(change.end).max(start);
+        let play = |board: &Self| {
+            board
+                .script(board.scale_for(board.reading_time() + REPLAYING), 0.0)
+                .0
         };
-        let (replay, _) = board.script(board.scale_for(board.reading_time() + REPLAYING), 0.0);
-        // The key caption chooses the pane.
-        let mut actions = vec![
-            Action::Tell(Msg::Seek(Target::Moment(Moment::At(key)))),
-            Action::Try(change.choice.clone(), start),
+        self.end = key;
+        self.stops.retain(|it| it.at <= key);
+        if !self.stops.iter().any(|it| it.is_key) {
+            self.stops
+                .push(Stop::key(key, "This is the moment to compare.".to_owned()));
+        }
+        let mut actions = play(&self);
+        actions.push(Action::Try(
+            change.choice.clone(),
+            start,
+            dry.session.problems(),
+        ));
+        // A change that adds clients or partitions resets the panes.
+        actions.extend(dry.tells_findings().then_some(Action::Show(dry.key)));
+        self.stops = vec![
+            Stop::new(start, change.caption),
+            Stop::key(
+                key,
+                "The same moment as before, with that change.".to_owned(),
+            ),
         ];
-        actions.extend(replay);
+        actions.extend(play(&self));
         actions.extend([Action::Compare(change.choice), Action::Wait(COMPARING)]);
         actions
     }
@@ -267,8 +241,7 @@ impl Storyboard {
                     motion.extend([Action::Play(speed), Action::At(now.since(SimTime::ZERO))]);
                 }
             }
-            let unread = stop.reading_time() - if stop.is_key { 0.0 } else { moving };
-            let pause = whole_frames(unread.max(PAUSE_MIN) + padding);
+            let pause = whole_frames(pacing::pause(&stop.text, stop.is_key, moving) + padding);
             actions.extend([
                 Action::Say(stop.text.clone()),
                 Action::Pause,

@@ -34,6 +34,7 @@ use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::{Effect, Life, Msg};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::{Patience, Run};
 
 /// How long viewers get to read a presenter's pause or a tool's output.
@@ -389,12 +390,8 @@ impl Director {
             Action::Digest(saved) if saved != self.run.session.digest() => {
                 self.flaw = Some("the recorded run differs from that of the session");
             }
-            Action::Pin(producer) => {
-                let config = self.run.session.simulation().config();
-                let topic = config.producers[producer.index()].topics().next();
-                self.run.send(FrontEndMsg::Pin(producer, topic));
-            }
-            Action::Try(choice, at) => self.run.try_choice(&choice, at),
+            Action::Show(key) => self.run.send(PanesMsg::Problem(key)),
+            Action::Try(choice, at, problems) => self.run.try_choice(&choice, at, problems),
             Action::Compare(choice) => self.run.compare_choice(choice),
             Action::At(_) | Action::Wait(_) | Action::Read | Action::Digest(_) => {}
         }

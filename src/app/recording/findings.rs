@@ -1,83 +1,66 @@
 //! The dry run of an automatic recording, and the captions that its findings give a scenario
-//! without any.
+//! without any. Each is one sentence, and its numbers are those of its frame.
 
 use std::cell::OnceCell;
 
-use super::auto::Stop;
-use crate::compact::Sort;
-use crate::insight::triage::{Class, Symptom, Triage};
-use crate::os::interrupt::{self, Interrupted, Status};
+use crate::insight::comparison::Measure;
+use crate::insight::events::message::count;
+use crate::insight::names;
+use crate::insight::triage::{Amounts, Symptom, Triage};
+use crate::insight::warning::Subject;
+use crate::os::interrupt::Interrupted;
 use crate::report::assessment::Assessment;
 use crate::session::Session;
-use crate::sim::ids::ProducerIndex;
+use crate::session::key_moment::KeyMoment;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::number;
 
-/// The run is looked at this many times.
-const LOOKS: u64 = 200;
-const WARNINGS_MAX: usize = 2;
+/// The most commands that get a caption in a run without a problem.
 const FAULTS_MAX: usize = 4;
-/// The characters that three lines of 80 columns hold, and the captions that one text gets.
-const CAPTION_CHARS: usize = 200;
-const PARTS_MAX: usize = 2;
-/// A problem has become visible after this fraction of the run.
-const DEVELOPMENT: u64 = 20;
+
+/// A caption to stop at.
+#[derive(Clone)]
+pub(super) struct Stop {
+    pub(super) at: SimTime,
+    pub(super) text: String,
+    pub(super) is_key: bool,
+}
+
+impl Stop {
+    pub(super) const fn new(at: SimTime, text: String) -> Self {
+        Self {
+            at,
+            text,
+            is_key: false,
+        }
+    }
+
+    pub(super) const fn key(at: SimTime, text: String) -> Self {
+        Self {
+            at,
+            text,
+            is_key: true,
+        }
+    }
+}
 
 pub(super) struct DryRun {
     pub(super) session: Session,
-    /// The first warning of each kind, with the text that it had then.
-    warnings: Vec<Stop>,
-    /// When the number of pending records last grew by a twentieth to a new peak.
-    peak: SimTime,
-
-    triage: Triage,
+    /// The end, for a run without a key moment.
+    pub(super) key: KeyMoment,
     assessment: OnceCell<Assessment>,
 }
 
 impl DryRun {
     pub(super) fn to(end: SimTime, start: &Session) -> Result<Self, Interrupted> {
         let mut session = start.clone();
-        let sample = session.simulation().config().sample;
-        let step = sample.times((end.as_nanos() / LOOKS / sample.as_nanos()).max(1));
-        let mut kinds = Vec::new();
-        let mut warnings = Vec::new();
-        let mut peak = end;
-        let mut most = 0;
-        while session.now() < end && !session.is_over() {
-            let status = |now| Status {
-                activity: "planning",
-                from: start.now(),
-                now,
-                until: end,
-            };
-            session.advance_while((session.now() + step).min(end), |now| {
-                interrupt::checkpoint(status(now)).is_ok()
-            })?;
-            let pending = session.insight().account(session.simulation()).under_way;
-            if pending > most + most / 20 {
-                most = pending;
-                peak = session.now();
-            }
-            for warning in session.insight().warnings().active() {
-                let is_notable = warning
-                    .kind()
-                    .is_some_and(|it| Symptom::Warning(it).class() < Class::Sign);
-                if is_notable && kinds.len() < WARNINGS_MAX && !kinds.contains(&warning.name) {
-                    kinds.push(warning.name);
-                    let text = if warning.text.len() <= CAPTION_CHARS {
-                        &warning.text
-                    } else {
-                        warning.headline()
-                    };
-                    warnings.push(Stop::new(session.now(), format!("Warning: {text}.")));
-                }
-            }
-        }
+        session.run_to("planning", end)?;
         session.play_unchanged_lesson()?;
+        let mut key = session.key_moment().unwrap_or(KeyMoment::at(session.now()));
+        key.at = key.at.max(start.now());
         Ok(Self {
-            triage: Triage::of(session.simulation(), session.insight(), None),
             session,
-            warnings,
-            peak,
+            key,
             assessment: OnceCell::new(),
         })
     }
@@ -87,88 +70,100 @@ impl DryRun {
             .get_or_init(|| Assessment::of(&self.session))
     }
 
-    /// The time of the key caption, or else one that shows the main problem, or else the end.
-    pub(super) fn key_moment(&self) -> SimTime {
-        let session = &self.session;
-        let of_problem = || {
-            let problem = self.triage.problems().next()?;
-            let part = problem.main();
-            let developed =
-                part.first + SimSpan::from_millis(session.end().as_millis() / DEVELOPMENT);
-            Some(match problem.symptom {
-                Symptom::Late | Symptom::Stuck => self.peak,
-                _ => SimTime::from_seconds(developed.min(part.last).as_millis().div_ceil(1_000)),
-            })
-        };
-        session
-            .key_moment()
-            .or_else(of_problem)
-            .map_or(session.now(), |at| at.min(session.now()))
-    }
-
     /// Whether findings take the place of captions. An incident keeps its cause.
-    fn tells_findings(&self) -> bool {
+    pub(super) fn tells_findings(&self) -> bool {
         let session = &self.session;
         !session.is_narrated()
             && session.playbook().victory.is_empty()
             && !session.scenario().is_blind()
     }
 
-    /// The producer of the main problem, unless the scenario chooses what to show.
-    pub(super) fn victim(&self) -> Option<ProducerIndex> {
-        let view = self.session.view();
-        (self.tells_findings() && view.producer.is_none() && view.topic.is_none()).then_some(())?;
-        self.triage.problems().next()?.main().producers().next()
-    }
-
-    /// The faults nearest to the key moment, the warnings, the problem with its cause, and the
-    /// result.
-    pub(super) fn captions(&self, from: SimTime) -> Vec<Stop> {
+    /// The main problem and its cause, or else the first faults; and then the result.
+    pub(super) fn captions(&self, from: SimTime) -> Result<Vec<Stop>, Interrupted> {
         let session = &self.session;
+        let mut stops = Vec::new();
         if !self.tells_findings() {
-            return Vec::new();
+            return Ok(stops);
         }
-        let key = self.key_moment();
-        let mut faults = session.applied_faults();
-        faults.retain(|it| from <= it.at);
-        faults.stable_sort_by_key(|it| it.at.as_nanos().abs_diff(key.as_nanos()));
-        let mut stops: Vec<_> = faults
-            .iter()
-            .take(FAULTS_MAX)
-            .map(|it| Stop::new(it.at, format!("Now: `{}`", it.line)))
-            .collect();
-        stops.extend(self.warnings.iter().cloned());
-        if session.is_over() {
-            let assessment = self.assessment();
-            let problem = self
-                .triage
-                .problems()
-                .next()
-                .and_then(|it| match it.symptom {
-                    Symptom::Records(measure) => Some(format!("{} records", measure.label())),
-                    _ => it.stall_text(it.amount),
-                });
-            stops.extend(problem.map(|text| Stop::new(key, format!("The main problem: {text}."))));
-            stops.extend(parts("Why", &assessment.cause).map(|text| Stop::key(key, text)));
+        let triage = Triage::of(session.simulation(), session.insight(), None);
+        if let Some(problem) = triage.problems().next() {
+            let mut then = session.clone();
+            then.approach(self.key.at);
+            then.run_to("planning", self.key.at)?;
+            stops.push(Stop::key(
+                self.key.at,
+                format!("{}.", harm(&then, problem.symptom, self.key.victim)),
+            ));
+            let cause = &problem.main().cause;
+            // A warning without a command behind it states its own cause.
+            let is_warning = matches!(problem.symptom, Symptom::Warning(_));
+            let at = cause
+                .command()
+                .map(|(at, _)| at)
+                .or((!is_warning).then_some(self.key.at));
+            if let Some((at, root)) = at.zip(cause.links().last()) {
+                stops.push(Stop::new(at, format!("The cause: {}.", root.text)));
+            }
+        } else {
+            let faults = session.applied_faults().into_iter().take(FAULTS_MAX);
             stops.extend(
-                parts("Result", &assessment.result).map(|text| Stop::new(session.now(), text)),
+                faults.map(|it| Stop::new(it.at, format!("The timeline runs `{}`.", it.line))),
             );
         }
-        stops
+        if session.is_over() && (self.key.at < session.now() || self.key.symptom.is_none()) {
+            let acked = count(triage.amounts.total(Measure::Acked), "record");
+            let verdict = if self.key.symptom.is_none() {
+                " and no problem"
+            } else {
+                ""
+            };
+            stops.push(Stop::new(
+                session.now(),
+                format!("The run ends with {acked} acknowledged{verdict}."),
+            ));
+        }
+        stops.retain(|it| from <= it.at);
+        Ok(stops)
     }
 }
 
-/// The first captions that the whole sentences of a paragraph fill.
-fn parts(heading: &str, paragraph: &str) -> impl Iterator<Item = String> {
-    let mut parts: Vec<String> = Vec::new();
-    for sentence in paragraph.split_inclusive(". ").map(str::trim) {
-        match parts
-            .last_mut()
-            .filter(|it| it.len() + sentence.len() < CAPTION_CHARS)
-        {
-            Some(part) => part.extend([" ", sentence]),
-            None => parts.push(format!("{heading}: {sentence}")),
+/// A symptom as it stands in `session`, without a full stop.
+fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
+    let simulation = session.simulation();
+    let insight = session.insight();
+    let records = count(Amounts::new(simulation, insight).of(symptom), "record");
+    let text = match (symptom, victim) {
+        (Symptom::Records(Measure::Lost), _) => format!("{records} acknowledged, and then lost"),
+        (Symptom::Records(measure), _) => format!("{records} {} so far", measure.label()),
+        (Symptom::Unsent, _) => {
+            format!("the application cannot keep its rate, with {records} unsent so far")
         }
-    }
-    parts.into_iter().take(PARTS_MAX)
+        (Symptom::Stuck, _) => format!("{records} stuck without an acknowledgement"),
+        (Symptom::Warning(kind), _) => {
+            let mut warnings = insight.warnings().all().iter();
+            let warning = warnings.find(|it| it.kind() == Some(kind) && it.subject == victim);
+            warning.map_or(kind.name(), |it| it.headline()).to_owned()
+        }
+        (_, Subject::Producer(producer)) => {
+            let latency = insight.record_latency(simulation, [producer]);
+            let longest = latency
+                .quantile(1.0)
+                .unwrap_or(SimSpan::ZERO)
+                .max(latency.backlog.max);
+            let name = names::producer(simulation.config(), producer);
+            format!(
+                "records of {name} have waited for up to {}",
+                number::span(longest)
+            )
+        }
+        (_, Subject::Group(group)) => {
+            let lag = count(insight.groups()[group.index()].lag().unwrap_or(0), "record");
+            format!(
+                "group {} is {lag} behind",
+                names::group(simulation.config(), group)
+            )
+        }
+        _ => "an expectation fails".to_owned(),
+    };
+    format!("The problem: {text}")
 }

@@ -72,14 +72,14 @@ impl Wanted {
                 }
                 Self::Settings(changes) => {
                     let fix = Fix::of_changes(changes.clone(), session.loaded());
-                    return Change::of(fix, "The same run with a change", None, session).map(Some);
+                    return Change::of(fix, "The same run with a change", session).map(Some);
                 }
             };
         suggestion
             .map(|it| {
                 let heading = if it.helps { "The fix" } else { "The change" };
                 let title = format!("{heading}: {}", it.say.trim_end_matches('.'));
-                Change::of(Fix::suggested(it, session.loaded()), &title, None, session)
+                Change::of(Fix::suggested(it, session.loaded()), &title, session)
             })
             .transpose()
     }
@@ -96,12 +96,7 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
     let first = |verdict| fixes.clone().find(|it| it.verdict == verdict);
     let Some(proposal) = first(Verdict::Helps).or_else(|| first(Verdict::Untested)) else {
         return match dry.assessment().counterfactual.clone() {
-            Some(it) => Change::of(
-                it,
-                "No setting helps. The same run again",
-                None,
-                &dry.session,
-            ),
+            Some(it) => Change::of(it, "No setting helps, so the same run again", &dry.session),
             None => Err(error(
                 "no suggestion or tested fix improves this run",
                 &dry.session,
@@ -114,22 +109,15 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
     } else {
         "A possible fix"
     };
-    let advice = fix.advice();
-    let evidence = fix
-        .prices()
-        .fold(advice.clone(), |text, price| text + " " + price);
-    let mut change = Change::of(fix.clone(), heading, Some(evidence), &dry.session)?;
-    change.caption = format!("{heading}: {}. {advice}", fix.label());
+    let mut change = Change::of(fix.clone(), heading, &dry.session)?;
+    change.caption = format!("{heading}: {}.", fix.label());
+    change.choice.title = fix.advice();
+    change.choice.detail.clear();
     Ok(change)
 }
 
 impl Change {
-    fn of(
-        fix: Fix,
-        title: &str,
-        evidence: Option<String>,
-        session: &Session,
-    ) -> Result<Self, String> {
+    fn of(fix: Fix, title: &str, session: &Session) -> Result<Self, String> {
         let changed = session.what_if_fixed(&fix).map_err(|problem| {
             let hint = problem
                 .hint
@@ -142,7 +130,7 @@ impl Change {
             choice: Choice {
                 title: title.to_owned(),
                 detail: fix.settings(),
-                evidence,
+                evidence: None,
                 step: Step::Try(Box::new(fix)),
             },
         })

@@ -45,6 +45,8 @@ enum Flag {
     EndCard,
     Tour,
     Paused,
+    /// The lesson sets its own pace.
+    Paced,
 }
 
 impl Header {
@@ -58,6 +60,7 @@ impl Header {
             Flag::Unnamed => attempt.alias.is_some(),
             Flag::Picker => model.origin == Origin::Picker,
             Flag::EndCard => model.view().opens_end_card,
+            Flag::Paced => model.view().pacing.is_some(),
             Flag::Tour => model.tour.is_some(),
             Flag::Paused => !run.is_moving() && model.tour.is_none() && model.layer == Layer::None,
         };
@@ -144,6 +147,7 @@ impl Header {
         for flag in &self.flags {
             match flag {
                 Flag::EndCard => run.send(CardMsg::OpenAtEnd),
+                Flag::Paced if speed == Speed::REAL => run.pace_lesson(),
                 Flag::Tour => run.send(FrontEndMsg::Tour),
                 Flag::Paused => run.send(FrontEndMsg::Motion(Motion::Paused)),
                 _ => {}

@@ -21,9 +21,10 @@ use crossterm::event::KeyEvent;
 use super::header::Header;
 use crate::command::screen::Moment;
 use crate::command::units;
+use crate::insight::triage::Symptom;
 use crate::os::input::{self, FileKind};
 use crate::secrets::{Secrets, Syntax};
-use crate::sim::ids::ProducerIndex;
+use crate::session::key_moment::KeyMoment;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::keys::key::Key;
@@ -63,10 +64,10 @@ pub(super) enum Action {
     Interrupt(SimSpan),
     /// Compare the run's digest with that of the saved session.
     Digest(u64),
-    /// Show this producer and its topic in the panes.
-    Pin(ProducerIndex),
-    /// Begin a what-if, paused at this time.
-    Try(Choice, SimTime),
+    /// Show the victim and the pane of a problem.
+    Show(KeyMoment),
+    /// Begin a what-if, paused at this time, that addresses one of these problems.
+    Try(Choice, SimTime, Vec<Symptom>),
     /// Show the end card of that what-if.
     Compare(Choice),
 }

@@ -152,7 +152,7 @@ impl Symptom {
 
 impl WarningKind {
     /// Whether its amount is the time for which it held.
-    const fn is_timed(self) -> bool {
+    pub(crate) const fn is_timed(self) -> bool {
         !matches!(
             self,
             Self::SkewedPartitions | Self::OffsetsSkipped | Self::ReadersWaitForTransaction
@@ -206,7 +206,7 @@ pub(crate) struct Amounts {
 }
 
 impl Amounts {
-    pub(super) fn new(simulation: &Simulation, insight: &Insight) -> Self {
+    pub(crate) fn new(simulation: &Simulation, insight: &Insight) -> Self {
         let amount = |warning: &Warning, history: &History| match (warning.kind(), warning.subject)
         {
             (Some(WarningKind::SkewedPartitions), Subject::Topic(topic)) => {

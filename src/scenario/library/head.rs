@@ -4,10 +4,13 @@
 //! It understands only what the built-in files use: a `[scenario]` table, and `extends` with a
 //! library name. A test compares every entry with the loaded scenario.
 
+use std::sync::LazyLock;
+
 use serde::Deserialize;
 
-use super::{Entry, folder, path_of, stem, text_at};
+use super::{Entry, PATHS, folder, path_of, stem, text_at};
 use crate::command::units;
+use crate::compact::SortedMap;
 use crate::scenario::extend::EXTENDS_DEPTH_MAX;
 use crate::scenario::{Level, parse};
 
@@ -44,6 +47,25 @@ pub(crate) fn title_of(text: &str) -> Option<String> {
     Head::of(text)?.scenario.title
 }
 
+/// The description and captions in the file of a built-in scenario, each after a space.
+pub(super) fn text(name: &str) -> &'static str {
+    static TEXTS: LazyLock<SortedMap<&str, String>> = LazyLock::new(|| {
+        let read = |path| {
+            let file: toml::Table = text_at(path)?.parse().ok()?;
+            let captions = file.get("narration").and_then(toml::Value::as_array);
+            let captions = captions
+                .into_iter()
+                .flatten()
+                .filter_map(|it| it.get("say"));
+            let all = captions.chain(file.get("scenario")?.get("description"));
+            let texts = all.filter_map(toml::Value::as_str).flat_map(|it| [" ", it]);
+            Some((stem(path), texts.collect()))
+        };
+        PATHS.iter().filter_map(|path| read(path)).collect()
+    });
+    TEXTS.get(name).map_or("", String::as_str)
+}
+
 /// The entry of the scenario at a path inside the library.
 pub(super) fn entry(path: &str) -> Option<Entry> {
     let mut tables = Vec::new();
@@ -75,7 +97,7 @@ pub(super) fn entry(path: &str) -> Option<Entry> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{PATHS, incidents, list};
+    use super::super::{incidents, list};
     use super::*;
     use crate::scenario::{Overrides, Source, open};
 

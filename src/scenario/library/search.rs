@@ -1,7 +1,8 @@
 //! Searches the scenario library by words, symptom or error message, for `kdrill list TERM` and
 //! the picker.
 
-use super::{Entry, Level, PATH};
+use super::{Entry, Level, PATH, head};
+use crate::compact::Sort;
 use crate::explain::{self, Diagnosis};
 
 /// The shortest part of a class or code name that is looked up.
@@ -12,6 +13,20 @@ pub(crate) struct Match<'a> {
     pub(crate) entry: &'a Entry,
     /// The arguments of `kdrill` that show a cause of the error or symptom in the term.
     pub(crate) run: Option<&'static str>,
+    pub(crate) reason: Reason,
+}
+
+/// Why a scenario is listed, the best reason first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reason {
+    /// It shows a cause of the error in the term.
+    Error,
+    /// Its name, title or question has the words.
+    Title,
+    /// Its description and captions have them.
+    Text,
+    /// The words suggest its symptom.
+    Symptom,
 }
 
 pub(crate) struct Results<'a> {
@@ -70,13 +85,15 @@ impl Query {
         Self::diagnosed(entries, term).0
     }
 
-    /// The scenarios for the error or symptom, most likely first; then, in their given order, those
-    /// that have all the words, and rehearsals of that symptom. If there are none, the term can be
-    /// part of an error's name.
+    /// The scenarios by [`Reason`], and then by likelihood or in their given order. If there are
+    /// none, the term can be part of an error's name.
     pub(crate) fn matches<'a>(&self, entries: &'a [Entry]) -> Vec<Match<'a>> {
         let term = &self.term;
         let symptom = self.symptom;
         let mut matches = of_runs(entries, &self.runs);
+        for found in matches.iter_mut().filter(|_| symptom.is_some()) {
+            found.reason = Reason::Symptom;
+        }
         for entry in entries {
             let level = entry.level.map_or("", Level::word);
             let parts = [
@@ -92,12 +109,27 @@ impl Query {
                 let own = explain::symptoms(&format!("{}\n{}", entry.title, entry.question));
                 own.first().is_some_and(|it| it.id == id)
             };
-            if explain::has_words(&parts.join(" "), term)
-                || entry.category == "incidents" && symptom.is_some_and(is_about)
-            {
-                add(&mut matches, Match { entry, run: None });
-            }
+            let is_incident = entry.category == "incidents";
+            let title = parts.join(" ");
+            let reason = if explain::has_words(&title, term) {
+                Reason::Title
+            } else if !is_incident && explain::has_words(&(title + head::text(&entry.name)), term) {
+                Reason::Text
+            } else if is_incident && symptom.is_some_and(is_about) {
+                Reason::Symptom
+            } else {
+                continue;
+            };
+            add(
+                &mut matches,
+                Match {
+                    entry,
+                    run: None,
+                    reason,
+                },
+            );
         }
+        matches.stable_sort_by_key(|it| it.reason);
         if matches.is_empty()
             && term.matches(|it: char| it.is_ascii_alphabetic()).count() >= NAME_PART_MIN
         {
@@ -124,14 +156,25 @@ fn of_runs<'a>(entries: &'a [Entry], runs: &[&'static str]) -> Vec<Match<'a>> {
         let name = explain::scenario_of(run);
         let run = Some(run);
         if let Some(entry) = entries.iter().find(|it| it.name == name) {
-            add(&mut matches, Match { entry, run });
+            add(
+                &mut matches,
+                Match {
+                    entry,
+                    run,
+                    reason: Reason::Error,
+                },
+            );
         }
     }
     matches
 }
 
 fn add<'a>(matches: &mut Vec<Match<'a>>, found: Match<'a>) {
-    if matches.iter().all(|it| it.entry.name != found.entry.name) {
-        matches.push(found);
+    match matches
+        .iter_mut()
+        .find(|it| it.entry.name == found.entry.name)
+    {
+        Some(known) => known.reason = known.reason.min(found.reason),
+        None => matches.push(found),
     }
 }

@@ -402,6 +402,9 @@ impl App<'_> {
             if self.library.is_some() {
                 run.send(CardMsg::OpenAtEnd);
             }
+            if self.launch.paces_lessons && run.other.is_none() {
+                run.pace_lesson();
+            }
             self.visit = Visit::of(run);
         }
     }

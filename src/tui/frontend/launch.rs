@@ -30,6 +30,8 @@ pub(crate) struct Launch<'a> {
     pub(crate) settings: Settings,
     /// The initial playback speed.
     pub(crate) speed: Speed,
+    /// Whether a lesson may set its own pace instead.
+    pub(crate) paces_lessons: bool,
     pub(crate) load: &'a Loader<'a>,
     /// Persistent state: the prompt history, the log, and whether the tour was shown.
     pub(crate) state: &'a State,

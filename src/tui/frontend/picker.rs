@@ -9,6 +9,7 @@ use crossterm::event::KeyEvent;
 
 use crate::compact::Sort;
 use crate::explain;
+use crate::scenario::library::Reason;
 use crate::scenario::library::{self, Entry, Match, PATH};
 use crate::scenario::{Level, Loaded, Overrides, Source, open};
 use crate::tui::keys::keymap::{self, Context};
@@ -200,8 +201,11 @@ impl Picker {
         let mut items: Vec<_> = scenarios.map(Item::Scenario).collect();
         items.extend(activities.map(Item::Activity));
         items.stable_sort_by_key(|item| match item {
-            Item::Scenario(found) => found.run.is_none().then(|| Section::of(found.entry)),
-            Item::Activity(_) => Some(Section::Activities),
+            Item::Scenario(found) => (
+                found.reason,
+                (found.reason == Reason::Title).then(|| Section::of(found.entry)),
+            ),
+            Item::Activity(_) => (Reason::Title, Some(Section::Activities)),
         });
         items
     }

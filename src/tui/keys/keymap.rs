@@ -43,7 +43,10 @@ impl When {
             Self::Seeking => matches!(model.pace.motion, Motion::Seeking(_)),
             Self::Paused => model.life == Life::Going && model.pace.motion == Motion::Paused,
             Self::Going => model.life == Life::Going,
-            Self::NotRealTime => model.life == Life::Going && model.pace.speed != Speed::REAL,
+            Self::NotRealTime => {
+                model.life == Life::Going
+                    && (model.pace.speed != Speed::REAL || model.view().pacing.is_some())
+            }
             // Left and Right also pan the log view.
             Self::SeveralProducers => {
                 (model.producers > 1 && model.focus.is_of_one_producer())
@@ -89,7 +92,7 @@ impl Action {
                 model.lesson().is_none() && !model.is_on_call() && model.producers > 0
             }
             Self::Menu => !model.is_on_call(),
-            Self::Undo => view.what_if.is_some(),
+            Self::Undo | Self::Differences => view.what_if.is_some(),
             Self::NextCaption => model.is_plain_run() && view.captions_seen > 0,
             Self::EndCard => {
                 let is_due = model.life == Life::Over || view.what_if.is_some();

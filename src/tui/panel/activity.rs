@@ -10,10 +10,12 @@ use super::events::{self, Item};
 use super::{Panel, list, warnings};
 use crate::compact::SortedMap;
 use crate::insight::events::kind::Severity;
+use crate::insight::events::row::Event;
 use crate::insight::warning::Standing;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
@@ -93,7 +95,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut positions = SortedMap::new();
     for (index, warning) in warnings.all().iter().enumerate() {
-        if warning.standing != Standing::Active
+        if !scene.hold_flag(Part::Warning(index), warning.standing == Standing::Active)
             || scene.is_secret()
             || !scene.shows(Pane::Warnings, || warning.text.clone())
         {
@@ -108,7 +110,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
         groups.resize_with(groups.len().max(position + 1), Vec::new);
         groups[position].push(index);
     }
-    groups.into_iter().map(move |group| {
+    groups.into_iter().filter_map(move |group| {
         let first = &warnings.all()[group[0]];
         let headline = |text: &str| {
             text::marked(
@@ -125,13 +127,14 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
             (Some(service), count @ 2..) => {
                 headline(&format!("{service}: {count} {}", first.summary))
             }
+            _ if !scene.is_first_to_say(Pane::Warnings, first.headline()) => return None,
             _ => headline(first.headline()),
         };
-        Block {
+        Some(Block {
             key: RowKey::Warning(group[0]),
             lines,
             is_error: false,
-        }
+        })
     })
 }
 
@@ -161,6 +164,13 @@ impl<'a> Activity<'a> {
             .zip(&items)
             .filter(|(_, it)| is_scripted || it.row.event.severity() > Severity::Info)
             .filter(|(_, it)| is_shown(it))
+            .filter(|(_, it)| match it.row.event {
+                // A symptom has the text of its warning.
+                Event::Occurrence(_) => {
+                    scene.is_first_to_say(Pane::Events, &it.row.event.text(config))
+                }
+                Event::Fact(_) => true,
+            })
             .take(EVENTS_MAX)
             .map(|(key, it)| block(key, it));
         let height = usize::from(area.height);
@@ -214,7 +224,15 @@ impl Panel for Activity<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        if self.lines.is_empty() {
+        let has_warning = self
+            .scene
+            .session
+            .insight()
+            .warnings()
+            .active()
+            .next()
+            .is_some();
+        if self.lines.is_empty() && (!has_warning || self.scene.is_secret()) {
             let style = self.scene.theme().styles.text.dim;
             text::put(buffer, area, (0, 0), "no warnings, faults or errors", style);
         }

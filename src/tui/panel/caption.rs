@@ -11,9 +11,9 @@ use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::render::cue::{self, Cue, What};
-use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
+use crate::tui::state::pace::Motion;
 use crate::tui::state::settings::Switch;
 use crate::tui::widget::digits;
 use crate::tui::{state::tour, style::text};
@@ -22,7 +22,7 @@ use crate::tui::{state::tour, style::text};
 const WIDTH_WIDE: u16 = 100;
 /// Columns taken by the marker before a caption and the padding around it.
 const MARGINS: u16 = 5;
-/// The lines of the tour, above those of the narration.
+/// The lines of the tour, which takes the place of the narration.
 const TOUR_ROWS: u16 = 2;
 /// A caption is shown at most this long, or for a quarter of a longer run.
 const LIFETIME: SimSpan = SimSpan::from_seconds(30);
@@ -33,7 +33,7 @@ const ROWS_MAX: usize = 3;
 
 /// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
-    tour_rows(model) + reserved_rows(model, width)
+    tour_rows(model).max(reserved_rows(model, width))
 }
 
 /// [`lines`] with narration shown. It does not depend on the current caption, so the panes do not
@@ -53,10 +53,9 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
         .caption
         .as_ref()
         .map_or(0, |it| text::wrap(it, text_width).len());
-    tour_rows(model)
-        + reserved_rows(model, width)
-            .max(rows)
-            .max(scripted.min(ROWS_MAX) as u16)
+    lines(model, width)
+        .max(rows)
+        .max(scripted.min(ROWS_MAX) as u16)
 }
 
 const fn tour_rows(model: &Model) -> u16 {
@@ -81,14 +80,17 @@ fn outcome(model: &Model, session: &Session) -> Option<String> {
 /// Draws the band.
 pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     let theme = scene.theme();
-    let height = tour_rows(scene.model).min(area.height);
-    if let Some((title, text)) = tour::caption(scene.model).filter(|_| height > 0) {
-        let text = (text, theme.styles.text.plain);
-        draw_text(scene, Rect { height, ..area }, buffer, &[title], text);
-    }
-    let area = below(area, height);
     if area.is_empty() {
         return;
+    }
+    if let Some((title, text)) = tour::caption(scene.model) {
+        return draw_text(
+            scene,
+            area,
+            buffer,
+            &[title],
+            (text, theme.styles.text.plain),
+        );
     }
     let lead = match scene.model.settings.presenter {
         Switch::On => clock(scene),
@@ -200,6 +202,15 @@ fn current_text(scene: &Scene<'_>) -> Text {
     }
     if scene.session.are_captions_outdated() {
         return Text::Event(latest_event(scene).unwrap_or_default());
+    }
+    // A paced lesson gives each caption its turn, even if several fire at once.
+    if let Some(pacing) = scene.model.pacing(scene.session)
+        && scene.model.pace.motion == Motion::Running
+        && pacing.at == scene.now()
+        && (pacing.shown < pacing.reading || pacing.captions < scene.session.captions().count())
+        && let Some((_, caption)) = scene.session.captions().take(pacing.captions).last()
+    {
+        return Text::Caption(caption.say.clone());
     }
     let cues = cue::so_far(scene);
     let narrated = cues.iter().rfind(|cue| !matches!(cue.what, What::Fact(_)));

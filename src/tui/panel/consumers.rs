@@ -23,9 +23,13 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+
+/// Shorter work between two polls counts as polling.
+const LONG_WORK: SimSpan = SimSpan::from_seconds(2);
 
 /// The content of the consumers pane.
 #[derive(Debug)]
@@ -61,7 +65,7 @@ impl<'a> Consumers<'a> {
         }
         if consumers.len() + groups.len() > usize::from(area.height) {
             for (group, rows) in groups.iter().zip(&mut rows) {
-                lagging_first(group, &mut rows[1..]);
+                lagging_first(scene, group, &mut rows[1..]);
             }
         }
         let mut order: Vec<_> = (0..groups.len()).collect();
@@ -69,7 +73,7 @@ impl<'a> Consumers<'a> {
         scene.worst_first(Pane::Markers, &mut order, height, |it| {
             (
                 groups[it].state != GroupState::Stable,
-                (lags[it] / LAG_MIN).checked_ilog10(),
+                (unread(&groups[it]) / LAG_MIN).checked_ilog10(),
             )
         });
         let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
@@ -126,15 +130,25 @@ impl Panel for Consumers<'_> {
     }
 }
 
+/// The part of a group's lag that does not rise and fall with each commit.
+fn unread(group: &GroupView) -> u64 {
+    group
+        .partitions
+        .iter()
+        .filter_map(|it| it.unread().or(it.lag()))
+        .sum()
+}
+
 /// Moves the members that own an outlying partition to the front.
-fn lagging_first(group: &GroupView, members: &mut [RowKey]) {
-    let mean = group.lag().unwrap_or(0) / group.partitions.len().max(1) as u64;
+fn lagging_first(scene: &Scene<'_>, group: &GroupView, members: &mut [RowKey]) {
+    let mean = unread(group) / group.partitions.len().max(1) as u64;
     let lagging: Vec<_> = group
         .partitions
         .iter()
-        .filter(|it| is_lag_outlier(it.lag().unwrap_or(0), mean))
+        .filter(|it| is_lag_outlier(it.unread().unwrap_or(0), mean))
         .filter_map(|it| Some(RowKey::Consumer(group.index, it.owner?)))
         .collect();
+    let lagging = scene.settled(Part::Members(group.index), lagging);
     members.stable_sort_by_key(|member| !lagging.contains(member));
 }
 
@@ -147,6 +161,7 @@ fn notes_of(scene: &Scene<'_>, key: RowKey, width: u16) -> Vec<Line<'static>> {
             let notes = notes::of_group(&insight.groups()[group.index()], simulation, insight);
             let lines = notes
                 .iter()
+                .filter(|note| scene.is_first_to_say(Pane::Markers, &note.text))
                 .flat_map(|note| note_lines(scene.theme(), note, width));
             lines.collect()
         }
@@ -287,8 +302,12 @@ fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
         {
             ("will exceed max.poll.interval.ms", styles.tone.warn)
         }
-        (_, MemberStage::Stable, LoopState::Processing { .. }) => ("processing", styles.text.plain),
-        (_, MemberStage::Stable, LoopState::Polling) => ("polling", styles.text.dim),
+        (_, MemberStage::Stable, LoopState::Processing { until })
+            if LONG_WORK <= until.since(view.last_poll) =>
+        {
+            ("processing", styles.text.plain)
+        }
+        (_, MemberStage::Stable, _) => ("polling", styles.text.dim),
         (_, MemberStage::Unjoined, LoopState::Processing { .. }) => {
             ("out of the group", styles.tone.bad)
         }

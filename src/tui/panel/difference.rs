@@ -27,7 +27,7 @@ const HEIGHT_TABLE: u16 = 44;
 /// Cells of the rows' names.
 const LABEL_CELLS: u16 = 8;
 /// Cells between two columns or effects.
-pub(super) const GAP: u16 = 3;
+const GAP: u16 = 3;
 /// The most cells of a change's label, which may hold a long name.
 const NAME_CELLS: u16 = 44;
 /// The span over which the true wait ratio is averaged.
@@ -142,7 +142,7 @@ fn of_both<T>(scene: &Scene<'_>, read: impl Fn(&Scene<'_>) -> T) -> Option<[T; 2
 }
 
 /// The spans of each change, or of "no difference" if there is none.
-pub(super) fn effects(scene: &Scene<'_>, changes: &[Change]) -> Vec<Vec<Span<'static>>> {
+fn effects(scene: &Scene<'_>, changes: &[Change]) -> Vec<Vec<Span<'static>>> {
     let theme = scene.theme();
     if changes.is_empty() {
         let so_far = if scene.session.is_over() {
@@ -168,16 +168,12 @@ fn label(change: &Change, theme: &Theme) -> String {
 }
 
 /// The width of an effect with the gap before it.
-pub(super) fn cells(effect: &[Span<'_>]) -> usize {
+fn cells(effect: &[Span<'_>]) -> usize {
     usize::from(GAP) + effect.iter().map(Span::width).sum::<usize>()
 }
 
 /// A label, the first effect and as many further ones as fit.
-pub(super) fn with_effects(
-    label: Span<'static>,
-    effects: &[Vec<Span<'static>>],
-    width: u16,
-) -> Line<'static> {
+fn with_effects(label: Span<'static>, effects: &[Vec<Span<'static>>], width: u16) -> Line<'static> {
     let mut line = Line::from(label);
     for (index, effect) in effects.iter().enumerate() {
         if index > 0 && line.width() + cells(effect) > width.into() {

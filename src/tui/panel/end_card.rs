@@ -7,7 +7,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::{difference, highlight, what_if};
+use super::before_after::{self, ROWS_MAX};
+use super::highlight;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
@@ -19,8 +20,6 @@ use crate::tui::widget::frame::{Grid, Title, inside};
 
 /// The width of the borders and their padding.
 const AROUND_CELLS: u16 = 4;
-/// The most lines of effects.
-const EFFECT_LINES: usize = 2;
 /// The lines that the card leaves for the header, one pane and the footer.
 const OTHER_LINES: u16 = 10;
 
@@ -123,18 +122,10 @@ fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
 }
 
 fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'static>> {
-    let mut lines: Vec<Line<'static>> = Vec::new();
-    for effect in &comparison.effects {
-        let spans = what_if::spans(theme, effect);
-        let count = lines.len();
-        match lines.last_mut() {
-            Some(line) if line.width() + difference::cells(&spans) <= width.into() => {
-                line.push_span(" ".repeat(difference::GAP.into()));
-                line.extend(spans);
-            }
-            _ if count == EFFECT_LINES => break,
-            _ => lines.push(Line::from(spans)),
-        }
+    let effects = &comparison.effects;
+    let mut lines = before_after::lines(theme, before_after::chosen(effects, ROWS_MAX), width);
+    if let Some(harm) = before_after::other_harm(theme, effects, ROWS_MAX) {
+        lines.extend(wrapped(&harm, theme.styles.tone.warn, width));
     }
     if lines.is_empty() {
         lines.push(theme.dim("no difference").into());
@@ -165,6 +156,18 @@ fn choices(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
 }
 
 fn evidence(theme: &Theme, card: &EndCard, choice: usize, width: u16) -> Vec<Line<'static>> {
+    // The table has the figures of the choice that was tried.
+    if card
+        .comparison
+        .as_ref()
+        .is_some_and(|it| it.choice == Some(choice))
+        && let Step::Try(fix) = &card.choices[choice].step
+    {
+        let prices = fix.prices();
+        return prices
+            .flat_map(|it| wrapped(it, theme.styles.text.dim, width))
+            .collect();
+    }
     let evidence = card.choices[choice].evidence.iter();
     evidence
         .flat_map(|it| wrapped(it, theme.styles.text.dim, width))
@@ -194,6 +197,9 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
         ("Esc".to_owned(), "look around"),
         bound(Action::Picker, "scenarios"),
     ];
+    if model.end_card().is_some_and(|it| it.comparison.is_some()) {
+        keys.insert(2, bound(Action::Differences, "all"));
+    }
     keys.push((model.settings.keymap.label_of(Msg::Quit), "quit"));
     keys.retain(|(key, _)| !key.is_empty());
     keys

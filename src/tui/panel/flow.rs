@@ -9,7 +9,7 @@
 //! ```
 
 mod rows;
-mod status;
+pub(super) mod status;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -27,6 +27,7 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -100,7 +101,11 @@ impl<'a> FlowPane<'a> {
             let below = status.len().max(1) as u16;
             areas = divide(area, wanted.max(least + 1).saturating_add(below - 1));
             let height = areas[0].height.saturating_sub(1 + below);
-            rows = rows::of(scene, pipeline, height.into());
+            let severities = scene.settled(
+                Part::Queues(pipeline.view.index),
+                rows::severities(pipeline),
+            );
+            rows = rows::of(scene, pipeline, &severities, height.into());
         }
         let keys = rows
             .iter()
@@ -132,11 +137,26 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
         .bottlenecks
         .retain(|it| it.is_flagged && is_visible(&it.obstacle));
     for route in &mut pipeline.routes {
-        route.obstacle = route.obstacle.filter(is_visible);
+        let obstacle = route.obstacle.filter(is_visible);
+        let state = State {
+            rank: status::rank(obstacle),
+            kind: obstacle.as_ref().map(std::mem::discriminant),
+            value: obstacle,
+        };
+        route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
     }
     super::fill::absence(Some(&pipeline.view))
         .is_none()
         .then_some(pipeline)
+}
+
+/// The longest bar of the run that this one is compared with.
+fn longest_beside(scene: &Scene<'_>, area: Rect) -> Option<u64> {
+    let other = scene.other()?;
+    let pipeline = Pipeline::of(other.producer()?, other.session.simulation());
+    let height = area.height.saturating_sub(2).into();
+    let rows = rows::of(&other, &pipeline, &rows::severities(&pipeline), height);
+    rows.iter().map(|row| row.counts.iter().sum()).max()
 }
 
 /// The status line alone, for plain mode.
@@ -214,6 +234,8 @@ impl<'a> Picture<'a> {
         let name = widest.max(9).min((left * 3 / 5).max(9)).min(left);
         let bar = left - name;
         let longest = pane.rows.iter().map(|row| row.counts.iter().sum()).max();
+        let longest = longest.max(longest_beside(pane.scene, area));
+        let unit = rows::unit(longest.unwrap_or(0), bar) as f64;
         Self {
             scene: pane.scene,
             pipeline,
@@ -226,7 +248,7 @@ impl<'a> Picture<'a> {
             slots,
             rate,
             needs_legend: pane.areas[1].is_empty(),
-            unit: rows::unit(longest.unwrap_or(0), bar),
+            unit: pane.scene.scale(Part::Queues(pipeline.view.index), unit) as u64,
         }
     }
 
@@ -293,7 +315,10 @@ impl<'a> Picture<'a> {
                 &self.legend(area.width),
                 theme.glyphs.ellipsis,
             );
-        } else if !self.scene.is_secret() && !self.rows.iter().any(|row| row.is_backed_up) {
+        } else if !self.scene.is_secret()
+            && self.pipeline.bottlenecks.is_empty()
+            && !self.rows.iter().any(|row| row.is_backed_up)
+        {
             text::put(buffer, last, (0, 0), "no bottleneck", theme.styles.text.dim);
         }
     }

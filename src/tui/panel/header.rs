@@ -132,7 +132,9 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     if labels.is_empty() {
         let pace = &scene.model.pace;
         let is_behind = pace.reached().is_some_and(|it| it < 0.9 && lags(pace, it));
-        let advice = (is_behind && session.rehearsal().is_none()).then(|| session.focus_advice());
+        let advice =
+            (is_behind && session.rehearsal().is_none() && scene.model.pacing(session).is_none())
+                .then(|| session.focus_advice());
         return Some(Span::styled(format!("slow: {}", advice??), styles.tone.warn).into());
     }
     let label = text::visible(&labels.join("; ")).into_owned();
@@ -225,6 +227,17 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
         return Line::default();
     }
     let times = model.theme.glyphs.times;
+    if let Some(pacing) = model.pacing(scene.session) {
+        let state = match pacing.speed() {
+            _ if model.pace.motion != Motion::Running => "auto".to_owned(),
+            Some(speed) => format!("auto: {times}{:<6}", speed.name()),
+            None => "auto: reading".to_owned(),
+        };
+        return Line::from(vec![
+            scene.theme().dim("speed "),
+            Span::styled(state, styles.text.accent),
+        ]);
+    }
     let requested = match model.pace.speed {
         Speed::Max => Speed::Max.name(),
         speed @ Speed::Power(_) => format!("{times}{}", speed.name()),

@@ -104,12 +104,15 @@ impl<'a> Queue<'a> {
             }),
             in_flight: samples(metric_of(OwnFigure::InFlightMessages)),
             reported: samples(metric_of(OwnFigure::ReportedMessages)),
-            top: scene
-                .other()
-                .iter()
-                .chain([scene])
-                .filter_map(|it| top(it, cells))
-                .fold(2.0, f64::max),
+            top: scene.pane_scale(
+                Pane::Fill,
+                scene
+                    .other()
+                    .iter()
+                    .chain([scene])
+                    .filter_map(|it| top(it, cells))
+                    .fold(2.0, f64::max),
+            ),
             metrics: Metrics::if_shown(scene),
             first: scene.model.scroll[Pane::Fill.index()],
         }

@@ -17,6 +17,7 @@ use crate::session::Session;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -56,8 +57,6 @@ const OF_PRODUCER: [(&str, OwnFigure); 4] = [
 /// One metric over time.
 struct Trend {
     name: String,
-    /// Replaces a `name` that does not fit.
-    short_name: Option<String>,
     metric: MetricId,
 }
 
@@ -113,12 +112,7 @@ fn draw_all(
         1 => first.width / 2,
         _ => first.width - VALUE_CELLS_USUAL,
     };
-    let is_cut = shown.iter().any(|it| beside_value < text::width(&it.name));
-    let names = shown.iter().map(|trend| {
-        let short = trend.short_name.as_ref().filter(|_| is_cut);
-        text::visible(short.unwrap_or(&trend.name))
-    });
-    let names: Vec<_> = names.collect();
+    let names: Vec<_> = shown.iter().map(|it| text::visible(&it.name)).collect();
     let widest = text::widest(names.iter().map(AsRef::as_ref));
     let is_value_below = beside_value < widest && HEIGHT_MIN < first.height;
     let cells = match first.height {
@@ -139,7 +133,10 @@ fn draw_all(
         let is_peer = |it: &Trend| compare && it.metric.definition().name == definition.name;
         let peers = trends.iter().zip(&peaks).filter(|(it, _)| is_peer(it));
         let peak = peers.map(|(_, &peak)| peak).fold(peaks[index], f64::max);
-        let top = unit::top(definition.unit, peak);
+        let top = scene.scale(
+            Part::Trend(chart_area.x, chart_area.y),
+            unit::top(definition.unit, peak),
+        );
         let name = shortener.fit(&names[index], cells);
         let end = text::put(buffer, chart_area, (0, 0), &name, theme.styles.text.heading);
         if chart_area.height == 1 {
@@ -199,7 +196,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         let name = format!("{of} {what}");
         trends.push(Trend {
             name,
-            short_name: None,
+
             metric: metric.into(),
         });
     };

@@ -64,7 +64,7 @@ pub struct Wait<'a> {
     pub metric_history: Vec<Option<Sample>>,
     /// The actual ratio over the window, two samples per cell.
     pub truth_history: Vec<Option<Sample>>,
-    /// The axis maximum of the other branch's chart, so that both share one scale.
+    /// The least maximum of the axis, so that both branches and consecutive frames share one scale.
     pub top_beside: f64,
     /// Each application thread's state, if the pane is expanded.
     pub threads: Vec<Line<'static>>,
@@ -145,7 +145,7 @@ impl<'a> Wait<'a> {
         let truth = producer
             .and_then(|producer| scene.recent(Metric::Producer(producer, TRUTH), TRUTH_SPAN));
         let view = producer.map(|producer| scene.view(producer));
-        Self {
+        let mut pane = Self {
             absence: fill::absence(view.as_ref()),
             theme: scene.theme(),
             metric: metric.filter(|value| value.is_finite()),
@@ -185,7 +185,10 @@ impl<'a> Wait<'a> {
             restart: restart(scene),
             threads: threads::lines(scene),
             first: scene.model.scroll[Pane::Wait.index()],
-        }
+        };
+        let top = axis_top([&pane.metric_history, &pane.truth_history]);
+        pane.top_beside = scene.pane_scale(Pane::Wait, top.max(pane.top_beside));
+        pane
     }
 }
 

@@ -1,86 +1,143 @@
-//! The dashboard line that compares a what-if's outcomes with those of the previous run.
+//! The band below the panes that compares a what-if with the previous run.
 
+use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::difference::{cells, effects, with_effects};
+use super::before_after::{self, ROWS_MAX};
 use crate::insight::caveat::Caveat;
-use crate::insight::comparison::{Change, Measure, brief_changes};
 use crate::insight::expect::judge::Outcome;
-use crate::insight::judge::gauge::Gauge;
 use crate::insight::monitor::and_more;
 use crate::session::Session;
+use crate::session::effects::{self, Aim, Effect};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::end_card::Difference;
+use crate::tui::state::steady::{Part, State};
+use crate::tui::state::view::action::Action;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
 const LABEL_CELLS_MIN: u16 = 9;
+const GAP: &str = "   ";
+/// The table gets one row for this many of the screen.
+const SCREEN_ROWS: u16 = 10;
+/// The width of the table of all differences, which fits a sheet at 80 columns.
+const SHEET_CELLS: u16 = 70;
 
-/// The line for this width; `None` without a what-if. The label is truncated before the effects.
-pub(crate) fn line(scene: &Scene<'_>, width: u16) -> Option<Line<'static>> {
-    let what_if = scene.model.view().what_if.as_ref()?;
-    let before = scene.previous()?;
-    let theme = scene.theme();
-    let effects = if let Some(replay) = what_if.replay {
-        vec![vec![theme.dim(format!("replaying to {}", replay.to))]]
-    } else {
-        let after = scene.session.summary();
-        let mut changes = brief_changes(&before.summary(), &after);
-        let own = lesson_measure([before, scene.session], 0, &mut changes);
-        let own = own.filter(|it| it.values[0] != it.values[1]);
-        let mut effects = Vec::from_iter(own.map(|it| spans(theme, &it)));
-        if effects.is_empty() || !changes.is_empty() {
-            effects.extend(self::effects(scene, &changes));
-        }
-        if scene.session.challenge().is_some() {
-            effects.truncate(changes.len());
-            effects.insert(
-                0,
-                vec![Span::styled(goals(scene), theme.styles.text.strong)],
-            );
-        }
-        if let Some(caveat) = scene.session.compression_caveat(before) {
-            effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
-        }
-        if let Some(caveat) = command_caveat([before, scene.session]) {
-            let used = LABEL_CELLS_MIN + effects.first().map_or(0, |it| cells(it)) as u16;
-            let fits = cells(&[Span::raw(caveat.clone())]) <= width.saturating_sub(used).into();
-            let caveat = if fits {
-                caveat
-            } else {
-                "a command was refused or late".to_owned()
-            };
-            effects.insert(
-                effects.len().min(1),
-                vec![Span::styled(caveat, theme.styles.tone.warn)],
-            );
-        }
-        if [scene.session, before]
-            .iter()
-            .any(|run| run.insight().limit_reached().is_some())
-        {
-            let caveat = "uncertain: simulation limit reached";
-            effects.insert(0, vec![Span::styled(caveat, theme.styles.tone.warn)]);
-        }
-        let mut harms = Measure::ALL
-            .iter()
-            .take_while(|it| **it <= Measure::Reordered);
-        // State the absence of errors, which may be the result that the user wants.
-        if harms.all(|&it| after.value(it) == Some(0.0)) {
-            effects.insert(effects.len().min(2), vec![theme.dim("no errors")]);
-        }
-        effects
+/// The band's height on a screen of this size. It is fixed, so that the panes stay still.
+pub(crate) fn height(screen: Rect) -> u16 {
+    1 + (screen.height / SCREEN_ROWS).min(ROWS_MAX as u16)
+}
+
+/// A heading and the table; empty without a what-if.
+pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
+    let Some(what_if) = scene
+        .model
+        .view()
+        .what_if
+        .as_ref()
+        .filter(|_| !area.is_empty())
+    else {
+        return Vec::new();
     };
-    let reserved = effects.iter().take(2).map(|it| cells(it)).sum::<usize>() as u16;
-    let label = scene.session.what_if_label(Some(before))?;
-    let label = format!(" {}", text::visible(&label));
-    let label = text::fit(
-        &label,
-        width.saturating_sub(reserved).max(LABEL_CELLS_MIN),
-        theme.glyphs.ellipsis,
-    );
-    let label = Span::styled(label.into_owned(), theme.styles.text.accent);
-    Some(with_effects(label, &effects, width))
+    let theme = scene.theme();
+    if let Some(replay) = what_if.replay {
+        let remark = theme.dim(format!("replaying to {}", replay.to));
+        return vec![heading(scene, vec![remark], area.width)];
+    }
+    let rows = usize::from(area.height - 1);
+    let effects = so_far(scene);
+    let kinds = before_after::chosen(&effects, rows)
+        .iter()
+        .map(|it| (it.role, it.measure));
+    let state = State {
+        rank: u8::from(!effects.is_empty()),
+        kind: kinds.collect::<Vec<_>>(),
+        value: effects,
+    };
+    let effects = scene.hold(Part::Comparison, state);
+    let chosen = before_after::chosen(&effects, rows);
+    let harm = before_after::other_harm(theme, &effects, rows);
+    let mut remarks = Vec::from_iter(harm.map(|it| Span::styled(it, theme.styles.tone.warn)));
+    remarks.extend(self::remarks(scene, &effects));
+    let key = scene.model.settings.keymap.label_of(Action::Differences);
+    if !effects.is_empty() && !key.is_empty() && remarks.is_empty() {
+        remarks.push(theme.dim(format!("{key} lists all")));
+    }
+    let mut lines = vec![heading(scene, remarks, area.width)];
+    lines.extend(before_after::lines(theme, chosen, area.width));
+    lines
+}
+
+/// The whole comparison in one line, for plain mode.
+pub(crate) fn text(scene: &Scene<'_>) -> String {
+    let effects = so_far(scene);
+    let arrow = scene.theme().glyphs.arrow;
+    let mut remarks = remarks(scene, &effects);
+    remarks.extend(effects.iter().map(|it| Span::raw(it.text(arrow))));
+    heading(scene, remarks, u16::MAX).to_string()
+}
+
+/// The table of all differences that the card or the band has; `None` without a what-if.
+pub(crate) fn sheet(scene: &Scene<'_>) -> Option<String> {
+    scene.previous().filter(|_| !scene.model.is_replaying())?;
+    let card = scene.model.end_card().and_then(|it| it.comparison.as_ref());
+    let effects = card.map_or_else(|| so_far(scene), |it| it.effects.clone());
+    let mut lines = before_after::lines(scene.theme(), &effects, SHEET_CELLS);
+    lines.extend(remarks(scene, &effects).into_iter().map(Line::from));
+    Some(lines.iter().map(|it| it.to_string() + "\n").collect())
+}
+
+fn so_far(scene: &Scene<'_>) -> Vec<Effect> {
+    let what_if = scene.model.view().what_if.as_ref();
+    what_if
+        .zip(scene.previous())
+        .map_or_else(Vec::new, |(what_if, before)| {
+            let aim = Aim {
+                promised: None,
+                problems: &what_if.problems,
+            };
+            effects::between([before, scene.session], aim)
+        })
+}
+
+/// The what-if's label, which is cut before the remarks are.
+fn heading(scene: &Scene<'_>, remarks: Vec<Span<'static>>, width: u16) -> Line<'static> {
+    let theme = scene.theme();
+    let reserved: usize = remarks.iter().map(|it| GAP.len() + it.width()).sum();
+    let cells = width.saturating_sub(reserved as u16).max(LABEL_CELLS_MIN);
+    let label = scene
+        .session
+        .what_if_label(scene.previous())
+        .unwrap_or_default();
+    let label = text::fit(&text::visible(&label), cells, theme.glyphs.ellipsis).into_owned();
+    let mut line = Line::from(Span::styled(label, theme.styles.text.accent));
+    line.extend(remarks.into_iter().flat_map(|it| [Span::raw(GAP), it]));
+    line
+}
+
+/// What the table does not say, the most important first.
+fn remarks(scene: &Scene<'_>, effects: &[Effect]) -> Vec<Span<'static>> {
+    let Some(before) = scene.previous() else {
+        return Vec::new();
+    };
+    let after = scene.session;
+    let theme = scene.theme();
+    let warn = |text: String| Span::styled(text, theme.styles.tone.warn);
+    let is_uncertain = [before, after]
+        .iter()
+        .any(|it| it.insight().limit_reached().is_some());
+    let so_far = if after.is_over() { "" } else { " so far" };
+    let remarks = [
+        is_uncertain.then(|| warn("uncertain: simulation limit reached".to_owned())),
+        after.compression_caveat(before).map(warn),
+        after
+            .challenge()
+            .map(|_| Span::styled(goals(scene), theme.styles.text.strong)),
+        effects
+            .is_empty()
+            .then(|| theme.dim(format!("no difference{so_far}"))),
+        command_caveat([before, after]).map(warn),
+    ];
+    remarks.into_iter().flatten().collect()
 }
 
 /// A command that did not test the second run, or else the first. One that only the second run has
@@ -97,7 +154,6 @@ pub(crate) fn command_caveat(runs: [&Session; 2]) -> Option<String> {
 
 /// What its changes did to a finished lesson: `what if acks=all: records lost 144 → 0`.
 pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String> {
-    const EFFECTS_MAX: usize = 3;
     const LABEL_CELLS_MAX: u16 = 70;
     let has_outcome = session.is_over()
         && !session.lesson().measures.is_empty()
@@ -113,68 +169,17 @@ pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String>
         .suggestions
         .iter()
         .rfind(|it| !untried.contains(it));
-    let effects = differences([before, session], tried.map_or(0, |it| it.promise.measure));
-    let effects = effects
-        .iter()
-        .take(EFFECTS_MAX)
-        .map(|it| Line::from(spans(theme, it)).to_string());
+    let aim = Aim {
+        promised: Some(tried.map_or(0, |it| it.promise.measure)),
+        problems: &[],
+    };
+    let effects = effects::between([before, session], aim);
+    let chosen = before_after::chosen(&effects, ROWS_MAX).iter();
+    let effects = chosen
+        .map(|it| it.text(theme.glyphs.arrow))
+        .chain(before_after::other_harm(theme, &effects, ROWS_MAX));
     let effects: Vec<_> = effects.chain(command_caveat([before, session])).collect();
     (!effects.is_empty()).then(|| format!("{label}: {}", effects.join(", ")))
-}
-
-/// The differences between two runs: the lesson's measure of this index, and then the others that
-/// matter.
-pub(crate) fn differences(runs: [&Session; 2], measure: usize) -> Vec<Difference> {
-    let mut changes = brief_changes(&runs[0].summary(), &runs[1].summary());
-    let own = lesson_measure(runs, measure, &mut changes);
-    // The expectations of a lesson describe its fault.
-    changes.retain(|change| own.is_none() || change.measure().is_some());
-    let others = changes.iter().map(|change| Difference {
-        label: change.label(),
-        values: change.shown(),
-        is_worse: change.is_worse(),
-    });
-    own.into_iter().chain(others).collect()
-}
-
-/// A measure of the lesson in both runs. A change that repeats its values is removed.
-fn lesson_measure(
-    runs: [&Session; 2],
-    index: usize,
-    changes: &mut Vec<Change>,
-) -> Option<Difference> {
-    let [before, after] = runs.map(|run| run.insight().gauges.get(index));
-    let gauges = [before?, after?];
-    if gauges[1].is_incomplete(runs[1].now(), runs[1].end()) {
-        return None;
-    }
-    let values = gauges.map(Gauge::value);
-    let is_same = |change: &Change| change.values() == Some(values);
-    // If several have these values, there is no telling which is the same measure.
-    if changes.iter().filter(|it| is_same(it)).count() == 1 {
-        changes.retain(|it| !is_same(it));
-    }
-    Some(Difference {
-        label: gauges[0].label().to_owned(),
-        values: gauges.map(Gauge::shown),
-        is_worse: false,
-    })
-}
-
-/// `lost 144 → 0`.
-pub(super) fn spans(theme: &Theme, difference: &Difference) -> Vec<Span<'static>> {
-    let [before, after] = &difference.values;
-    let arrow = theme.glyphs.arrow;
-    let style = if difference.is_worse {
-        theme.styles.tone.warn
-    } else {
-        theme.styles.text.strong
-    };
-    let label = text::visible(&difference.label);
-    vec![
-        theme.plain(format!("{label} {before} {arrow} ")),
-        Span::styled(after.clone(), style),
-    ]
 }
 
 fn goals(scene: &Scene<'_>) -> String {

@@ -1,5 +1,5 @@
 //! Draws one dashboard frame: the header, the panes or one expanded pane, the console, overlays and
-//! the footer. Drawing changes no state.
+//! the footer. Drawing changes no state but the cache in `state::steady`.
 
 mod console;
 pub(crate) mod dialog;
@@ -66,16 +66,9 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     if let Some(difference) = Difference::read(scene) {
         (&difference).render(plan.difference, buffer);
     }
-    if !plan.difference.is_empty()
-        && let Some(line) = panel::what_if::line(scene, area.width)
-    {
-        text::put_line_cut(
-            buffer,
-            plan.difference,
-            0,
-            &line,
-            scene.theme().glyphs.ellipsis,
-        );
+    let band = layout::right_of(plan.difference, 1);
+    for (row, line) in (0..).zip(panel::what_if::lines(scene, band)) {
+        text::put_line_cut(buffer, band, row, &line, scene.theme().glyphs.ellipsis);
     }
     match scene.model.end_card() {
         Some(_) => panel::end_card::draw(scene, plan.band, buffer),

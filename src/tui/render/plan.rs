@@ -8,7 +8,7 @@ use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
 use crate::tui::panel::{
-    caption, difference, end_card, lesson, markers, partition_log, partitions, producers,
+    caption, difference, end_card, lesson, markers, partition_log, partitions, producers, what_if,
 };
 use crate::tui::render::layout::overview::{self, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
@@ -51,15 +51,19 @@ impl Plan {
         let unfocused = other.as_ref().unwrap_or(scene).usage();
         let usage = Usage {
             are_buffers_idle: focused.are_buffers_idle && unfocused.are_buffers_idle,
+            has_content: std::array::from_fn(|it| {
+                focused.has_content[it] || unfocused.has_content[it]
+            }),
             activity: focused.activity.max(unfocused.activity),
             log_lines: log_lines(scene).max(other.as_ref().map_or(0, log_lines)),
             load_lines: partitions::lines(scene),
             ..focused
         };
         let wants = (scene.wants(), usage);
-        // The end card takes the place of the captions and of the what-if's line.
+        // The end card takes the place of the captions and of the what-if's table.
         let card = end_card::height(scene, area);
-        let what_if = u16::from(model.view().what_if.is_some() && card == 0);
+        let what_if =
+            u16::from(model.view().what_if.is_some() && card == 0) * what_if::height(area);
         let differences = model
             .fork
             .map_or(what_if, |_| difference::lines(area.height));
@@ -81,6 +85,10 @@ impl Plan {
             [panes, console] = layout::with_console(body, console_lines(model, body.height));
             shown(model, panes, wants)
         });
+        let mut panes = dashboard.slots.iter().map(|slot| scene.shown(slot));
+        scene.set_shows_events(
+            panes.any(|it| it == Pane::Events || scene.pane_view(it) == View::Activity),
+        );
         let mut above_footer = |height: u16| {
             let taken = Rect {
                 height,

@@ -2,14 +2,13 @@
 //! the queries that panes share, such as metric samples and what a blind rehearsal hides.
 
 mod on_call;
+mod steady;
 mod views;
 
 use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::fmt;
 
 use crate::command::screen::Branch;
-use crate::compact::Sort;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
@@ -27,7 +26,7 @@ use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::Slot;
 use crate::tui::render::layout::overview::{self, Activity, Usage};
-use crate::tui::state::listing::{Order, SortKey};
+use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Told};
@@ -60,6 +59,7 @@ pub struct Scene<'a> {
     beside: Option<&'a Session>,
     /// Index of the producer that both branches show; on call, its row of the board.
     producer: usize,
+    shared: steady::Shared,
 }
 
 /// Omits the run, or the vtables of `dyn Panel` would compile `Debug` for the whole engine.
@@ -142,6 +142,7 @@ impl<'a> Scene<'a> {
             marks: seek::marks(session, visibility),
             branch: model.fork,
             beside: None,
+            shared: steady::Shared::default(),
             producer: if model.is_pinned() {
                 model.producer
             } else {
@@ -194,7 +195,7 @@ impl<'a> Scene<'a> {
     /// Which panes are idle: they have had no content, and the scenario does not focus them.
     pub(crate) fn usage(&self) -> Usage {
         let insight = self.session.insight();
-
+        let pressure = insight.sampler().pressure();
         // On call, the buffer charts show the alert thresholds before any pressure.
         let is_watched = self.session.rehearsal().is_some() && !self.config().is_transactional();
         let has_events = !insight.log().markers().is_empty()
@@ -206,6 +207,12 @@ impl<'a> Scene<'a> {
             // `Plan` measures these.
             log_lines: 0,
             load_lines: 0,
+            has_content: [
+                pressure.was_seen,
+                pressure.loads.iter().any(|it| it.first_full.is_some()),
+                !self.is_scripted() && insight.partitions().len() > 1,
+                self.config().is_transactional() || !self.config().groups.is_empty(),
+            ],
             charts: self.model.view().charted.len() as u16,
             is_uneventful: !self.is_scripted() && self.marks.is_empty(),
             compared: match self
@@ -221,7 +228,7 @@ impl<'a> Scene<'a> {
             warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
             are_buffers_idle: !is_watched
                 && !self.session.is_live()
-                && !insight.sampler().pressure().was_seen
+                && !pressure.was_seen
                 && self.model.view().charted.is_empty()
                 && !self.is_narrated("fill")
                 && !self.is_narrated("wait")
@@ -255,20 +262,6 @@ impl<'a> Scene<'a> {
             self.session.insight().partitions().into()
         } else {
             self.session.simulation().partition_views().into()
-        }
-    }
-
-    /// Orders rows by falling severity if they exceed `height` and the user has not sorted them.
-    pub(crate) fn worst_first<S: Ord>(
-        &self,
-        pane: Pane,
-        order: &mut [usize],
-        height: u16,
-        severity: impl Fn(usize) -> S,
-    ) {
-        if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
-        {
-            order.stable_sort_by_cached_key(|&index| Reverse(severity(index)));
         }
     }
 

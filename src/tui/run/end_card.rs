@@ -8,15 +8,17 @@ use crate::report::assessment::{Assessment, Proposal};
 use crate::scenario::lesson::{Effect, Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
+use crate::session::effects::{self, Aim};
 use crate::sim::time::SimTime;
 use crate::text::number;
-use crate::tui::panel::what_if::{command_caveat, differences, lesson_outcome};
+use crate::tui::panel::what_if::{command_caveat, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::{Life, Msg, Scroll};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
@@ -180,10 +182,14 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         is_tried.then_some((index, fix.suggestion.as_ref().map(|it| it.promise)))
     });
     let promise = tried.and_then(|(_, promise)| promise);
+    let aim = Aim {
+        promised: promise.map(|it| it.measure),
+        problems: &before.problems(),
+    };
     Some(Comparison {
         label: after.what_if_label(Some(before))?,
         choice: tried.map(|(index, _)| index),
-        effects: differences([before, after], promise.map_or(0, |it| it.measure)),
+        effects: effects::between([before, after], aim),
         warning: uncertainty(after)
             .or_else(|| uncertainty(before))
             .or_else(|| broken(promise?, [before, after]))
@@ -272,9 +278,10 @@ pub(super) fn settle(run: &mut Run) {
         CardState::Open(card) if card.is_trying && is_over => {
             let comparison = compare(run, &card.choices);
             let key_moment = card.key_moment;
-            if let Some(at) = key_moment {
-                let seek = seek_to(run, at);
+            if let Some(key) = key_moment {
+                let seek = seek_to(run, key.at.min(run.session.end()));
                 run.send(seek);
+                run.send(PanesMsg::Problem(key));
             }
             run.send(CardMsg::Compared(comparison));
         }

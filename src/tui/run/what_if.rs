@@ -15,8 +15,10 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
+use crate::tui::state::model::Sheet;
 use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Motion;
+use crate::tui::state::update::Message;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::update::what_if::WhatIfMsg;
@@ -151,9 +153,19 @@ fn show(
     seek_to(run, replay.to)
 }
 
-/// Shows the edited scenario at the present time, compared with the run that is shown.
+/// Shows the edited scenario at the present time, compared with the previous file.
 pub(super) fn reload(run: &mut Run, loaded: Loaded) -> Msg {
-    show_edited(run, run.session.reloaded(loaded), present(run))
+    let replay = present(run);
+    // A reload drops the what-ifs, so the run to compare with has none either.
+    if run.session.what_if_label(None).is_some()
+        && let Ok(previous) = run.session.loaded().reopen(&loaded.origin.overrides)
+    {
+        let mut session = run.session.reloaded(previous);
+        ask_for_series(&mut session);
+        let shown = std::mem::replace(&mut run.session, session);
+        follow_edit(run, &shown);
+    }
+    show_edited(run, run.session.reloaded(loaded), replay)
 }
 
 fn show_edited(run: &mut Run, mut session: Session, mut replay: Replay) -> Msg {
@@ -208,12 +220,20 @@ pub(super) fn settle(run: &mut Run) {
     };
     run.send(WhatIfMsg::Settled);
     fork::follow(run);
+    let problems = run.other.as_ref().map(Session::problems);
+    run.send(WhatIfMsg::Problems(problems.unwrap_or_default()));
     if run.session.now() == replay.to {
-        let line = panel::what_if::line(&run.scene(), u16::MAX);
-        let line = line.filter(|_| run.model.dialog().is_none());
-        run.send(WhatIfMsg::Compared(
-            line.map(|it| it.to_string().trim().to_owned()),
-        ));
+        let is_plain = run.model.view().front_end.is_some() && run.model.dialog().is_none();
+        let text = is_plain.then(|| panel::what_if::text(&run.scene()));
+        run.send(WhatIfMsg::Compared(text));
+    }
+}
+
+/// Opens the table of all differences.
+pub(super) fn list_differences(run: &Run) -> Message {
+    match panel::what_if::sheet(&run.scene()) {
+        Some(text) => PanesMsg::Sheet("All differences".to_owned(), Sheet::Output(text)).into(),
+        None => refused("there is no what-if to compare").into(),
     }
 }
 

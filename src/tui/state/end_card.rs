@@ -3,8 +3,9 @@
 
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
+use crate::session::effects::Effect;
 use crate::session::fix::Fix;
-use crate::sim::time::SimTime;
+use crate::session::key_moment::KeyMoment;
 
 /// Whether the card shows.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -25,8 +26,8 @@ pub(crate) struct EndCard {
     /// At least one.
     pub(crate) choices: Vec<Choice>,
     pub(crate) selected: usize,
-    /// The time that the panes show once a what-if has been measured.
-    pub(crate) key_moment: Option<SimTime>,
+    /// What the panes show once a what-if has been measured.
+    pub(crate) key_moment: Option<KeyMoment>,
     /// Whether a what-if is replaying to the end.
     pub(crate) is_trying: bool,
     pub(crate) comparison: Option<Comparison>,
@@ -69,17 +70,8 @@ pub(crate) struct Comparison {
     pub(crate) label: String,
     /// The index of the choice that it tried, if any.
     pub(crate) choice: Option<usize>,
-    /// The lesson's measure first.
-    pub(crate) effects: Vec<Difference>,
+    pub(crate) effects: Vec<Effect>,
     /// Set if a run reached a limit of the engine, the measure did not change as the suggestion
     /// promised, or the change cannot help.
     pub(crate) warning: Option<String>,
-}
-
-/// A value in two runs, ready to show.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Difference {
-    pub(crate) label: String,
-    pub(crate) values: [String; 2],
-    pub(crate) is_worse: bool,
 }

@@ -12,7 +12,7 @@ use crate::sim::time::{SimSpan, SimTime};
 /// Frames over which the reached speed is measured: one second at the usual rate.
 const METER_FRAMES: usize = 20;
 /// The most real time that one frame may cover. Any more is a stall or a suspended process.
-const FRAME_MAX: Duration = Duration::from_millis(250);
+pub(crate) const FRAME_MAX: Duration = Duration::from_millis(250);
 /// The slowest speed, as a power of two.
 const SLOWEST: i8 = -4;
 /// The fastest speed that is not "as fast as possible", as a power of two.

@@ -25,6 +25,7 @@ use crate::session::Session;
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::steady::Steady;
 use crate::tui::state::view::action::Action;
 use crate::tui::state::view::selection::RowKey;
 
@@ -75,6 +76,7 @@ pub(crate) enum Task {
     /// Begin the what-if with this index among the offers of the open explanation.
     AcceptOffer(usize),
     UndoWhatIf,
+    ListDifferences,
     /// Describe the finished run, which may need replays.
     OpenEndCard,
     /// Begin the what-if that is selected on the end card.
@@ -117,6 +119,10 @@ impl Model {
         };
         if is_key {
             self.notice = None;
+        }
+        // A key can put other rows or another run into a pane.
+        if is_key && !matches!(input, InputMsg::Msg(Msg::Edit(_) | Msg::TogglePause)) {
+            self.view_mut().steady = Steady::default();
         }
         let message = match input {
             InputMsg::Msg(msg) => Message::Dashboard(msg),

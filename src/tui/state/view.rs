@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::command::pipe::Grep;
 use crate::command::prompt::Mode;
 use crate::insight::metrics::MetricId;
+use crate::insight::triage::Symptom;
 use crate::os::output::has_extension;
 use crate::rehearsal::Review;
 use crate::session::replay::offers::Offer;
@@ -19,8 +20,10 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::end_card::CardState;
+use crate::tui::state::pacing::Pacing;
 use crate::tui::state::pane::{PANES, Pane};
 use crate::tui::state::preset::Preset;
+use crate::tui::state::steady::Steady;
 use selection::RowKey;
 
 /// One of the things that a pane can show.
@@ -113,6 +116,9 @@ pub(crate) struct ViewState {
     pub(crate) next_scenario: Option<String>,
     pub(crate) time: TimeSource,
     pub(crate) files: Files,
+    pub(crate) steady: Steady,
+    /// Set for a lesson that a person watches, until they choose a speed.
+    pub(crate) pacing: Option<Pacing>,
     /// `Mode::Plain` if the front end is plain mode, which adds words to the prompt.
     pub(crate) front_end: Option<Mode>,
 }
@@ -174,6 +180,8 @@ pub(crate) struct WhatIf {
     /// Set until the run has caught up with the previous one.
     pub(crate) replay: Option<Replay>,
     pub(crate) relation: Relation,
+    /// Those of the previous run, the worst first.
+    pub(crate) problems: Vec<Symptom>,
 }
 
 /// How a what-if relates to the run before it.

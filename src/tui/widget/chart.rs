@@ -275,16 +275,22 @@ impl Chart<'_> {
         }
     }
 
-    /// Labels each threshold at the rightmost position that hides no data.
+    /// Labels each threshold at the rightmost position that hides no data. One without room for its
+    /// label is erased, because it would look like data.
     fn label_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
         let style = self.theme.styles.chart.threshold;
+        let glyphs = self.theme.glyphs;
         for (value, line) in self.threshold_lines(plot) {
-            let label = format!(" {}", (self.label)(value));
+            let label = format!(" warn {}", (self.label)(value));
             let width = text::width(&label);
-            let is_free =
-                |x| buffer[(plot.x + x, plot.y + line)].symbol() == self.theme.glyphs.threshold;
+            let is_free = |x| buffer[(plot.x + x, plot.y + line)].symbol() == glyphs.threshold;
             if let Some(end) = (width..=plot.width).rfind(|&end| (end - width..end).all(is_free)) {
                 text::put(buffer, plot, (end - width, line), &label, style);
+            } else {
+                let dashes: Vec<_> = (0..plot.width).filter(|&x| is_free(x)).collect();
+                for x in dashes {
+                    buffer[(plot.x + x, plot.y + line)].reset();
+                }
             }
         }
     }

@@ -56,13 +56,13 @@ fn a_scenario_can_set_the_expiry_of_a_python_client_without_a_delivery_timeout()
         "idempotent.py",
         "from aiokafka import AIOKafkaProducer\nAIOKafkaProducer(acks=1)\n",
     );
-    sandbox
+    let printed = sandbox
         .run(
             "python.toml --headless --until 1s --set delivery.timeout.ms=90000",
             0,
         )
-        .has("aiokafka")
-        .lacks("DOES NOT START");
+        .has("aiokafka");
+    assert!(!(printed.out + &printed.err).contains("DOES NOT START"));
 }
 
 #[test]

@@ -47,7 +47,7 @@ const FAULTS: [[&str; 2]; 7] = [
 ];
 const FAULT_SECOND: usize = 45;
 const FAULT_SECONDS: usize = 15;
-const RUNS: usize = CLIENTS.len() * APPLICATIONS.len() * ROUTINES.len();
+pub const RUNS: usize = CLIENTS.len() * APPLICATIONS.len() * ROUTINES.len();
 
 #[derive(Clone)]
 struct Run {
@@ -93,7 +93,7 @@ impl Run {
         self
     }
 
-    fn report(&self) -> Value {
+    fn scenario(&self) -> String {
         let topics = ["orders", "inbox", "audit"]
             .map(|name| format!("{{ name = '{name}', partitions = 6, replication-factor = 3 }}"));
         let text = format!(
@@ -106,8 +106,12 @@ impl Run {
             self.timeline.join(", "),
             self.producers.concat(),
         );
+        text.replace("APP", self.name)
+    }
+
+    fn report(&self) -> Value {
         let sandbox = Sandbox::empty();
-        sandbox.write("run.toml", text.replace("APP", self.name));
+        sandbox.write("run.toml", self.scenario());
         let report = report(&sandbox, "run.toml");
         assert!(report["answer"].is_object(), "{report}");
         report
@@ -126,6 +130,10 @@ impl Run {
         }
         Err(report["answer"].to_string())
     }
+}
+
+pub fn healthy_scenario(seed: usize) -> String {
+    Run::healthy(seed).scenario()
 }
 
 /// Reports every seed that fails.

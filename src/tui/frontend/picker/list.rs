@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
 use super::{Activity, Item, PATH, Picker, Section, preview};
+use crate::scenario::library::Reason;
 use crate::scenario::library::heading;
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -139,7 +140,11 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     let mut chosen_row = 0;
     for &item in &items {
         let heading = match item {
-            Item::Scenario(found) => found.run.map_or(heading(found.entry), |_| "likely causes"),
+            Item::Scenario(found) => match found.reason {
+                Reason::Title => heading(found.entry),
+                Reason::Text => "mentioned in",
+                Reason::Error | Reason::Symptom => "likely causes",
+            },
             Item::Activity(_) => "test yourself",
         };
         if category.replace(heading) != Some(heading) {

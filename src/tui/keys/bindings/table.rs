@@ -106,6 +106,8 @@ bindings! {
     Dashboard Always   [char('d')] "d" Action::Menu,
         "disrupt or repair the selected row, or choose a target", "actions";
     Dashboard Always   [char('u')] "u" Action::Undo, "undo the what-if", "undo";
+    Dashboard Always   [char('D')] "D" Action::Differences,
+        "list all differences of the what-if", "";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
         "why: explain the selected row or the focused pane", "why";
     Dashboard Paused   [char('.')] "." Msg::Step, "pause and step one event forward", "event" as ", .";
@@ -314,6 +316,7 @@ names! {
     "controls" Action::Controls;
     "actions" Action::Menu;
     "undo" Action::Undo;
+    "differences" Action::Differences;
     "next-caption" Action::NextCaption;
     "end-card" Action::EndCard;
     "picker" Action::Picker;

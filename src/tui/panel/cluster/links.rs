@@ -19,6 +19,7 @@ use crate::text::number;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 
@@ -198,11 +199,25 @@ pub(super) fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIn
         Some(connection) => connection.link,
         None => simulation.link_state(Peer::Producer(view.index), Peer::Broker(broker)),
     };
-    LinkCell {
+    let cell = LinkCell {
         link,
         connection: connection.map(|connection| connection.state),
         in_flight: connection.map_or(0, |connection| connection.in_flight),
         is_throttled: connection.is_some_and(|connection| connection.is_throttled),
+    };
+    let state = State {
+        rank: match cell.connection {
+            None => 0,
+            Some(ConnectionState::Ready) if cell.is_throttled => 3,
+            Some(ConnectionState::Ready) => 1 + u8::from(cell.in_flight > 0),
+            Some(_) => 1,
+        },
+        kind: cell.connection,
+        value: cell,
+    };
+    LinkCell {
+        link,
+        ..scene.hold(Part::Link(view.index, broker), state)
     }
 }
 

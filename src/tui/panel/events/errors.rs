@@ -87,7 +87,8 @@ pub(in crate::tui::panel) fn latest_errors(items: &[Item<'_>]) -> Vec<usize> {
     [last, error, previous].into_iter().flatten().collect()
 }
 
-/// The last exception of one producer, or of any client, if its message fits into `height` lines.
+/// The last exception of one producer, or of any client, if its message fits into `height` lines
+/// and no other pane lists it.
 pub(in crate::tui::panel) fn latest_exception(
     scene: &Scene<'_>,
     producer: Option<ProducerIndex>,
@@ -100,7 +101,7 @@ pub(in crate::tui::panel) fn latest_exception(
             && (producer.is_none() || producer == producer_of(&first.fact))
             && !scene.hides(first.at, &first.fact)
     };
-    if height == 0 {
+    if height == 0 || scene.shows_events() {
         return Vec::new();
     }
     let bursts = scene.session.insight().log().bursts().filter(is_wanted);

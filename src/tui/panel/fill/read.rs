@@ -17,6 +17,7 @@ use crate::text::number::{bytes_f64, moment};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::widget::chart::{Sample, bytes_top, keep_peaks, plot_columns};
 
 /// Time over which the pool's growth is measured.
@@ -50,7 +51,7 @@ impl<'a> Fill<'a> {
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
-        let axis_top = top(scene, &states, total);
+        let axis_top = scene.pane_scale(Pane::Fill, top(scene, &states, total));
         Self {
             theme: scene.theme(),
             buffer,
@@ -63,7 +64,7 @@ impl<'a> Fill<'a> {
             },
             threads: view.map_or(0, |view| view.threads.len()),
             outlook: producer.map_or(Outlook::Steady, |producer| {
-                outlook(scene, producer, &buffer)
+                steady_outlook(scene, producer, &buffer)
             }),
             window: scene.window(),
             marks: &scene.marks,
@@ -174,6 +175,23 @@ fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 
     } else {
         bytes_top(peak)
     }
+}
+
+fn steady_outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {
+    let value = outlook(scene, producer, buffer);
+    let rank = match value {
+        Outlook::Steady => 0,
+        Outlook::FullIn { .. } => 1,
+        Outlook::FullSince(_) => 2,
+    };
+    scene.hold(
+        Part::Outlook(producer),
+        State {
+            rank,
+            kind: (),
+            value,
+        },
+    )
 }
 
 /// Forecasts when a producer's pool will be full.

@@ -3,11 +3,12 @@
 
 use std::cmp::Reverse;
 
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::names;
 use crate::insight::obstacle::Route;
 use crate::insight::pipeline::Pipeline;
 use crate::insight::skew::FLAG_FACTOR;
+use crate::sim::ids::PartitionIndex;
 use crate::sim::view::queues::PartitionQueue;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::view::selection::RowKey;
@@ -28,20 +29,46 @@ pub(super) struct Row {
     pub(super) is_backed_up: bool,
 }
 
-/// The size of a backlog in powers of two, and whether the partition is hot. It is coarse, so that
-/// rows do not change with every batch.
-type Severity = (Option<u32>, bool);
+/// Greater is worse. It is coarse, so that rows do not change with every batch.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Severity {
+    /// 1 for a backlog, and 2 for one far above the mean.
+    backlog: u8,
+    is_hot: bool,
+}
+
+/// The queues that stand out.
+type Severities = SortedMap<PartitionIndex, Severity>;
+
+pub(super) fn severities(pipeline: &Pipeline) -> Severities {
+    let queues = || pipeline.routes.iter().flat_map(|route| &route.queues);
+    let limit = |sum: u64| FLAG_FACTOR * sum as f64 / queues().count() as f64;
+    let hot = limit(queues().map(|it| it.records_sent).sum());
+    let long = limit(queues().map(PartitionQueue::len).sum());
+    let severity = |queue: &PartitionQueue| {
+        let is_backed_up = queue.oldest < pipeline.overdue;
+        let severity = Severity {
+            backlog: u8::from(is_backed_up) + u8::from(is_backed_up && queue.len() as f64 > long),
+            is_hot: queue.records_sent as f64 > hot,
+        };
+        (severity > Severity::default()).then_some((queue.partition, severity))
+    };
+    queues().filter_map(severity).collect()
+}
 
 /// At most `height` rows.
-pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<Row> {
+pub(super) fn of(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    severities: &Severities,
+    height: usize,
+) -> Vec<Row> {
     let routes = &pipeline.routes;
-    let queues = || routes.iter().flat_map(|route| &route.queues);
-    let sent: u64 = queues().map(|it| it.records_sent).sum();
-    let hot = FLAG_FACTOR * sent as f64 / queues().count().max(1) as f64;
-    let is_backed_up = |queue: &PartitionQueue| queue.oldest < pipeline.overdue;
-    let severity = |queue: &PartitionQueue| -> Severity {
-        let backlog = queue.len().checked_ilog2().filter(|_| is_backed_up(queue));
-        (backlog, queue.records_sent as f64 > hot)
+    let severity = |queue: &PartitionQueue| {
+        severities
+            .get(&queue.partition)
+            .copied()
+            .unwrap_or_default()
     };
     let worst_first = |route: &'_ Route| {
         let mut order: Vec<_> = route.queues.iter().map(severity).zip(0..).collect();
@@ -58,7 +85,7 @@ pub(super) fn of(scene: &Scene<'_>, pipeline: &Pipeline, height: usize) -> Vec<R
         route,
         counts: std::array::from_fn(|state| queues.iter().map(|it| it.counts()[state]).sum()),
         share: queues.iter().map(|it| it.share).sum(),
-        is_backed_up: queues.iter().any(|it| is_backed_up(it)),
+        is_backed_up: queues.iter().any(|it| severity(it).backlog > 0),
     };
     let mut rows = Vec::new();
     let mut hidden = Vec::new();

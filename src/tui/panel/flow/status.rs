@@ -1,8 +1,11 @@
 //! The status text of the dashboard's flow view: the application's send rate and blocking, and a
 //! description of the producer's bottleneck.
 
+use std::mem::discriminant;
+
 use ratatui::text::{Line, Span};
 
+use crate::compact::SortedSet;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
@@ -12,13 +15,16 @@ use crate::insight::obstacle::{
 use crate::insight::pipeline::{Pipeline, restart_text};
 use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
+use crate::sim::view::queues::PartitionQueue;
 use crate::text::number;
 use crate::tui::panel::events;
 use crate::tui::panel::wait::TRUTH_SPAN;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
 
 /// Shorter waits come and go, and are shown as a share of time.
@@ -27,16 +33,73 @@ const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
 const SHARE_MIN: f64 = 0.02;
 
 /// A symptom that holds up `send()`, such as blocking or errors.
+#[derive(Clone)]
 struct Stall {
-    /// One word.
-    state: &'static str,
+    kind: Kind,
     /// How long or how much.
     amount: String,
     /// A clause for the status line.
     text: String,
 }
 
+/// Later kinds hide earlier ones.
+#[derive(Clone, Copy)]
+enum Kind {
+    Errors = 1,
+    ShortWaits,
+    LongWait,
+    Closing,
+    Paused,
+}
+
+impl Kind {
+    const fn word(self) -> &'static str {
+        match self {
+            Self::Errors => "errors",
+            Self::ShortWaits | Self::LongWait => "blocked",
+            Self::Closing => "closing",
+            Self::Paused => "paused",
+        }
+    }
+}
+
+/// The stall to show.
 fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
+    let stall = present_stall(scene, pipeline);
+    let state = State {
+        rank: stall.as_ref().map_or(0, |it| it.kind as u8),
+        kind: (),
+        value: stall,
+    };
+    scene.hold(Part::Stall(pipeline.view.index), state)
+}
+
+/// An outage takes the place of another obstacle at once.
+pub(super) fn rank(obstacle: Option<Obstacle>) -> u8 {
+    obstacle.map_or(0, |it| 1 + u8::from(it.is_outage()))
+}
+
+/// The bottleneck to show, unless another pane has the same sentence.
+fn bottleneck(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
+    let first = pipeline.bottlenecks.first();
+    let state = State {
+        rank: rank(first.map(|it| it.obstacle)),
+        kind: first.map(|it| {
+            let holder = route_of(pipeline, it).and_then(|it| holder(pipeline, it));
+            let brokers: SortedSet<_> = it.brokers.iter().copied().collect();
+            (
+                discriminant(&it.obstacle),
+                brokers,
+                holder.map(|it| it.partition),
+            )
+        }),
+        value: first.and_then(|it| cause(scene, pipeline, it)),
+    };
+    let text = scene.hold(Part::Bottleneck(pipeline.view.index), state);
+    text.filter(|it| scene.is_first_to_say(Pane::Fill, it))
+}
+
+fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
     let view = &pipeline.view;
     let now = scene.now();
     let call = if view.queue.is_some() {
@@ -44,22 +107,20 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
     } else {
         "send()"
     };
-    let stall = |state, amount, text| {
-        Some(Stall {
-            state,
-            amount,
-            text,
-        })
-    };
+    let stall = |kind, amount, text| Some(Stall { kind, amount, text });
     if view.state == ProcessState::Paused && !scene.is_secret() {
-        return stall("paused", String::new(), "the process is paused".to_owned());
+        return stall(
+            Kind::Paused,
+            String::new(),
+            "the process is paused".to_owned(),
+        );
     }
     if let Some(restart) = scene.session.simulation().restart(view.index) {
         let left = restart
             .kill_at
             .map(|at| number::seconds(at.since(now).as_seconds()));
         let amount = left.map_or_else(String::new, |it| format!("{it} left"));
-        return stall("closing", amount, String::new());
+        return stall(Kind::Closing, amount, String::new());
     }
     if let Some((on, since)) = longest_wait(view).filter(|it| LONG_WAIT <= now.since(it.1)) {
         let text = match on {
@@ -71,7 +132,7 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
             BlockedOn::Reports => "waiting for delivery reports".to_owned(),
             BlockedOn::Transaction(_) => "waiting in a transactional call".to_owned(),
         };
-        return stall("blocked", number::span(now.since(since)), text);
+        return stall(Kind::LongWait, number::span(now.since(since)), text);
     }
     let waited = scene.recent(
         Metric::own(view.index, OwnFigure::TrueWaitShare),
@@ -79,11 +140,11 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
     );
     if let Some(share) = waited.filter(|&it| it >= 0.005) {
         let amount = format!("{:.0}% time", share * 100.0);
-        return stall("blocked", amount, format!("{call} blocks"));
+        return stall(Kind::ShortWaits, amount, format!("{call} blocks"));
     }
     let errors = error_rate(scene, pipeline);
     let amount = format!("{}/s", number::short(errors));
-    stall("errors", amount, "sends fail".to_owned()).filter(|_| errors > 0.0)
+    stall(Kind::Errors, amount, "sends fail".to_owned()).filter(|_| errors > 0.0)
 }
 
 /// Failed and refused records per second.
@@ -102,8 +163,8 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     let rate = format!("{}/s", number::short(rate.unwrap_or(0.0)));
     let arrow = theme.dim(format!(" {}", theme.glyphs.arrow));
     let mut parts = vec![vec![theme.plain(format!("{rate:<8}")), arrow]];
-    if let Some(Stall { state, amount, .. }) = stall(scene, pipeline) {
-        let texts = [format!("{}{state}", theme.glyphs.alert), amount];
+    if let Some(Stall { kind, amount, .. }) = stall(scene, pipeline) {
+        let texts = [format!("{}{}", theme.glyphs.alert, kind.word()), amount];
         let texts = texts.into_iter().filter(|it| !it.is_empty());
         parts.extend(texts.map(|it| vec![Span::styled(it, theme.styles.tone.warn)]));
     }
@@ -120,10 +181,7 @@ pub(super) fn lines(
     height: u16,
 ) -> Vec<Line<'static>> {
     let theme = scene.theme();
-    let cause = pipeline
-        .bottlenecks
-        .first()
-        .and_then(|it| cause(scene, pipeline, it));
+    let cause = bottleneck(scene, pipeline);
     let symptom = stall(scene, pipeline).map(|it| it.text);
     let restart = restart_text(scene.session.simulation(), &pipeline.view);
     let style = theme.styles.tone.warn;
@@ -138,7 +196,10 @@ pub(super) fn lines(
         }
     };
     let mut lines = events::truncated(theme, lines, height.into(), width);
-    if error_rate(scene, pipeline) > 0.0 {
+    if scene.hold_flag(
+        Part::Stall(pipeline.view.index),
+        error_rate(scene, pipeline) > 0.0,
+    ) {
         let producer = Some(pipeline.view.index);
         let spare = height - lines.len() as u16;
         lines.extend(events::latest_exception(scene, producer, width, spare));
@@ -189,14 +250,6 @@ fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
 fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Option<String> {
     let view = &pipeline.view;
     let brokers = &bottleneck.brokers;
-    let (at, is, waits) = match brokers[..] {
-        [it] => (
-            format!("broker {}", names::broker(scene.config(), it)),
-            "is",
-            "waits",
-        ),
-        _ => (format!("{} brokers", brokers.len()), "are", "wait"),
-    };
     let cause = match (bottleneck.obstacle, view.queue) {
         (Obstacle::Linger, None) if view.buffer.open_bytes > view.buffer.total_bytes / 2 => {
             let share = view.buffer.open_bytes as f64 / view.buffer.total_bytes as f64;
@@ -214,50 +267,76 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
                 number::count(queue?.unassigned)
             )
         }
-        (Obstacle::Link(LinkState::Cut, _), _) => format!("link cut to {at}"),
-        (Obstacle::Link(LinkState::Refusing, _), _) => format!("connections to {at} are refused"),
-        (Obstacle::Link(..), _) => format!("slow link to {at}"),
-        (it @ Obstacle::Broker(_), _) => format!("{at} {is} {}", label(it)),
-        (Obstacle::Quota, _) => format!("throttled by {at}"),
-        (Obstacle::MinIsr(_), _) => format!("too few in-sync replicas on {at}"),
-        (Obstacle::Stalled(_), _) => format!("a request on {at} still waits for the old min ISR"),
-        (Obstacle::Replicas(..), _) => format!("{at} {waits} for replicas"),
-        (Obstacle::Disk, _) if brokers.iter().all(|&it| has_slowed_disk(scene, it)) => {
-            format!("slow disk on {at}")
-        }
-        (Obstacle::Disk, _) => format!("disk at its write limit on {at}"),
-        (Obstacle::Disconnected, _) => format!("not connected to {at}"),
-        (Obstacle::Retries, _) => format!("retrying requests to {at}"),
-        (Obstacle::InFlightLimit, _) => format!("in-flight limit reached for {at}"),
-        (other, _) => other.text(brokers, view.index, scene.session.simulation()),
+        (other, _) => obstacle_text(scene, other, brokers, view.index),
     };
-    let route = pipeline.routes.iter().find(|route| {
-        (route.leader, route.obstacle) == (brokers.first().copied(), Some(bottleneck.obstacle))
-            && bottleneck.awaited == Awaited::Produce
-    });
-    route
-        .and_then(|it| holder(scene, pipeline, it, &cause))
-        .or(Some(cause))
+    let Some(route) = route_of(pipeline, bottleneck) else {
+        return Some(cause);
+    };
+    Some(match holder(pipeline, route) {
+        Some(queue) => format!(
+            "{} holds {:.0}% of the {} ({})",
+            names::partition(scene.config(), queue.partition),
+            queue.share * 100.0,
+            view.queue.map_or("buffer", |_| "queue"),
+            route.leader.map_or("no leader", |_| &cause),
+        ),
+        None if route.leader.is_none() && route.queues.len() > 1 => {
+            format!("{} partitions have no leader", route.queues.len())
+        }
+        None => cause,
+    })
 }
 
-/// Names what holds the buffer, if it is mostly one partition of a route, or several offline ones.
-fn holder(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route, cause: &str) -> Option<String> {
+/// A few words on a producer's obstacle at these brokers.
+pub(in crate::tui::panel) fn obstacle_text(
+    scene: &Scene<'_>,
+    obstacle: Obstacle,
+    brokers: &[BrokerIndex],
+    producer: ProducerIndex,
+) -> String {
+    let (at, is, waits) = match brokers[..] {
+        [it] => (
+            format!("broker {}", names::broker(scene.config(), it)),
+            "is",
+            "waits",
+        ),
+        _ => (format!("{} brokers", brokers.len()), "are", "wait"),
+    };
+    match obstacle {
+        Obstacle::Link(LinkState::Cut, _) => format!("link cut to {at}"),
+        Obstacle::Link(LinkState::Refusing, _) => format!("connections to {at} are refused"),
+        Obstacle::Link(..) => format!("slow link to {at}"),
+        it @ Obstacle::Broker(_) => format!("{at} {is} {}", label(it)),
+        Obstacle::Quota => format!("throttled by {at}"),
+        Obstacle::MinIsr(_) => format!("too few in-sync replicas on {at}"),
+        Obstacle::Stalled(_) => format!("a request on {at} still waits for the old min ISR"),
+        Obstacle::Replicas(..) => format!("{at} {waits} for replicas"),
+        Obstacle::Disk if brokers.iter().all(|&it| has_slowed_disk(scene, it)) => {
+            format!("slow disk on {at}")
+        }
+        Obstacle::Disk => format!("disk at its write limit on {at}"),
+        Obstacle::Disconnected => format!("not connected to {at}"),
+        Obstacle::Retries => format!("retrying requests to {at}"),
+        Obstacle::InFlightLimit => format!("in-flight limit reached for {at}"),
+        other => other.text(brokers, producer, scene.session.simulation()),
+    }
+}
+
+fn route_of<'a>(pipeline: &'a Pipeline, bottleneck: &Bottleneck) -> Option<&'a Route> {
+    pipeline.routes.iter().find(|route| {
+        route.leader == bottleneck.brokers.first().copied()
+            && route.obstacle == Some(bottleneck.obstacle)
+            && bottleneck.awaited == Awaited::Produce
+    })
+}
+
+/// The queue of a route that holds most of the buffer in use.
+fn holder<'a>(pipeline: &Pipeline, route: &'a Route) -> Option<&'a PartitionQueue> {
     let used: f64 = pipeline.routes.iter().map(Route::share).sum();
-    let longest = route
+    route
         .queues
         .iter()
-        .max_by(|a, b| a.share.total_cmp(&b.share))?;
-    if longest.share < SHARE_MIN || longest.share <= used / 2.0 {
-        let offline = Some(route.queues.len()).filter(|&it| route.leader.is_none() && it > 1)?;
-        return Some(format!("{offline} partitions have no leader"));
-    }
-    Some(format!(
-        "{} holds {:.0}% of the {} ({})",
-        names::partition(scene.config(), longest.partition),
-        longest.share * 100.0,
-        pipeline.view.queue.map_or("buffer", |_| "queue"),
-        route.leader.map_or("no leader", |_| cause),
-    ))
+        .find(|it| SHARE_MIN <= it.share && used / 2.0 < it.share)
 }
 
 fn has_slowed_disk(scene: &Scene<'_>, broker: BrokerIndex) -> bool {

@@ -31,6 +31,7 @@ use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::legend;
@@ -270,6 +271,18 @@ impl<'a> Timeline<'a> {
         Strip::read(row.lane, bins, &timeouts, self.scene.is_secret())
     }
 
+    /// A script's calls are spelled out. The transactions of a load or a real client are routine.
+    fn scale(&self, strips: &[Strip], bins: Bins) -> Scale {
+        let scene = self.scene;
+        let mut loads = scene.config().producers.iter().flat_map(|it| &it.loads);
+        if scene.session.is_live() || loads.any(|it| it.transaction.is_some()) {
+            return Scale::linear(bins);
+        }
+        scene.remembering(Part::Scale(Pane::Markers, None), |previous, _| {
+            Scale::fitting(strips, bins, previous)
+        })
+    }
+
     /// The columns of names, lanes and status.
     fn columns(&self, area: Rect) -> [Rect; 3] {
         let widest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
@@ -357,7 +370,7 @@ impl Panel for Timeline<'_> {
         let mut symbols = SortedSet::new();
         let visible = self.rows[first.into()..].iter().take(self.page.into());
         let strips: Vec<_> = visible.clone().map(|row| self.strip(row, bins)).collect();
-        let scale = Scale::fitting(&strips, bins);
+        let scale = self.scale(&strips, bins);
         for (y, (row, strip)) in (0..).zip(visible.zip(&strips)) {
             let style = match row.subject {
                 Subject::Producer(_) => styles.strong,

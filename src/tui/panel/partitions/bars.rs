@@ -9,8 +9,12 @@ use ratatui::widgets::Widget;
 
 use super::notes::Note;
 use crate::tui::render::layout::{below, right_of};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
+use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
 /// The number of segments that have a pattern of their own.
@@ -21,6 +25,8 @@ const BAR_CELLS_MIN: u16 = 4;
 const NOTES_WIDTH_MIN: u16 = 34;
 /// A full bar is at least this many times the mean, so that an even load looks like one.
 const HEADROOM: f64 = 1.3;
+/// The scale of bars that show rates.
+pub(super) const SCALE: Part = Part::Scale(Pane::Partitions, None);
 
 /// The pattern of a part of a bar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,11 +93,41 @@ pub(super) struct BarTable {
     pub(super) has_markers: bool,
     /// The label of the mean, if all rows have the same.
     pub(super) mean_label: Option<String>,
-    /// The largest value of all rows, visible or not.
-    pub(super) largest: f64,
+    /// The value of a full bar.
+    pub(super) top: f64,
+    /// The cells that a full bar leaves for notes.
+    pub(super) reserved: u16,
 }
 
 impl BarTable {
+    /// Chooses a scale for values up to `largest`, and gives a repeated note's detail once.
+    pub(super) fn scaled(
+        mut self,
+        scene: &Scene<'_>,
+        largest: f64,
+        scale: Part,
+        width: u16,
+    ) -> Self {
+        let means = self.rows.iter().filter_map(|row| row.mean);
+        let top = means.fold(largest, |top, mean| top.max(HEADROOM * mean));
+        self.top = scene.scale(scale, nice_top(top));
+        let cells = self.note_cells(width);
+        let mut said = Vec::new();
+        for note in self.rows.iter_mut().filter_map(|row| row.note.as_mut()) {
+            if said.contains(&note.text) {
+                note.drop_detail();
+            }
+            said.push(note.text.clone());
+            self.reserved = self.reserved.max(text::width(note.fitting(cells)));
+        }
+        // Runs that are compared have different notes, but need bars of one length.
+        if scene.other().is_some() {
+            self.reserved = cells;
+        }
+        self.reserved = cells.min(scene.scale(Part::NoteWidth, self.reserved.into()) as u16);
+        self
+    }
+
     /// The cells that are left for bars and notes in a pane of this width.
     fn space(&self, width: u16) -> u16 {
         width.saturating_sub(total_cells(&self.columns) + 1)
@@ -118,14 +154,11 @@ impl BarTable {
         }
         let note_cells = self.note_cells(area.width);
         let area = right_of(area, area.width - self.space(area.width));
-        let notes = self.rows.iter().filter_map(|row| row.note.as_ref());
-        let reserved = text::widest(notes.map(|note| note.fitting(note_cells))).min(note_cells);
+        let reserved = self.reserved.min(note_cells);
         let bar_cells = area.width - reserved - u16::from(reserved > 0);
-        let means = self.rows.iter().filter_map(|row| row.mean);
-        let top = means.fold(self.largest, |top, mean| top.max(HEADROOM * mean));
         // The cast turns the NaN of an empty table into 0.
         let cell_of =
-            |value: f64| ((value / top * f64::from(bar_cells)).round() as u16).min(bar_cells);
+            |value: f64| ((value / self.top * f64::from(bar_cells)).round() as u16).min(bar_cells);
         let mean_cell = |row: &BarRow| {
             let mean = row.mean.filter(|mean| *mean > 0.0)?;
             Some(cell_of(mean).min(bar_cells - 1))

@@ -22,6 +22,7 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -75,7 +76,7 @@ pub(in crate::tui::panel) fn read<'a>(
     let mut order = scene.arranged(PANE, &rows, &sort_keys, Row::name);
     let height = area.height.saturating_sub(1);
     scene.worst_first(PANE, &mut order, height, |it| {
-        severity::of_topic(rows[it].views, lags).max()
+        severity::of_topic(rows[it].views, lags, scene.backlogs()).max()
     });
     let visible = scene.visible(PANE, &order, height).iter();
     let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();
@@ -122,13 +123,22 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
     };
     let differences = notes::differences(scene, &topics);
     let rows: Vec<_> = visible.iter().zip(differences).map(bar_row).collect();
-    BarTable {
+    let other = scene.other();
+    let beside = other
+        .iter()
+        .flat_map(|other| topics.iter().map(|&it| super::topic_rate(other, it)));
+    let largest = rows
+        .iter()
+        .map(|row| row.value)
+        .chain(beside)
+        .fold(0.0, f64::max);
+    let table = BarTable {
         columns,
-        largest: rows.iter().map(|row| row.value).fold(0.0, f64::max),
         rows,
         has_markers: has_markers(scene, visible.iter().flat_map(|(row, _)| row.views)),
         ..BarTable::default()
-    }
+    };
+    table.scaled(scene, largest, bars::SCALE, width)
 }
 
 fn columns(
@@ -147,12 +157,9 @@ fn columns(
         needed: &[
             (sorted_field(scene, &SORTED), true),
             (Field::InSync, rows().any(|row| row.out_of_sync() > 0)),
-            (Field::Queued, views().any(notes::has_backlog)),
+            (Field::Queued, views().any(|it| scene.backlogs().has(it))),
             (Field::Offline, views().any(|view| view.leader.is_none())),
-            (
-                Field::Lag,
-                rows().any(|row| row.lag() >= Some(LAG_MIN as f64)),
-            ),
+            (Field::Lag, rows().any(|row| row.unread() >= LAG_MIN)),
             (Field::Skew, is_hot),
             (Field::Profile, is_hot),
             (Field::Bytes, has_bytes),
@@ -202,6 +209,13 @@ impl Row<'_> {
         lags.reduce(|a, b| a + b).map(|it| it as f64)
     }
 
+    fn unread(&self) -> u64 {
+        self.views
+            .iter()
+            .filter_map(|it| self.lags.unread(it))
+            .sum()
+    }
+
     fn load(&self) -> Option<TopicLoad> {
         read::load(self.scene, self.views[0].topic)
     }
@@ -221,9 +235,20 @@ impl Row<'_> {
                 view.leader.is_none(),
                 is_short,
                 is_hottest,
-                view.queued_bytes,
+                self.scene.backlogs().has(view),
             )
         })?;
+        let state = State {
+            rank: u8::from(self.scene.backlogs().has(worst)) + u8::from(worst.leader.is_none()),
+            kind: worst.number,
+            value: worst.number as usize,
+        };
+        let held = self.scene.hold(Part::Note(self.views[0].index), state);
+        let worst = self
+            .views
+            .get(held)
+            .filter(|_| hot.is_empty())
+            .unwrap_or(worst);
         let name = format!("partition {}", worst.number);
         let is_writable = worst.leader.is_some() && worst.min_isr <= worst.isr.len();
         // The factor has a column of its own.

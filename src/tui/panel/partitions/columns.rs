@@ -4,14 +4,15 @@
 use crate::compact::Sort;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::state::view::View;
 use crate::tui::widget::table::Column;
 
 const NAME_CELLS_MIN: u16 = 9;
 pub(super) const HISTORY_CELLS: u16 = 20;
 pub(super) const PROFILE_CELLS: u16 = 12;
-/// Up to this width, the columns that explain a problem may displace the bars.
-const NARROW: u16 = 40;
+/// The cells of a name, a rate and one more column, which a narrow pane has beside short bars.
+const NARROW: u16 = 29;
 /// From this width on, a pane has as many columns as an expanded one.
 const WIDE: u16 = 150;
 
@@ -82,8 +83,12 @@ impl Request<'_> {
         let mut used = cells(self.name.0) + cells(Field::Rate) - 1;
         let is_alone = scene.is_expanded() && scene.pane_view(Pane::Partitions) != View::Keys;
         let is_wide = is_alone || WIDE <= width;
+        let hold = |(number, &(field, is_needed))| {
+            (field, scene.hold_flag(Part::Column(number), is_needed))
+        };
+        let needed: Vec<_> = (0..).zip(self.needed).map(hold).collect();
         let budgets = [
-            (self.needed, (width / 3 * 2).max(width.min(NARROW))),
+            (&needed[..], (width / 3 * 2).max(width.min(NARROW))),
             (self.optional, if is_wide { width / 2 } else { width / 3 }),
         ];
         for (wanted, budget) in budgets {

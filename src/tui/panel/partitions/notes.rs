@@ -1,9 +1,6 @@
 //! The notes beside the load pane's bars: what is wrong with a partition, and how topics that are
 //! compared differ in their producers.
 
-use std::cell::OnceCell;
-use std::collections::BTreeSet;
-
 use ratatui::style::Style;
 
 use super::segments::service;
@@ -11,22 +8,19 @@ use crate::compact::Sort;
 use crate::insight::events::message::count;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
-use crate::insight::placing::{Placer, Placing, placers};
+use crate::insight::obstacle::Obstacle;
+use crate::insight::placing::{Placer, placers};
 use crate::insight::skew::load::{Hot, Reason, unaware_producer};
-use crate::insight::skew::{self, FLAG_FACTOR};
 use crate::kafka::config::shown;
-use crate::kafka::settings::PartitionerClass;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
+use crate::tui::panel::flow::status::obstacle_text;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// A queue of fewer batches is no backlog.
-pub(super) const QUEUE_BATCHES_MIN: u32 = 8;
-/// Nor is one of fewer bytes flagged: many producers may each have one lingering batch.
-const QUEUE_BYTES_MIN: u64 = 64 << 10;
 /// Only this many of a topic's hot partitions get a cause, which takes a pass over all keys.
 const CAUSES_MAX: usize = 3;
 /// The traits of a load that come before its settings.
@@ -79,6 +73,10 @@ impl Note {
         self
     }
 
+    pub(super) fn drop_detail(&mut self) {
+        self.text.truncate(self.short);
+    }
+
     pub(super) const fn has_detail(&self) -> bool {
         self.short < self.text.len()
     }
@@ -101,31 +99,14 @@ impl Note {
     }
 }
 
-/// Whether a partition's queue is long, and far longer than the mean of its topic's `partitions`.
-pub(super) fn is_backed_up(view: &PartitionView, partitions: &[PartitionView]) -> bool {
-    let mean = || {
-        let total: u64 = partitions.iter().map(|it| it.queued_bytes).sum();
-        total as f64 / partitions.len() as f64
-    };
-    has_backlog(view) && FLAG_FACTOR * mean() < view.queued_bytes as f64
-}
-
-pub(super) const fn has_backlog(view: &PartitionView) -> bool {
-    QUEUE_BATCHES_MIN <= view.queued_batches && QUEUE_BYTES_MIN <= view.queued_bytes
-}
-
 /// Writes the notes of one frame.
 pub(super) struct Notes<'a> {
     scene: &'a Scene<'a>,
-    slow_brokers: OnceCell<BTreeSet<BrokerIndex>>,
 }
 
 impl<'a> Notes<'a> {
     pub(super) const fn new(scene: &'a Scene<'a>) -> Self {
-        Self {
-            scene,
-            slow_brokers: OnceCell::new(),
-        }
+        Self { scene }
     }
 
     /// The most serious fact about `view`, which is one of a topic's `partitions`. `hot` are the
@@ -154,6 +135,11 @@ impl<'a> Notes<'a> {
             let headline = format!("{} acked but lost", number::count(lost));
             return Some(Note::new(theme, Tone::Failure, &headline, None));
         }
+        let mut state = State {
+            rank: 0,
+            kind: None,
+            value: None,
+        };
         if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
             // The bar shows the last second, whose multiple can differ.
             let factor = hot[rank].factor;
@@ -161,9 +147,14 @@ impl<'a> Notes<'a> {
             let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
             let is_explained = rank < CAUSES_MAX && !scene.is_secret();
             let cause = is_explained.then(|| self.cause(&hot[rank], view));
-            return Some(Note::new(theme, Tone::Warning, &headline, cause));
+            state.rank = 2;
+            state.value = Some(Note::new(theme, Tone::Warning, &headline, cause));
+        } else if let Some(backlog) = self.backlog(view, partitions) {
+            state = backlog;
         }
-        self.backlog(view, partitions).or_else(|| self.unused(view))
+        scene
+            .hold(Part::Note(view.index), state)
+            .or_else(|| self.unused(view))
     }
 
     /// Why a partition is hot, in a few words.
@@ -180,32 +171,26 @@ impl<'a> Notes<'a> {
         Reason::of(session.simulation(), sampled, view).brief
     }
 
-    fn backlog(&self, view: &PartitionView, partitions: &[PartitionView]) -> Option<Note> {
+    /// The note of a partition that a fault holds up, while others of its topic flow.
+    fn backlog(
+        &self,
+        view: &PartitionView,
+        partitions: &[PartitionView],
+    ) -> Option<State<Option<Obstacle>, Option<Note>>> {
         let scene = self.scene;
-        let simulation = self.scene.session.simulation();
-        if view.queued_batches < QUEUE_BATCHES_MIN {
-            return None;
-        }
-        let slow = self
-            .slow_brokers
-            .get_or_init(|| skew::slow_brokers(simulation));
-        let cause = skew::slow_leader(simulation, view, slow).filter(|_| !scene.is_secret());
-        let cause = cause.map(|cause| cause.words(scene.config()));
-        let is_avoided = || {
-            let mut loads = placers(scene.config(), view.topic);
-            cause.is_some() && loads.all(|load| adapts(load.current(simulation), partitions))
-        };
-        let flows = |other: &PartitionView| other.queued_batches < QUEUE_BATCHES_MIN;
-        let (tone, headline) = if is_backed_up(view, partitions) && !is_avoided() {
-            (Tone::Warning, "backlog")
-        } else if cause.is_none() {
-            return None;
-        } else if partitions.iter().any(|it| flows(it) && it.records_in > 0) {
-            (Tone::Remark, "overtaken by other partitions")
-        } else {
-            (Tone::Remark, "queued")
-        };
-        Some(Note::new(scene.theme(), tone, headline, cause))
+        let backlogs = scene.backlogs();
+        let producer = backlogs.producer(view.index)?;
+        partitions
+            .iter()
+            .find(|it| !backlogs.has(it) && it.records_in > 0)?;
+        let fault = backlogs.fault(view, scene.session.simulation())?;
+        let cause = obstacle_text(scene, fault, &[view.leader?], producer);
+        let cause = Some(cause).filter(|_| !scene.is_secret());
+        Some(State {
+            rank: 1,
+            kind: Some(fault),
+            value: Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause)),
+        })
     }
 
     /// The note for an added partition that a producer has not discovered.
@@ -216,16 +201,6 @@ impl<'a> Notes<'a> {
         let headline = format!("not yet in the metadata of {name}");
         Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
     }
-}
-
-/// Whether a load's partitioner steers records away from long queues, which bounds them.
-fn adapts(load: Placer<'_>, partitions: &[PartitionView]) -> bool {
-    let is_adaptive = matches!(load.placing, Placing::Java(settings)
-        if settings.adaptive && settings.class == PartitionerClass::BuiltIn);
-    let partition = load
-        .placing
-        .place(load.first_key(), partitions.len() as u32);
-    is_adaptive && partition.is_none() && load.load.replay.is_none()
 }
 
 /// The acknowledged records that a partition has lost.

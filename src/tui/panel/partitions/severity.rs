@@ -1,7 +1,7 @@
 //! Ranks partitions by severity (availability, queue, replication, skew, lag), so that the
 //! dashboard lists the worst first. The steps are coarse, so rows rarely swap.
 
-use super::notes::QUEUE_BATCHES_MIN;
+use crate::insight::pipeline::Backlogs;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
@@ -26,7 +26,8 @@ enum Availability {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Severity {
     availability: Availability,
-    queue: u32,
+    /// 1 for a backlog, and 2 for one far above the mean of its topic.
+    queue: u8,
     is_under_replicated: bool,
     /// Multiples of twice the topic's mean record count.
     skew: u32,
@@ -43,11 +44,17 @@ impl Severity {
 }
 
 /// The severity of each partition of one topic.
-pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<Item = Severity> {
+pub(super) fn of_topic(
+    views: &[PartitionView],
+    lags: &Lags,
+    backlogs: &Backlogs,
+) -> impl Iterator<Item = Severity> {
     let total: u64 = views.iter().map(|view| view.records_in).sum();
     let skew_per_record = views.len() as f64 / (FLAG_FACTOR * total.max(1) as f64);
+    let queued: u64 = views.iter().map(|view| view.queued_bytes).sum();
+    let long_queue = FLAG_FACTOR * queued as f64 / views.len() as f64;
     let magnitude = |value: u64| value.checked_ilog2().map_or(0, |log| 1 + log / 2);
-    let total_lag: u64 = views.iter().filter_map(|view| lags.of(view)).sum();
+    let total_lag: u64 = views.iter().filter_map(|view| lags.unread(view)).sum();
     let mean_lag = total_lag / views.len().max(1) as u64;
     views.iter().map(move |view| Severity {
         availability: match view.leader {
@@ -55,10 +62,14 @@ pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<It
             Some(_) if view.isr.len() < view.min_isr => Availability::UnderMinIsr,
             Some(_) => Availability::Writable,
         },
-        queue: magnitude((view.queued_batches / QUEUE_BATCHES_MIN).into()),
+        queue: if backlogs.has(view) {
+            1 + u8::from(long_queue < view.queued_bytes as f64)
+        } else {
+            0
+        },
         is_under_replicated: view.isr.len() < view.replicas.len(),
         skew: (view.records_in as f64 * skew_per_record) as u32,
-        lag: lags.of(view).map_or(0, |lag| {
+        lag: lags.unread(view).map_or(0, |lag| {
             magnitude(lag / LAG_MIN) + u32::from(is_lag_outlier(lag, mean_lag))
         }),
         has_records: view.records_in > 0,
@@ -66,17 +77,25 @@ pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<It
 }
 
 /// The severity of each partition of any number of topics.
-pub(super) fn of_all(views: &[PartitionView], lags: &Lags) -> Vec<Severity> {
+pub(super) fn of_all(views: &[PartitionView], lags: &Lags, backlogs: &Backlogs) -> Vec<Severity> {
     let topics = views.chunk_by(|a, b| a.topic == b.topic);
-    topics.flat_map(|topic| of_topic(topic, lags)).collect()
+    topics
+        .flat_map(|topic| of_topic(topic, lags, backlogs))
+        .collect()
 }
 
 /// The lag of the slowest group, by partition index.
-pub(super) struct Lags(Vec<Option<u64>>);
+pub(super) struct Lags(Vec<Lag>);
+
+#[derive(Clone, Copy, Default)]
+struct Lag {
+    uncommitted: Option<u64>,
+    unread: Option<u64>,
+}
 
 impl Lags {
     pub(super) fn read(scene: &Scene<'_>) -> Self {
-        let mut lags = vec![None; scene.session.simulation().partition_count()];
+        let mut lags = vec![Lag::default(); scene.session.simulation().partition_count()];
         for view in scene
             .session
             .insight()
@@ -85,13 +104,19 @@ impl Lags {
             .flat_map(|it| &it.partitions)
         {
             if let Some(worst) = lags.get_mut(view.partition.index()) {
-                *worst = view.lag().max(*worst);
+                worst.uncommitted = view.lag().max(worst.uncommitted);
+                worst.unread = view.unread().or(view.lag()).max(worst.unread);
             }
         }
         Self(lags)
     }
 
     pub(super) fn of(&self, view: &PartitionView) -> Option<u64> {
-        *self.0.get(view.index.index())?
+        self.0.get(view.index.index())?.uncommitted
+    }
+
+    /// The part of the lag that does not rise and fall with each commit.
+    pub(super) fn unread(&self, view: &PartitionView) -> Option<u64> {
+        self.0.get(view.index.index())?.unread
     }
 }

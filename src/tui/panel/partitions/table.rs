@@ -4,10 +4,10 @@ use ratatui::text::Span;
 
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, HISTORY_CELLS, Request};
-use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, QUEUE_BATCHES_MIN, Tone};
+use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, Tone};
 use super::segments::{Division, Segments};
-use super::severity::{LAG_MIN, is_lag_outlier};
-use super::{Row, compares_bytes, has_markers, sorted_field};
+use super::severity::{LAG_MIN, Lags, is_lag_outlier};
+use super::{Row, compares_bytes, has_markers, read, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
@@ -15,6 +15,7 @@ use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
 use crate::tui::render::scene::Scene;
+use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;
@@ -35,6 +36,7 @@ pub(super) struct Visible<'a> {
     pub(super) views: &'a [PartitionView],
     pub(super) indices: &'a [usize],
     pub(super) loads: &'a [TopicLoad],
+    pub(super) lags: &'a Lags,
 }
 
 /// A topic that has visible rows.
@@ -68,8 +70,8 @@ pub(super) fn build<'a>(
     width: u16,
 ) -> BarTable {
     let is_busy = |row: &Row| row.records > Some(0.0) || row.queued_batches > 0;
-    let shows_totals =
-        (scene.is_scripted() && !scene.session.is_live()) || !rows.iter().any(is_busy);
+    let shows_totals = (scene.is_scripted() && !scene.session.is_live())
+        || !scene.hold_flag(Part::Rates, rows.iter().any(is_busy));
     let value = move |row: &Row| match row.records {
         _ if shows_totals => row.records_total as f64,
         rate => rate.unwrap_or(0.0),
@@ -108,7 +110,7 @@ pub(super) fn build<'a>(
         })
     };
     let bar_rows = visible.indices.iter().filter_map(bar_row).collect();
-    BarTable {
+    let table = BarTable {
         columns,
         rows: bar_rows,
         heading: match flagged {
@@ -122,8 +124,32 @@ pub(super) fn build<'a>(
             [topic] => topic.mean().map(|it| format!("mean {}", number::rate(it))),
             _ => Some("mean of its topic".to_owned()),
         },
-        largest: rows.iter().map(value).fold(0.0, f64::max),
-    }
+        ..BarTable::default()
+    };
+    let largest = rows
+        .iter()
+        .map(value)
+        .fold(largest_beside(scene, shows_totals), f64::max);
+    let scale = if shows_totals {
+        Part::Totals
+    } else {
+        bars::SCALE
+    };
+    table.scaled(scene, largest, scale, width)
+}
+
+/// The longest bar of the run that this one is compared with.
+fn largest_beside(scene: &Scene<'_>, shows_totals: bool) -> f64 {
+    let Some(other) = scene.other() else {
+        return 0.0;
+    };
+    let all = other.session.insight().partitions();
+    let views = other.topic().map_or(all, |topic| of_topic(all, topic));
+    let value = |view: &PartitionView| match read::rates(&other, view) {
+        _ if shows_totals => view.records_in as f64,
+        rates => rates.map_or(0.0, |it| it.records),
+    };
+    views.iter().map(value).fold(0.0, f64::max)
 }
 
 fn topics<'a, 'v>(
@@ -154,7 +180,11 @@ fn topics<'a, 'v>(
             partitions,
             hot: load.map_or(&[], |load| &load.hot),
             total: rows.iter().map(value).sum(),
-            mean_lag: rows.iter().filter_map(|it| it.lag).sum::<u64>() / rows.len() as u64,
+            mean_lag: partitions
+                .iter()
+                .filter_map(|it| visible.lags.unread(it))
+                .sum::<u64>()
+                / rows.len() as u64,
             division: match shown.len() {
                 ..=COMPARED_TOPICS_MAX => segments.divide(partitions),
                 _ => Division::None,
@@ -184,13 +214,13 @@ fn columns(
 ) -> (Vec<Field>, Vec<Column>) {
     let shown = || visible.indices.iter().map(|&index| &rows[index]);
     let views = || visible.indices.iter().map(|&index| &visible.views[index]);
-    let has_queue = views().any(|it| QUEUE_BATCHES_MIN <= it.queued_batches);
+    let has_backlog = views().any(|it| scene.backlogs().has(it));
     let is_offline = shown().any(|row| row.broker.is_none());
-    let is_behind = |row: &Row| {
+    let is_behind = |view: &PartitionView| {
         let mut topic = topics
             .iter()
-            .filter(|it| it.partitions[0].topic == row.topic);
-        let lag = row.lag.unwrap_or(0);
+            .filter(|it| it.partitions[0].topic == view.topic);
+        let lag = visible.lags.unread(view).unwrap_or(0);
         LAG_MIN <= lag || topic.any(|it| is_lag_outlier(lag, it.mean_lag))
     };
     let has_bytes = compares_bytes(scene, topics.iter().map(|it| it.partitions[0].topic));
@@ -202,12 +232,9 @@ fn columns(
         needed: &[
             (sorted_field(scene, &SORTED), true),
             (Field::Records, shows_totals),
-            (
-                Field::Queued,
-                has_queue && (is_offline || views().any(notes::has_backlog)),
-            ),
-            (Field::Leader, is_offline || views().any(notes::has_backlog)),
-            (Field::Lag, shown().any(is_behind)),
+            (Field::Queued, has_backlog),
+            (Field::Leader, is_offline || has_backlog),
+            (Field::Lag, views().any(is_behind)),
             (Field::Isr, shown().any(|row| row.isr < row.replicas)),
             (Field::Bytes, has_bytes),
             (Field::BytesBar, has_bytes),
@@ -309,11 +336,7 @@ impl Format {
             Field::HighWatermark => theme.dim(number::count(row.high_watermark)),
             Field::Queued => {
                 let known = Some(row.queued_bytes as f64).filter(|_| !scene.session.is_live());
-                value(
-                    known,
-                    number::bytes_f64,
-                    notes::is_backed_up(view, topic.partitions),
-                )
+                value(known, number::bytes_f64, false)
             }
             Field::Lag => value(row.lag.map(|lag| lag as f64), number::short, false),
             Field::History => {

@@ -8,10 +8,14 @@ use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, ProducerFigure};
 use crate::kafka::metric_name::MetricKind;
+use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
+
+/// In a narrower pane, a title has no room for its unit.
+const UNIT_WIDTH_MIN: u16 = 100;
 
 /// Draws one chart per metric. If not all fit, those with the highest peaks are shown.
 pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: &mut Buffer) {
@@ -33,12 +37,15 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
         text::put(buffer, whole, (0, area.height), &note, dim);
     }
     let trend = |&metric: &MetricId| {
-        let name = metric.path(scene.config());
-        Trend {
-            short_name: short_name(&name, metric.definition().name),
-            name,
-            metric,
-        }
+        let path = metric.path(scene.config());
+        let definition = metric.definition();
+        let name = short_name(&path, definition.name).unwrap_or(path);
+        // The labels of other units name them.
+        let name = match definition.unit {
+            MetricUnit::RecordsPerSecond if area.width >= UNIT_WIDTH_MIN => name + " (records/s)",
+            _ => name,
+        };
+        Trend { name, metric }
     };
     let mut trends: Vec<_> = metrics.iter().map(trend).collect();
     let wanted = u16::try_from(trends.len()).unwrap_or(u16::MAX);

@@ -26,7 +26,7 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     let pane = scene.shown(slot);
     let area = content_area(scene, slot);
     let (panel, rows) = panel::read_rows(scene, pane, area);
-    (&title(scene, slot, panel.as_ref())).render(slot.outline, buffer);
+    (&title(scene, slot, panel.as_ref(), &rows)).render(slot.outline, buffer);
     let height = panel.height(area);
     if trend::draw(scene, pane, below(area, height.saturating_add(1)), buffer) == 0 {
         panel.draw(area, buffer);
@@ -101,7 +101,7 @@ pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
     area
 }
 
-fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
+fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel, rows: &[RowKey]) -> Title<'a> {
     let pane = scene.shown(slot);
     let inside = content_area(scene, slot);
     let mut name = if slot.panes.len() > 1 {
@@ -113,6 +113,7 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
         arrangement(scene, pane, panel),
         scene.theme().styles.text.accent,
     ));
+    name.extend(row_count(scene, pane, rows, panel.extent(inside)));
     let mut width = value_width(slot.outline, &name);
     let labels = producer_labels(scene, pane);
     let fits = |label: &&String| {
@@ -133,6 +134,26 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
         name,
         value,
     }
+}
+
+/// ` 3 of 12`, if a table hides rows. `rows` has the key of each of its lines.
+fn row_count(
+    scene: &Scene<'_>,
+    pane: Pane,
+    rows: &[RowKey],
+    extent: Extent,
+) -> Option<Span<'static>> {
+    // Lists of events have no total, and the log view shows one partition.
+    if matches!(pane, Pane::Warnings | Pane::Events) || scene.pane_view(pane) == View::Log {
+        return None;
+    }
+    let count = |lines: &[RowKey]| lines.chunk_by(PartialEq::eq).count();
+    let lines = panel::list(rows.len(), 0)
+        .lines
+        .saturating_sub(extent.scroll_max());
+    let shown = count(scene.visible(pane, rows, lines));
+    let all = count(rows);
+    (shown < all).then(|| scene.theme().dim(format!(" {shown} of {all}")))
 }
 
 /// ` /orders by lag↓`: how the rows are filtered and sorted.

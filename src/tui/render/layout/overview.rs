@@ -25,6 +25,8 @@ pub(super) const LEFT: u16 = 63;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Usage {
     pub(crate) are_buffers_idle: bool,
+    /// For each main pane, whether it has had anything to show.
+    pub(crate) has_content: [bool; 4],
     pub(crate) activity: Activity,
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
@@ -55,6 +57,7 @@ impl Default for Usage {
     fn default() -> Self {
         Self {
             are_buffers_idle: false,
+            has_content: [true; 4],
             activity: Activity::Warnings,
             focus: Fill,
             shared: Warnings,
@@ -268,9 +271,13 @@ impl Demand {
         spare.saturating_sub(extras)
     }
 
-    /// The rows of the hidden main panes that fit in the lines which `rows` would leave empty.
+    /// The hidden main panes that have content, as far as they fit in the lines that `rows` leave.
     fn fillers(self, body: Rect, rows: &[Vec<Pane>]) -> Vec<Vec<Pane>> {
-        let is_hidden = |pane: &Pane| !rows.iter().flatten().any(|it| it == pane);
+        let is_hidden = |pane: &Pane| {
+            let has_log = *pane == Markers && self.usage.log_lines > 0;
+            (self.usage.has_content[pane.index()] || has_log)
+                && !rows.iter().flatten().any(|it| it == pane)
+        };
         let mut hidden: Vec<Vec<_>> = [&[Fill, Wait][..], &[Partitions], &[Markers]]
             .iter()
             .map(|panes| panes.iter().copied().filter(is_hidden).collect())

@@ -11,7 +11,9 @@ use crate::tui::state::end_card::{CardState, EndCard};
 use crate::tui::state::lesson::{Lesson, Page};
 use crate::tui::state::listing::Order;
 use crate::tui::state::msg::{Scroll, Trouble};
+use crate::tui::state::pacing::Pacing;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::Switch;
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::state::view::{TimeSource, View, ViewState};
@@ -41,6 +43,16 @@ impl Model {
     /// Whether the arrow keys and Enter go to the end card.
     pub(crate) fn is_at_end_card(&self) -> bool {
         self.layer == Layer::None && self.end_card().is_some_and(|card| !card.is_trying)
+    }
+
+    /// The lesson's own pace, while its captions are shown and hold.
+    pub(crate) fn pacing(&self, session: &Session) -> Option<Pacing> {
+        self.view().pacing.filter(|_| {
+            !self.view().hides_captions
+                && self.tour.is_none()
+                && self.settings.presenter == Switch::Off
+                && !session.are_captions_outdated()
+        })
     }
 
     /// Whether a what-if is catching up.

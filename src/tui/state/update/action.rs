@@ -28,6 +28,7 @@ pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Op
         Action::EndCard => return end_card::update(model, CardMsg::Request, session),
         Action::Picker => return end_card::update(model, CardMsg::Leave, session),
         Action::NextCaption => return Some(Task::SkipToCaption),
+        Action::Differences => return Some(Task::ListDifferences),
         Action::Undo => return Some(Task::UndoWhatIf),
         Action::OfferA | Action::OfferB | Action::OfferC | Action::OfferD | Action::OfferE => {
             let index = action.offer().filter(|index| *index < view.offers.len())?;

@@ -14,6 +14,7 @@ use crate::tui::state::msg::{Advanced, Branched, Effect, Life, Msg, Sought};
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::Target;
+use crate::tui::state::steady::Steady;
 use crate::tui::state::tour;
 
 use typing::type_in;
@@ -166,6 +167,7 @@ fn set_pace(model: &mut Model, msg: &Msg) -> Option<Effect> {
 }
 
 fn set_speed(model: &mut Model, speed: Speed) {
+    model.view_mut().pacing = None;
     model.pace.speed = speed;
     model.pace.forget();
 }
@@ -208,6 +210,11 @@ fn frame(model: &mut Model, elapsed: Duration) -> Option<Effect> {
 
 fn advance(model: &mut Model, advanced: Advanced) {
     model.life = advanced.life;
+    if model.pace.motion == Motion::Running && !advanced.elapsed.is_zero() {
+        model.view_mut().steady.play(advanced.elapsed, advanced.to);
+    } else if advanced.from != advanced.to {
+        model.view_mut().steady = Steady::default();
+    }
     if !advanced.elapsed.is_zero() {
         model
             .pace

@@ -114,7 +114,12 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             model.notice = None;
             let card = open(model)?;
             if let Some(tried) = comparison.as_ref().and_then(|it| it.choice) {
-                card.selected = (tried + 1).min(card.choices.len() - 1);
+                // A second Enter must not leave the run.
+                let has_next = card
+                    .choices
+                    .get(tried + 1)
+                    .is_some_and(|it| matches!(it.step, Step::Try(_)));
+                card.selected = tried + usize::from(has_next);
             }
             card.is_trying = false;
             card.comparison = comparison;

@@ -2,9 +2,9 @@
 
 use crate::command::prompt::Mode;
 use crate::secrets::Secrets;
-use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::pace::{Motion, Pace, Speed};
+use crate::tui::state::pacing::Pacing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::Switch;
@@ -22,8 +22,7 @@ pub(crate) enum FrontEndMsg {
     Prompt(Box<Prompt>),
     /// Replace the input at the prompt.
     Input(String),
-    /// Show this producer and topic in the panes.
-    Pin(ProducerIndex, Option<TopicIndex>),
+    Pacing(Pacing),
     /// A person operates the dashboard from now on.
     Attend,
     /// The file that the front end is to write; `None` once it has.
@@ -57,10 +56,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Caption(text) => model.caption = Some(text),
         FrontEndMsg::Prompt(prompt) => model.prompt = *prompt,
         FrontEndMsg::Input(text) => model.prompt.set(&text),
-        FrontEndMsg::Pin(producer, topic) => {
-            model.pin(producer.index());
-            model.view_mut().topic = topic;
-        }
+        FrontEndMsg::Pacing(pacing) => model.view_mut().pacing = Some(pacing),
         FrontEndMsg::Attend => model.view_mut().is_attended = true,
         FrontEndMsg::Save(request) => model.view_mut().save = request,
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,

@@ -4,10 +4,14 @@
 use super::logs;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::Table;
+use crate::insight::comparison::Measure;
 use crate::insight::metrics::MetricId;
 use crate::insight::overview::board;
+use crate::insight::triage::{Class, Symptom};
+use crate::insight::warning::{Subject, WarningKind};
 use crate::rehearsal::Mode;
 use crate::session::Session;
+use crate::session::key_moment::KeyMoment;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 use crate::tui::state::model::{Detail, Layer, Model, Sheet};
@@ -25,6 +29,8 @@ pub(crate) enum PanesMsg {
     /// The session may have moved or been replaced.
     Follow,
     Show(Pane, View),
+    /// Show the victim of a problem, in the pane that makes it plain.
+    Problem(KeyMoment),
     /// Give a pane the whole screen, in this view or in its current one.
     Maximize(Pane, Option<View>),
     /// Open a table with this row filter.
@@ -56,6 +62,7 @@ pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
         }
         PanesMsg::Follow => follow(model, session),
         PanesMsg::Show(pane, view) => model.show(pane, view),
+        PanesMsg::Problem(key) => show_problem(model, key, session),
         PanesMsg::Maximize(pane, view) => {
             model.view_mut().charted.clear();
             if let Some(view) = view {
@@ -100,6 +107,45 @@ fn open(model: &mut Model, session: &Session) {
     let topic = topics.position(|it| Some(&it.name) == view.topic.as_ref());
     model.view_mut().topic = topic.map(|index| TopicIndex(index as u16));
     focus_named(model, session, view.focus.as_deref());
+}
+
+fn show_problem(model: &mut Model, key: KeyMoment, session: &Session) {
+    let Some(symptom) = key.symptom else {
+        return;
+    };
+    let config = session.simulation().config();
+    let topic = match key.victim {
+        Subject::Producer(producer) if model.producers > 1 => {
+            model.pin(producer.index().min(model.producers - 1));
+            session.first_topic(producer)
+        }
+        Subject::Topic(topic) => Some(topic),
+        _ => None,
+    };
+    if config.topics.len() > 1 && session.view().topic.is_none() {
+        model.view_mut().topic = topic;
+    }
+    let (pane, view) = match (symptom, key.victim) {
+        _ if symptom.class() == Class::Keys => (Pane::Partitions, View::Keys),
+        (
+            Symptom::Records(Measure::Aborted)
+            | Symptom::Warning(WarningKind::ReadersWaitForTransaction),
+            _,
+        ) => (Pane::Markers, View::Standard),
+        _ if symptom.is_left_to_chance() => (Pane::Markers, View::Log),
+        (Symptom::Late | Symptom::Backlogged | Symptom::Expectations, Subject::Producer(_)) => {
+            (Pane::Wait, View::Latency)
+        }
+        (_, Subject::Producer(_)) => (Pane::Fill, View::Flow),
+        (_, Subject::Topic(_)) => (Pane::Partitions, View::Standard),
+        (_, Subject::Group(_)) => (Pane::Markers, View::Consumers),
+        (_, Subject::Broker(_)) => (Pane::Cluster, View::Standard),
+        (Symptom::Expectations, Subject::Run) => (Pane::Expectations, View::Standard),
+        (_, Subject::Run) => (Pane::Warnings, View::Activity),
+    };
+    if model.detail == Detail::Dashboard && !model.settings.has_chosen_preset() {
+        model.show(pane, view);
+    }
 }
 
 /// Whether the scenario's own panes have a chart that is still empty.

@@ -2,6 +2,7 @@
 //! catching up.
 
 use crate::command::screen::Branch;
+use crate::insight::triage::Symptom;
 use crate::session::Session;
 use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;
@@ -17,7 +18,9 @@ pub(crate) enum WhatIfMsg {
     Began(Replay, Relation, Option<ProducerIndex>),
     /// The replay has arrived or was stopped.
     Settled,
-    /// The comparison with the previous run, unless the controls show it.
+    /// The problems of the previous run.
+    Problems(Vec<Symptom>),
+    /// The comparison with the previous run, for plain mode.
     Compared(Option<String>),
     /// The session is the previous run again.
     Undone,
@@ -34,6 +37,7 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
             view.what_if = Some(WhatIf {
                 replay: Some(replay),
                 relation,
+                problems: Vec::new(),
             });
             if let Some(producer) = producer.filter(|_| model.producers > 1) {
                 model.pin(producer.index());
@@ -43,6 +47,11 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
             let replay = view.what_if.as_mut().and_then(|it| it.replay.take());
             if let Some(replay) = replay.filter(|it| it.to == session.now()) {
                 resume(model, replay);
+            }
+        }
+        WhatIfMsg::Problems(problems) => {
+            if let Some(what_if) = &mut view.what_if {
+                what_if.problems = problems;
             }
         }
         WhatIfMsg::Compared(text) => model.notice = text.map(Notice::Done),

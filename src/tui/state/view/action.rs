@@ -27,11 +27,15 @@ pub(crate) enum Action {
     OfferC,
     OfferD,
     OfferE,
+    Differences,
 }
 
 impl Action {
     /// The index of the offer that it accepts.
     pub(crate) const fn offer(self) -> Option<usize> {
-        (self as usize).checked_sub(Self::OfferA as usize)
+        match self {
+            Self::Differences => None,
+            _ => (self as usize).checked_sub(Self::OfferA as usize),
+        }
     }
 }

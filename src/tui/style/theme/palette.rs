@@ -163,7 +163,7 @@ const fn colored(palette: &Palette) -> Styles {
             reading: PLAIN.fg(palette.accent),
             truth: PLAIN.fg(palette.soft),
             fault: PLAIN.fg(palette.bad),
-            threshold: PLAIN.fg(palette.warn),
+            threshold: palette.quiet,
         },
     }
 }

@@ -94,24 +94,18 @@ impl Chart<'_> {
         dots
     }
 
-    /// The cell of each sample, the latest first.
+    /// The cell of each sample, the earliest first.
     fn points(&self, curve: &Curve<'_>, plot: Rect) -> Vec<(u16, u16)> {
         let rows = usize::from(plot.height) * DOTS_Y;
         let point = |(column, sample): (usize, &Option<Sample>)| {
             let y = (rows - 1 - self.row(sample.as_ref()?.mean, rows)) / DOTS_Y;
             Some(((column / DOTS_X) as u16, y as u16))
         };
-        curve
-            .samples
-            .iter()
-            .enumerate()
-            .rev()
-            .filter_map(point)
-            .collect()
+        curve.samples.iter().enumerate().filter_map(point).collect()
     }
 
-    /// Writes the name after the end of the curve, or else at the rightmost free position along it
-    /// that touches no other curve.
+    /// Writes the name at the first free position along the curve that touches no other curve. New
+    /// samples do not move it.
     pub(super) fn label_curve(
         &self,
         curve: &Curve<'_>,
@@ -130,8 +124,8 @@ impl Chart<'_> {
                 .iter()
                 .all(|it| !near.contains(&it.0) || 1 < it.1.abs_diff(y))
         };
-        let after = points.first().map(|&(x, y)| (x + 2, y));
-        let along = points.iter().step_by(DOTS_X).flat_map(|&(x, y)| {
+        let settled = &points[..points.len().saturating_sub(usize::from(width) * DOTS_X)];
+        let along = settled.iter().step_by(DOTS_X).flat_map(|&(x, y)| {
             [y.saturating_sub(1), y + 1].map(|y| (x.saturating_sub(width / 2), y))
         });
         let is_free = |&(x, y): &(u16, u16)| {
@@ -141,10 +135,7 @@ impl Chart<'_> {
                 && y < plot.height
                 && padded.all(|x| background.contains(&buffer[(plot.x + x, plot.y + y)].symbol()))
         };
-        if let Some((x, y)) = after
-            .filter(is_free)
-            .or_else(|| along.filter(is_free).find(is_apart))
-        {
+        if let Some((x, y)) = along.filter(is_free).find(is_apart) {
             for x in x.saturating_sub(1)..(x + width + 1).min(plot.width) {
                 buffer[(plot.x + x, plot.y + y)].reset();
             }

@@ -11,7 +11,7 @@ use crate::insight::names;
 use crate::insight::transaction_history::{Activity, Lane};
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{EndedBy, ProcessState, TransactionView};
 use crate::text::number;
 use crate::tui::render::scene::Scene;
@@ -20,6 +20,8 @@ use crate::tui::style::text;
 
 /// With more transactions than this, their counts matter more than the details of the latest.
 const FEW_TRANSACTIONS: u64 = 3;
+/// For this long after a routine commit, a row does not show the phases of the next transaction.
+const AFTER_COMMIT: SimSpan = SimSpan::from_seconds(2);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Subject<'a> {
@@ -141,6 +143,14 @@ impl Row<'_> {
             .collect()
     }
 
+    /// Whether transactions commit too often for their phases to be read.
+    fn is_committing(&self, scene: &Scene<'_>) -> bool {
+        let last = self.lane.last(Activity::Commit);
+        !scene.is_scripted()
+            && last > self.lane.last(Activity::Abort)
+            && last.is_some_and(|at| scene.now() < at + AFTER_COMMIT)
+    }
+
     /// The current state, then details in descending order of importance.
     pub(super) fn status(
         &self,
@@ -154,6 +164,7 @@ impl Row<'_> {
         let mut status = match self.subject {
             Subject::Producer(producer) => self.producer_status(scene, producer, timeout, width),
             Subject::Coordinator(id) => match find(ids, id) {
+                Some(_) if self.is_committing(scene) => vec![theme.plain("committing")],
                 Some(view) => coordinator_status(scene, view, timeout),
                 None => vec![Span::styled("no coordinator", theme.styles.tone.warn)],
             },
@@ -169,7 +180,8 @@ impl Row<'_> {
                 let stable = view.last_stable_offset;
                 let high = view.high_watermark;
                 let lag = count(high.saturating_sub(stable), "offset");
-                if stable >= high {
+                if stable >= high || (self.is_committing(scene) && !self.lane.is(Activity::Stalled))
+                {
                     vec![theme.plain("not blocked")]
                 } else if self.lane.is(Activity::Stalled) {
                     let state = Span::styled("blocked", theme.styles.tone.warn);
@@ -237,6 +249,7 @@ impl Row<'_> {
             _ if initialized.is_none() && has_failed => ("failed, no epoch", tone.bad),
             _ if has_failed => ("failed", tone.bad),
             _ if initialized.is_none() => ("not initialized", text.dim),
+            _ if self.is_committing(scene) => ("committing", text.plain),
             _ if lane.is(Activity::Open) => ("in transaction", text.plain),
             _ => ("idle", text.plain),
         };

@@ -53,6 +53,7 @@ pub(super) enum Detail {
     Aborts,
     /// Exits, timeouts and fencing.
     Failures,
+    /// None. Aborts and failures cover the routine events after them, and the axis is linear.
     Glyphs,
 }
 
@@ -204,7 +205,7 @@ impl Strip {
         // A stall matters more than the traffic behind it.
         for bin in (0..count).filter(|&bin| frequent[bin].is_some() && !is_stalled[bin]) {
             states[bin] = frequent[bin];
-            lasting[bin] = frequent[bin];
+            lasting[bin] = frequent.get(bin + 1).copied().flatten().or(lasting[bin]);
         }
         Self {
             background: states,
@@ -221,10 +222,14 @@ impl Strip {
         let bins = self.events.chunk_by(|a, b| a.bin == b.bin);
         let worst = bins.filter_map(|events| events.iter().max_by_key(|event| event.symbol));
         let mut events: Vec<_> = worst.copied().collect();
-        // The errors that follow from fencing would take the place of its word.
+        events.retain(|event| detail < Detail::Glyphs || event.symbol != Symbol::Begin);
+        // Lesser events would take the place of a word, as the errors that follow from fencing do.
         events.dedup_by(|next, event| {
-            (event.symbol, next.symbol) == (Symbol::Fenced, Symbol::Error)
-                && next.bin <= event.bin + event.width(Detail::Words)
+            let is_covered = match detail {
+                Detail::Glyphs => next.symbol < Symbol::Abort && Symbol::Abort <= event.symbol,
+                _ => (event.symbol, next.symbol) == (Symbol::Fenced, Symbol::Error),
+            };
+            is_covered && next.bin < event.bin + event.width(Detail::Words)
         });
         events
     }
@@ -267,7 +272,8 @@ impl Strip {
             // an abort.
             let hides_nothing = |length: usize| {
                 let covered = &cells[start.min(width)..(start + length).min(width)];
-                let is_routine = event.symbol == Symbol::Commit;
+                let is_routine = event.symbol == Symbol::Commit
+                    || (detail == Detail::Glyphs && event.symbol == Symbol::Init);
                 !is_routine
                     && covered.iter().all(|&cell| cell <= Some(Symbol::Write))
                     && !covered
@@ -275,7 +281,7 @@ impl Strip {
                         .skip(1)
                         .any(|&cell| cell == Some(Symbol::Blocked))
             };
-            let may_hide = event.symbol >= Symbol::Exit || event.width(detail) > 1;
+            let may_hide = event.symbol >= Symbol::Abort || event.width(detail) > 1;
             let span = match event.word(detail) {
                 Some(word)
                     if start + word.len() < next && (may_hide || hides_nothing(word.len())) =>

@@ -1,0 +1,105 @@
+//! The key moment of a run: when its first problem is plain to see. Screenshots, recordings and the
+//! end card all go there.
+
+use super::Session;
+use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};
+use crate::insight::metrics::series::Series;
+use crate::insight::triage::{Finding, Part, Symptom, Triage};
+use crate::insight::warning::Subject;
+use crate::sim::time::SimTime;
+
+/// A delay or lag is at its height from this share of its peak on. The peak itself is often the
+/// instant of the recovery.
+const HEIGHT: f64 = 0.9;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct KeyMoment {
+    pub(crate) at: SimTime,
+    /// `None` for a key caption, which chooses its own pane.
+    pub(crate) symptom: Option<Symptom>,
+    pub(crate) victim: Subject,
+}
+
+impl KeyMoment {
+    /// A time alone.
+    pub(crate) const fn at(at: SimTime) -> Self {
+        Self {
+            at,
+            symptom: None,
+            victim: Subject::Run,
+        }
+    }
+}
+
+impl Session {
+    /// The key caption, or else the height of the first problem so far. Most of the harm is done by
+    /// then, so a run with a cure differs.
+    pub(crate) fn key_moment(&self) -> Option<KeyMoment> {
+        if let Some(at) = self.key_caption_time() {
+            return Some(KeyMoment::at(at));
+        }
+        let triage = Triage::of(&self.simulation, &self.insight, None);
+        let problem = triage.problems().next()?;
+        let victim = problem
+            .main()
+            .victims
+            .first()
+            .copied()
+            .unwrap_or(Subject::Run);
+        let sample = self.simulation.config().sample;
+        let samples = self
+            .height(problem, victim)
+            .as_nanos()
+            .div_ceil(sample.as_nanos());
+        Some(KeyMoment {
+            at: self.now().min(SimTime::ZERO + sample.times(samples)),
+            symptom: Some(problem.symptom),
+            victim,
+        })
+    }
+
+    /// The symptoms of the problems so far, the worst first.
+    pub(crate) fn problems(&self) -> Vec<Symptom> {
+        let triage = Triage::of(&self.simulation, &self.insight, None);
+        triage.problems().map(|it| it.symptom).collect()
+    }
+
+    /// When a delay or lag was near its peak, and otherwise when the harm last occurred.
+    fn height(&self, problem: &Finding, victim: Subject) -> SimTime {
+        let part = problem.main();
+        let near_peak = |series| near_peak(series, part);
+        let at = match (problem.symptom, victim) {
+            (
+                Symptom::Late | Symptom::Backlogged | Symptom::Expectations,
+                Subject::Producer(it),
+            ) => {
+                let latency = self.insight.latency().by_record.producer(it);
+                latency.and_then(|it| near_peak(it.slowest.as_ref()?).next())
+            }
+            // The delay lasts until the backlog has drained, which is after `send()` recovers.
+            (Symptom::Unsent, Subject::Producer(it)) => {
+                let waits = self.insight.own_series(it, OwnFigure::TrueWaitShare);
+                waits.and_then(|it| near_peak(it).last())
+            }
+            (_, Subject::Group(it)) => {
+                let lag = self.insight.series(Metric::Group(it, GroupFigure::Lag));
+                lag.and_then(|it| near_peak(it).next())
+            }
+            _ => None,
+        };
+        at.unwrap_or(part.last)
+    }
+}
+
+/// The times during a part of a problem at which a series is at its height.
+fn near_peak(series: &Series, part: &Part) -> impl Iterator<Item = SimTime> {
+    let during = || {
+        series
+            .timed()
+            .filter(|(at, _)| (part.first..=part.last).contains(at))
+    };
+    let peak = during()
+        .map(|(_, it)| it.max)
+        .fold(f64::MIN_POSITIVE, f64::max);
+    during().filter_map(move |(at, it)| (HEIGHT * peak <= it.max).then_some(at))
+}

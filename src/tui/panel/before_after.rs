@@ -1,0 +1,92 @@
+//! The before-and-after table of what-ifs, reloads, the end card and recordings.
+//!
+//! ```text
+//! unsent 180,096 → 0        before ░░░░░░░░░░░░ after
+//! late    60,541 → 247,271  before ░░░          after ▆▆▆▆▆▆▆▆▆▆▆▆
+//! ```
+
+use ratatui::text::{Line, Span};
+
+use crate::session::effects::{Effect, Role};
+use crate::tui::style::text;
+use crate::tui::style::theme::{Charset, Theme};
+
+pub(super) const ROWS_MAX: usize = 3;
+const BAR_CELLS_MAX: u16 = 24;
+/// Narrower bars are left out.
+const BAR_CELLS_MIN: u16 = 4;
+const BAR_NAMES: [&str; 2] = ["  before ", " after "];
+
+/// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
+pub(super) fn chosen(effects: &[Effect], rows: usize) -> &[Effect] {
+    let main = effects.partition_point(|it| it.role < Role::Detail);
+    &effects[..main.max(1).min(rows).min(effects.len())]
+}
+
+/// The new harm to records that has no row.
+pub(super) fn other_harm(theme: &Theme, effects: &[Effect], rows: usize) -> Option<String> {
+    let harms = effects.iter().skip(rows).filter(|it| it.role == Role::Harm);
+    let harms: Vec<_> = harms.map(|it| it.text(theme.glyphs.arrow)).collect();
+    (!harms.is_empty()).then(|| format!("also {}", harms.join(", ")))
+}
+
+/// One aligned line for each effect. Its two bars have one scale.
+pub(super) fn lines(theme: &Theme, effects: &[Effect], width: u16) -> Vec<Line<'static>> {
+    let arrow = format!(" {} ", theme.glyphs.arrow);
+    let [before_cells, after_cells] =
+        [0, 1].map(|run| text::widest(effects.iter().map(|it| it.shown[run].as_str())));
+    let free = width.saturating_sub(1 + before_cells + text::width(&arrow) + after_cells);
+    let label_cells = text::widest(effects.iter().map(|it| it.label.as_str())).min(free);
+    let bar_cells = (free - label_cells).saturating_sub(text::width(&BAR_NAMES.concat())) / 2;
+    let line = |effect: &Effect| {
+        let [before, after] = &effect.shown;
+        let label = text::fit(&effect.label, label_cells, theme.glyphs.ellipsis);
+        let gap = " ".repeat(
+            (label_cells + before_cells)
+                .saturating_sub(text::width(&label) + text::width(before))
+                .into(),
+        );
+        let style = if effect.is_worse {
+            theme.styles.tone.warn
+        } else {
+            theme.styles.text.strong
+        };
+        let mut line = Line::from(vec![
+            theme.plain(format!("{label} {gap}{before}{arrow}")),
+            Span::styled(format!("{after:<0$}", after_cells.into()), style),
+        ]);
+        if let ([Some(old), Some(new)], BAR_CELLS_MIN..) = (effect.amounts, bar_cells) {
+            line.extend(bars(
+                theme,
+                [old, new],
+                effect.is_worse,
+                bar_cells.min(BAR_CELLS_MAX),
+            ));
+        }
+        line
+    };
+    effects.iter().map(line).collect()
+}
+
+fn bars(theme: &Theme, amounts: [f64; 2], is_worse: bool, cells: u16) -> [Span<'static>; 4] {
+    let glyphs = match theme.charset {
+        Charset::Unicode => ["░", "▆"],
+        Charset::Ascii => ["-", "#"],
+    };
+    let [before, after] = [0, 1].map(|run| {
+        // The cast turns the NaN of two zeros into 0.
+        let share = amounts[run] / amounts[0].abs().max(amounts[1].abs());
+        glyphs[run].repeat((share * f64::from(cells)).ceil() as usize)
+    });
+    let style = if is_worse {
+        theme.styles.tone.warn
+    } else {
+        theme.styles.text.accent
+    };
+    [
+        theme.dim(BAR_NAMES[0]),
+        theme.plain(format!("{before:<0$}", cells.into())),
+        theme.dim(BAR_NAMES[1]),
+        Span::styled(after, style),
+    ]
+}

@@ -1,0 +1,141 @@
+//! The rules that keep a frame quiet: states and scales are held while the run plays, and a sentence
+//! appears once.
+
+use std::cmp::Reverse;
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use super::Scene;
+use crate::compact::Sort;
+use crate::insight::pipeline::Backlogs;
+use crate::tui::state::listing::Order;
+use crate::tui::state::pace::Motion;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Held, Part, Scale, State};
+
+/// What the panes of one frame share.
+#[derive(Default)]
+pub(super) struct Shared {
+    backlogs: OnceLock<Backlogs>,
+    shows_events: OnceLock<bool>,
+    sentences: Mutex<Vec<Sentence>>,
+}
+
+struct Sentence {
+    text: String,
+    pane: Pane,
+}
+
+impl Scene<'_> {
+    /// Calls `update` with the memory of a part, which is empty unless the run is playing.
+    pub(crate) fn remembering<M: Default + Send + 'static, R>(
+        &self,
+        part: Part,
+        update: impl FnOnce(&mut M, Duration) -> R,
+    ) -> R {
+        let steady = &self.model.view().steady;
+        if self.model.pace.motion == Motion::Running && steady.has_played_to(self.now()) {
+            steady.with(part, self.branch, update)
+        } else {
+            update(&mut M::default(), Duration::ZERO)
+        }
+    }
+
+    /// The value of `state`, or of an earlier one that is still to be read.
+    pub(crate) fn hold<K, V>(&self, part: Part, state: State<K, V>) -> V
+    where
+        K: PartialEq + Send + 'static,
+        V: Clone + Send + 'static,
+    {
+        self.remembering(part, |held, clock| Held::show(held, state, clock))
+    }
+
+    /// Whether a condition holds, or has just held.
+    pub(crate) fn hold_flag(&self, part: Part, holds: bool) -> bool {
+        let state = State {
+            rank: holds.into(),
+            kind: (),
+            value: holds,
+        };
+        self.hold(part, state)
+    }
+
+    /// A value that changes only once it has settled.
+    pub(crate) fn settled<V: Clone + PartialEq + Send + 'static>(&self, part: Part, value: V) -> V {
+        let state = State {
+            rank: 0,
+            kind: value.clone(),
+            value,
+        };
+        self.hold(part, state)
+    }
+
+    /// The top of a scale that `needed` fits into.
+    pub(crate) fn scale(&self, part: Part, needed: f64) -> f64 {
+        self.remembering(part, |scale: &mut Scale, clock| scale.show(needed, clock))
+    }
+
+    /// [`Self::scale`] for the main chart of a pane.
+    pub(crate) fn pane_scale(&self, pane: Pane, needed: f64) -> f64 {
+        let producer = self.producer().filter(|_| pane.is_of_one_producer());
+        self.scale(Part::Scale(pane, producer), needed)
+    }
+
+    /// Orders rows by falling severity if they exceed `height` and the user has not sorted them.
+    pub(crate) fn worst_first<S: Ord + Clone + Send + 'static>(
+        &self,
+        pane: Pane,
+        order: &mut [usize],
+        height: u16,
+        severity: impl Fn(usize) -> S,
+    ) {
+        if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
+        {
+            let rows = order.iter().max().map_or(0, |last| last + 1);
+            let severities: Vec<_> = (0..rows).map(severity).collect();
+            let severities = self.settled(Part::Order(pane, rows), severities);
+            order.stable_sort_by_key(|&index| Reverse(&severities[index]));
+        }
+    }
+
+    pub(crate) fn backlogs(&self) -> &Backlogs {
+        let session = self.session;
+        let read = || Backlogs::of(session.insight().producers(), session.simulation());
+        self.shared.backlogs.get_or_init(read)
+    }
+
+    /// Notes whether the layout has a pane that lists errors.
+    pub(in crate::tui::render) fn set_shows_events(&self, shows: bool) {
+        self.shared.shows_events.get_or_init(|| shows);
+    }
+
+    pub(crate) fn shows_events(&self) -> bool {
+        self.shared.shows_events.get() == Some(&true)
+    }
+
+    /// Whether no other pane has printed this sentence, apart from details in parentheses. If so,
+    /// it belongs to `pane`. A pane in which the user selects rows leaves none out.
+    pub(crate) fn is_first_to_say(&self, pane: Pane, text: &str) -> bool {
+        if self.is_expanded() || self.model.view().selected.is_some() {
+            return true;
+        }
+        let text = text.split_once(" (").map_or(text, |(start, _)| start);
+        let mut sentences = self
+            .shared
+            .sentences
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let has_it = |it: &&Sentence| {
+            let rest = it.text.strip_prefix(text);
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([':', ';', ',']))
+        };
+        if let Some(said) = sentences.iter().find(has_it) {
+            return said.pane == pane;
+        }
+        sentences.push(Sentence {
+            text: text.to_owned(),
+            pane,
+        });
+        true
+    }
+}
