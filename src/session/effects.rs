@@ -10,7 +10,7 @@ use crate::insight::warning::WarningKind;
 use crate::text::number;
 use crate::text::strings::escaped;
 
-/// A price is large from this ratio between its two values on.
+/// An effect is large from this ratio between its two values on.
 const LARGE: f64 = 1.5;
 
 /// A value in two runs.
@@ -35,14 +35,14 @@ pub(crate) enum Role {
     Harm,
     Price,
     Other,
-    /// It mostly follows from another effect.
+    /// It is small, or mostly follows from another effect.
     Detail,
 }
 
 /// What a change may have addressed.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Aim<'a> {
-    /// The index of the lesson's measure that a suggestion names, which is listed even if unchanged.
+    /// The index of the lesson's measure that a suggestion names. It is always listed.
     pub(crate) promised: Option<usize>,
     /// Those of the first run, the worst first.
     pub(crate) problems: &'a [Symptom],
@@ -50,18 +50,23 @@ pub(crate) struct Aim<'a> {
 
 impl Effect {
     fn of(change: &Change) -> Self {
-        use Measure::{BufferFull, Commits, Consumed, Pending};
+        use Measure::{Blocked, BufferFull, Commits, Consumed, Pending, Requests, Written};
         let measure = change.measure();
-        let amounts = change.values().filter(|_| measure != Some(BufferFull));
+        let amounts = change
+            .values()
+            .filter(|_| measure != Some(BufferFull))
+            .unwrap_or_default();
         Self {
             label: change.label(),
             shown: change.phrases(),
-            amounts: amounts.unwrap_or_default(),
+            amounts,
             measure,
             is_worse: change.is_worse(),
             role: match measure {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
                 Some(BufferFull | Pending | Consumed | Commits) => Role::Detail,
+                Some(Blocked) if change.is_better() => Role::Detail,
+                Some(Requests | Written) if !is_large(amounts) => Role::Detail,
                 _ => Role::Other,
             },
         }
@@ -82,10 +87,10 @@ impl Effect {
     pub(crate) fn text(&self, arrow: &str) -> String {
         format!("{} {} {arrow} {}", self.label, self.shown[0], self.shown[1])
     }
+}
 
-    fn is_large(&self) -> bool {
-        matches!(self.amounts, [Some(a), Some(b)] if LARGE * a.min(b) <= a.max(b))
-    }
+fn is_large(amounts: [Option<f64>; 2]) -> bool {
+    matches!(amounts, [Some(a), Some(b)] if LARGE * a.min(b) <= a.max(b))
 }
 
 /// All differences between two runs so far.
@@ -116,7 +121,7 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<Effect> {
     let prices = effects
         .iter_mut()
         .filter(|it| it.is_worse && it.role == Role::Other);
-    if let Some(price) = prices.min_by_key(|it| !it.is_large()) {
+    if let Some(price) = prices.min_by_key(|it| !is_large(it.amounts)) {
         price.role = Role::Price;
     }
     effects.stable_sort_by_key(|it| it.role);

@@ -117,8 +117,8 @@ fn a_wildcard_charts_every_match() {
         .type_in(":chart topic.fares.*.LastStableOffsetLag")
         .press(&[KeyCode::Enter])
         .at(25.0)
-        .shows("topic.fares.0.LastStableOffsetLag 0")
-        .shows("topic.fares.2.LastStableOffsetLag 1");
+        .shows("fares.0 LastStableOffsetLag 0")
+        .shows("fares.2 LastStableOffsetLag 1");
 }
 
 #[test]

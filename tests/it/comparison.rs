@@ -24,11 +24,12 @@ fn what_if(stage: Stage, change: &str) -> Stage {
     stage.type_in(&format!(":what-if {change}")).press(&[Enter])
 }
 
-/// The what-if line; `None` if the what-if was refused.
+/// The what-if's heading and first two rows; `None` if the what-if was refused.
 fn line(stage: &Stage) -> Option<String> {
     let text = stage.text();
-    let line = text.lines().find(|it| it.starts_with(" what if"))?;
-    Some(line.trim().to_owned())
+    let (_, band) = text.split_once("\n what if")?;
+    let lines: Vec<_> = band.lines().take(3).map(crate::demos::words).collect();
+    Some(lines.join("\n"))
 }
 
 /// Each lesson with the overrides of its first suggestion, quoted for the prompt.
@@ -79,7 +80,7 @@ fn a_sample_of_the_suggestions_shows_changed_results() {
 }
 
 #[test]
-fn the_comparison_line_leads_with_the_metric_that_the_lesson_is_about() {
+fn the_table_leads_with_the_metric_that_the_lesson_is_about() {
     for (name, set, first) in [
         (
             "two-clients",
@@ -107,7 +108,7 @@ fn the_comparison_line_leads_with_the_metric_that_the_lesson_is_about() {
         for width in [120, 80] {
             changed.area.width = width;
             let line = line(&changed).unwrap();
-            let mut effects = line.split("   ").skip(1).take(2);
+            let mut effects = line.lines().skip(1).take(1);
             assert!(effects.any(|it| it.starts_with(first)), "{name}: {line}");
         }
     }
@@ -118,8 +119,57 @@ fn changing_a_control_mid_run_shows_the_partition_skew_before_and_after() {
     let changed = stage("hot-key", Some(20.0)).type_in("t");
     changed
         .press(&[Up, Up, Up, Right])
-        .shows("over the mean 2.4")
+        .lists("over the mean 2.4")
         .shows("→ 4.5");
+}
+
+#[test]
+fn new_harm_is_named_even_without_a_row() {
+    let mut changed = what_if(stage("acks-1-loss", None), "acks=all");
+    let tally = changed.run.session.insight().ledger().total();
+    let harms = [
+        format!("duplicated 0 → {}", tally.duplicated),
+        format!("reordered 0 → {}", tally.reordered),
+    ];
+    for (width, height) in [(80, 24), (120, 36)] {
+        changed.area = ratatui::layout::Rect::new(0, 0, width, height);
+        changed = changed.lists(&harms[0]).lists(&harms[1]);
+    }
+}
+
+#[test]
+fn both_runs_have_one_scale_for_their_load() {
+    // Both runs have the same mean, so it is drawn in the same column.
+    let column = |stage: &Stage| {
+        let text = stage.text();
+        let row = text.lines().find(|it| it.starts_with("│ events-0 "));
+        row.unwrap().chars().position(|it| it == '╎').unwrap()
+    };
+    let before = stage("hot-key", Some(8.0));
+    let expected = column(&before);
+    let after = what_if(before, "key.sub-keys.hottest=100 key.sub-keys.count=50");
+    assert_eq!(column(&after.lacks("hot partition")), expected);
+}
+
+#[test]
+fn a_reload_compares_with_the_previous_file_and_not_with_a_dropped_what_if() {
+    let sandbox = crate::sandbox::Sandbox::empty();
+    sandbox.write("own.toml", "extends = 'acks-1-loss'");
+    let mut first = Stage::opened(sandbox.open("own.toml", &[]), (120, 36)).at(30.0);
+    first.run.patience = kdrill::tui::Patience::Whole;
+    let digest = first.run.session.digest();
+    let mut stage = what_if(first, "acks=all");
+    sandbox.write("own.toml", "extends = 'acks-1-loss'\nset = ['acks=all']");
+    stage.load = Box::new(move |_| {
+        Ok(kdrill::scenario::load(
+            kdrill::scenario::Source::Path(sandbox.path("own.toml")),
+            &kdrill::scenario::Overrides::default(),
+        )
+        .unwrap())
+    });
+    stage.run.apply(kdrill::tui::msg::Msg::Restart, &stage.load);
+    assert_eq!(stage.run.other.as_ref().unwrap().digest(), digest);
+    stage.lacks("no difference");
 }
 
 fn diff_changes(arguments: &str) -> Vec<Value> {

@@ -75,14 +75,21 @@ fn the_previous_runs_line_does_not_overwrite_the_edge_of_the_area_chart() {
     assert!(edges >= 15, "{}", stage.text());
 }
 
+/// A copy of the dashboard with the list of all differences open.
+fn differences(shown: &Stage) -> Stage {
+    let mut copy = stage("full-buffer", 0.0);
+    copy.run = shown.run.clone();
+    copy.type_in("D")
+}
+
 #[test]
 fn an_arrow_replays_the_run_and_compares_it_with_the_previous_one() {
     let stage = stage("full-buffer", 20.0).type_in("t").shows("32 MiB");
     // 2,048 batches of 15 records fill at 4,000 records/s in 7.68 s, and twice as many in 15.36 s.
-    let stage = stage
-        .press(&[Down, Down, Down, Right])
-        .shows("buffer full at 7.");
-    let stage = stage.shows(" s → 15.").shows("before");
+    let stage = stage.press(&[Down, Down, Down, Right]).shows("before");
+    differences(&stage)
+        .lists("buffer full at 7.")
+        .shows(" s → 15.");
     let stage = stage.shows(":what-if trips buffer.memory=67108864");
     assert_eq!(
         stage.run.session.digest(),
@@ -90,9 +97,9 @@ fn an_arrow_replays_the_run_and_compares_it_with_the_previous_one() {
     );
 
     // Further steps are compared with the same run, and restoring the value ends the comparison.
-    let stage = stage
-        .press(&[Right])
-        .shows("buffer full at 7.")
+    let stage = stage.press(&[Right]);
+    differences(&stage)
+        .lists("buffer full at 7.")
         .shows("→ not yet");
     let stage = stage.press(&[Left, Left]).lacks("what if buffer.memory");
     assert_eq!(
@@ -158,7 +165,7 @@ fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
         stage.run.session.digest(),
         digest("full-buffer", &[fourfold], &[], 59.0)
     );
-    stage.shows("running").shows("buffer full at 7.");
+    differences(&stage.shows("running")).lists("buffer full at 7.");
 }
 
 #[test]
@@ -414,7 +421,8 @@ fn a_new_user_kills_a_broker_and_finds_the_setting_that_prevents_the_failures() 
     let text = stage.text();
     let line = text
         .lines()
-        .rfind(|it| it.contains("what if replication-factor=2"));
+        .skip_while(|it| !it.starts_with(" what if replication-factor=2"))
+        .nth(1);
     assert!(
         line.is_some_and(|it| it.contains("failed") && it.contains("→ 0")),
         "{text}"
@@ -508,7 +516,7 @@ fn bare_names_work_where_they_are_unambiguous() {
     );
     let one = one
         .command("chart bufferpool-wait-ratio")
-        .shows("producer.trips.bufferpool-wait-ratio");
+        .shows("trips bufferpool-wait-ratio");
     let one = one
         .lacks("true-bufferpool")
         .command("chart producer.trips.*queue-time*");

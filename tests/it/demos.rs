@@ -282,8 +282,13 @@ fn a_screenshot_finds_the_key_moment() {
         folder.stdout("shot demo.toml --at key"),
         folder.stdout("shot demo.toml --at 5s")
     );
+    assert!(
+        folder
+            .stdout("shot silent.toml --at key")
+            .contains("▲no leader")
+    );
     for line in [
-        "shot silent.toml --at key",
+        "shot silent.toml --at key --set timeline=[]",
         "shot demo.toml --at key --set timeline=[]",
     ] {
         let output = folder.run(line);

@@ -78,7 +78,7 @@ fn number(digits: &str, unit: &str) -> f64 {
 /// The two values that the card shows for a measure.
 fn shown(screen: &str, label: &str) -> Option<[f64; 2]> {
     let value = r"(\d[\d,.]*)( [KMG]iB| B| ms| s\b|)(?:/s)?";
-    let pattern = Regex::new(&format!("│ {} {value} → {value}", regex::escape(label)))
+    let pattern = Regex::new(&format!("│ {} +{value} → {value}", regex::escape(label)))
         .expect("a valid pattern");
     let found = pattern.captures(screen)?;
     Some([number(&found[1], &found[2]), number(&found[3], &found[4])])
@@ -335,18 +335,17 @@ fn a_scenario_chooses_its_panes_and_the_main_panes_stay_one_key_away() {
     let text = "extends = 'acks-1-loss'\nnarration = []\nview.panes = ['log', 'warnings ledger']";
     let stage = own(text)
         .shows("4 Partition log")
-        .shows("1 Accumulator")
-        .lacks("3 Per-partition")
-        .shows("3 Load");
+        .lacks("1 Accumulator")
+        .shows("1 Fill");
     let stage = stage
-        .type_in("3")
-        .shows("3 Per-partition")
+        .type_in("1")
+        .shows("1 Accumulator")
         .shows("4 Partition log");
     let stage = stage
         .type_in("0")
         .shows("2 bufferpool")
         .shows("3 Per-partition");
-    stage.type_in("40").lacks("3 Per-partition");
+    stage.type_in("40").lacks("1 Accumulator");
 
     // A file that was written against a lesson's preset keeps its own.
     own("extends = 'acks-1-loss'\nview.preset = 'cluster'")

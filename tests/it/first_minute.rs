@@ -41,7 +41,7 @@ fn press(picker: &mut Picker, code: KeyCode) {
 }
 
 #[test]
-fn the_whole_caption_stays_visible_during_the_tour() {
+fn the_tour_takes_the_place_of_the_caption() {
     for size in [SMALL, MEDIUM] {
         let mut stage = Stage::narrated("zombie", size).at(1.0);
         let focus = stage.run.model.focus;
@@ -49,7 +49,7 @@ fn the_whole_caption_stays_visible_during_the_tour() {
         while stage.run.model.tour.is_some() {
             let text = words(&stage.text());
             assert!(
-                text.contains("Tour ") && text.contains(&caption(&stage)),
+                text.contains("Tour ") && !text.contains(&caption(&stage)),
                 "{text}"
             );
             let pointed = stage
@@ -76,8 +76,8 @@ fn a_changed_run_shows_its_latest_event_instead_of_a_caption() {
     };
     let stage = command(stage, "what-if linger.ms=1");
     assert!(!words(&stage.text()).contains(&said));
-    // The comparison and the footer.
-    assert_eq!(lines_below_panes(&stage), 2);
+    // The comparison's heading, its two rows and the footer.
+    assert_eq!(lines_below_panes(&stage), 4);
 
     let stage = command(stage.type_in("u"), "broker kill 2");
     let stage = stage.shows("▸  1.0s ").lacks("Outdated");

@@ -124,9 +124,9 @@ fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
     let bottom = line(&stage, " 0┤");
     let area = bottom.split_once(" 0┤").unwrap().1;
     assert!(area.contains("▂▂▂▂") && !area.contains('█'), "{bottom}");
-    let load = line(&stage, "▲ backlog");
+    let load = line(&stage, "│ events-0");
     let (_, rate) = load.rsplit_once(" 0 ").expect("no records per second");
-    assert!(rate.trim_start().starts_with("▲ backlog"), "{load}");
+    assert!(rate.trim_start().starts_with('│'), "{load}");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn panes_agree_on_the_counts_of_errors_and_unpolled_delivery_reports() {
     let failed = stage.run.session.insight().ledger().total().failed();
     let screen = stage.text();
     let repeats = format!("×{failed}");
-    assert_eq!(screen.matches(&repeats).count(), 2, "{screen}");
+    assert_eq!(screen.matches(&repeats).count(), 1, "{screen}");
     let stage = Stage::new("queue-full", SIZE).at(1.0).type_in("1e");
     let screen = stage.text();
     let reports = regex::Regex::new(r"([\d,]+) (to poll|reports awaiting|delivery reports)");

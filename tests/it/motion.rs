@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use kdrill::scenario::library;
+use kdrill::sim::fact::Fact;
 use kdrill::tui::Patience;
 use kdrill::tui::msg::Msg;
 use regex::Regex;
@@ -29,9 +30,9 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
             "layout",
             r"[╭├┬┼] \d [A-Za-z]+|partition( +[a-zA-Z/]+)* +records/s",
         ),
-        ("rows", r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|  /\d+)  "),
+        ("rows", r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|  /\d+) "),
         ("scales", r"[\d,]+ \w+/cell|[\d.,]+( \w+)?┤"),
-        ("notes", r"▲ ?([\w.-]+-\d+:? )?([a-z<][a-z()]* ?){1,3}"),
+        ("notes", r"▲ ?([a-z<][\w.():-]* ?){1,5}"),
     ]
     .map(|(name, pattern)| (name, Regex::new(pattern).expect("a pattern")))
 });
@@ -44,11 +45,15 @@ impl Stage {
         self.run.session.now().as_seconds()
     }
 
-    /// Whether a fault, one of its consequences or a caption has come since this second.
+    /// Whether a fault, one of its consequences, a new client or a caption has come since this second.
     fn has_event_since(&self, second: f64) -> bool {
         let session = &self.run.session;
         let markers = session.insight().log().markers().iter().map(|it| it.at);
-        let mut times = markers.chain(session.captions().map(|(at, _)| at));
+        let entries = session.insight().log().entries();
+        let starts = entries.filter(|it| matches!(it.first.fact, Fact::ClientStarted { .. }));
+        let mut times = markers
+            .chain(starts.map(|it| it.last_at))
+            .chain(session.captions().map(|(at, _)| at));
         times.any(|at| second <= at.as_seconds())
     }
 }
@@ -61,9 +66,11 @@ fn flickers(mut stage: Stage) -> Vec<String> {
         let now = stage.play();
         let text = stage.text();
         for (name, pattern) in ASPECTS.iter().filter(|_| stage.run.is_moving()) {
+            // The same note can be on several lines.
+            let place = |at: usize| (*name == "notes").then(|| text[..at].matches('\n').count());
             let parts = pattern
                 .find_iter(&text)
-                .map(|it| it.as_str().trim().to_owned());
+                .map(|it| format!("{} {:?}", it.as_str().trim(), place(it.start())));
             let parts: Vec<_> = parts.collect();
             let history = histories.entry(name).or_default();
             if let [.., (_, before), (since, between)] = &history[..]

@@ -128,6 +128,17 @@ impl Stage {
         self
     }
 
+    /// [`Self::shows`], whatever the alignment of a table.
+    #[track_caller]
+    pub fn lists(self, words: &str) -> Self {
+        let text = self.text();
+        assert!(
+            crate::demos::words(&text).contains(words),
+            "no {words:?} in\n{text}"
+        );
+        self
+    }
+
     #[track_caller]
     pub fn lacks(self, words: &str) -> Self {
         assert!(

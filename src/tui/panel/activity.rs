@@ -128,7 +128,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
                 headline(&format!("{service}: {count} {}", first.summary))
             }
             _ if !scene.is_first_to_say(Pane::Warnings, first.headline()) => return None,
-            _ => headline(first.headline()),
+            _ => headline(&scene.settled(Part::Warning(group[0]), first.headline().to_owned())),
         };
         Some(Block {
             key: RowKey::Warning(group[0]),

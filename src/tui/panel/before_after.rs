@@ -16,6 +16,8 @@ const BAR_CELLS_MAX: u16 = 24;
 /// Narrower bars are left out.
 const BAR_CELLS_MIN: u16 = 4;
 const BAR_NAMES: [&str; 2] = ["  before ", " after "];
+/// Bars get their names from this many free cells on.
+const NAMED_CELLS_MIN: u16 = 28;
 
 /// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
 pub(super) fn chosen(effects: &[Effect], rows: usize) -> &[Effect] {
@@ -37,7 +39,13 @@ pub(super) fn lines(theme: &Theme, effects: &[Effect], width: u16) -> Vec<Line<'
         [0, 1].map(|run| text::widest(effects.iter().map(|it| it.shown[run].as_str())));
     let free = width.saturating_sub(1 + before_cells + text::width(&arrow) + after_cells);
     let label_cells = text::widest(effects.iter().map(|it| it.label.as_str())).min(free);
-    let bar_cells = (free - label_cells).saturating_sub(text::width(&BAR_NAMES.concat())) / 2;
+    let free = free - label_cells;
+    let names = if free < NAMED_CELLS_MIN {
+        [" "; 2]
+    } else {
+        BAR_NAMES
+    };
+    let bar_cells = free.saturating_sub(text::width(&names.concat())) / 2;
     let line = |effect: &Effect| {
         let [before, after] = &effect.shown;
         let label = text::fit(&effect.label, label_cells, theme.glyphs.ellipsis);
@@ -56,19 +64,22 @@ pub(super) fn lines(theme: &Theme, effects: &[Effect], width: u16) -> Vec<Line<'
             Span::styled(format!("{after:<0$}", after_cells.into()), style),
         ]);
         if let ([Some(old), Some(new)], BAR_CELLS_MIN..) = (effect.amounts, bar_cells) {
-            line.extend(bars(
+            let bars = bars(
                 theme,
                 [old, new],
                 effect.is_worse,
                 bar_cells.min(BAR_CELLS_MAX),
-            ));
+            );
+            for (name, bar) in names.into_iter().zip(bars) {
+                line.extend([theme.dim(name), bar]);
+            }
         }
         line
     };
     effects.iter().map(line).collect()
 }
 
-fn bars(theme: &Theme, amounts: [f64; 2], is_worse: bool, cells: u16) -> [Span<'static>; 4] {
+fn bars(theme: &Theme, amounts: [f64; 2], is_worse: bool, cells: u16) -> [Span<'static>; 2] {
     let glyphs = match theme.charset {
         Charset::Unicode => ["░", "▆"],
         Charset::Ascii => ["-", "#"],
@@ -84,9 +95,7 @@ fn bars(theme: &Theme, amounts: [f64; 2], is_worse: bool, cells: u16) -> [Span<'
         theme.styles.text.accent
     };
     [
-        theme.dim(BAR_NAMES[0]),
         theme.plain(format!("{before:<0$}", cells.into())),
-        theme.dim(BAR_NAMES[1]),
         Span::styled(after, style),
     ]
 }

@@ -69,6 +69,8 @@ pub(super) struct FlowPane<'a> {
     /// `None` while the producer has no client.
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
+    /// The longest bar of this run, and of the one that it is compared with.
+    longest: u64,
     /// The lines below the rows: the bottleneck and the latest error.
     status: Vec<Line<'static>>,
     history: Box<dyn Panel + 'a>,
@@ -112,8 +114,22 @@ impl<'a> FlowPane<'a> {
             .filter(|_| metrics.is_none())
             .map(|row| row.key)
             .collect();
+        let beside = scene.counterpart().and_then(|other| {
+            let pipeline = self::pipeline(&other)?;
+            Some(rows::of(
+                &other,
+                &pipeline,
+                &rows::severities(&pipeline),
+                rows.len(),
+            ))
+        });
+        let lengths = rows
+            .iter()
+            .chain(beside.iter().flatten())
+            .map(|row| row.counts.iter().sum());
         let pane = Self {
             scene,
+            longest: lengths.max().unwrap_or(0),
             pipeline,
             rows,
             status,
@@ -148,15 +164,6 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
     super::fill::absence(Some(&pipeline.view))
         .is_none()
         .then_some(pipeline)
-}
-
-/// The longest bar of the run that this one is compared with.
-fn longest_beside(scene: &Scene<'_>, area: Rect) -> Option<u64> {
-    let other = scene.other()?;
-    let pipeline = Pipeline::of(other.producer()?, other.session.simulation());
-    let height = area.height.saturating_sub(2).into();
-    let rows = rows::of(&other, &pipeline, &rows::severities(&pipeline), height);
-    rows.iter().map(|row| row.counts.iter().sum()).max()
 }
 
 /// The status line alone, for plain mode.
@@ -233,9 +240,7 @@ impl<'a> Picture<'a> {
         let widest = text::widest(pane.rows.iter().map(|row| row.name.as_str()));
         let name = widest.max(9).min((left * 3 / 5).max(9)).min(left);
         let bar = left - name;
-        let longest = pane.rows.iter().map(|row| row.counts.iter().sum()).max();
-        let longest = longest.max(longest_beside(pane.scene, area));
-        let unit = rows::unit(longest.unwrap_or(0), bar) as f64;
+        let unit = rows::unit(pane.longest, bar) as f64;
         Self {
             scene: pane.scene,
             pipeline,

@@ -42,6 +42,8 @@ pub(crate) enum Part {
     /// The load pane's column of this number.
     Column(u8),
     NoteWidth,
+    /// The height of the lines below the load bars.
+    Footer,
     /// Whether the load pane shows rates.
     Rates,
     /// The scale of its bars if it does not.

@@ -75,9 +75,8 @@ fn a_scenario_without_captions_gets_them_from_its_findings() {
     let mut labels = labels(&recording).into_iter();
     for start in [
         "Outage",
-        "Warning:",
-        "Why:",
-        "Result:",
+        "The cause: broker 2 killed.",
+        "The problem:",
         "The fix:",
         "The same moment",
         "what if ",
@@ -155,36 +154,108 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
     assert!(pixels.eq(frame.buffer.chunks(4).map(|it| &it[..3])));
 }
 
-fn assert_key_frames_are_full(tier: Tier) {
+#[test]
+fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     let folder = Folder::new();
-    let hidden = regex::Regex::new("(?m)^╰ [1-4] ").expect("valid");
-    // A row with a y axis is part of a chart.
-    let axis = regex::Regex::new("^│ {1,8}│").expect("valid");
-    for name in lessons(tier, 12) {
-        for (size, rows) in [("120x36", 36), ("200x50", 50)] {
-            let screen = folder.stdout(&format!("shot {name} --at key --size {size}"));
-            let empty = screen
-                .lines()
-                .filter(|it| super::words(it).is_empty() && !axis.is_match(it))
-                .count();
-            assert!(4 * empty < rows || !hidden.is_match(&screen), "{screen}");
-        }
-    }
+    let screen = folder.stdout("shot fare-and-payout --at key --size 200x50");
+    assert!(screen.contains("╰ 1 Fill 2 Wait"), "{screen}");
+    let screen = folder.stdout("shot idle-drop --at key --preset overview");
+    assert_eq!(screen.matches("a middlebox drops").count(), 1, "{screen}");
 }
 
 #[test]
-fn no_key_frame_is_a_quarter_empty_while_a_main_pane_is_hidden() {
-    assert_key_frames_are_full(Tier::Sample);
+fn a_screenshot_a_recording_and_the_card_share_a_key_moment_that_its_caption_describes() {
+    let folder = Folder::new();
+    let arguments = "silent.toml --set delivery.timeout.ms=3000 --set request.timeout.ms=1000";
+    let shot = super::words(&folder.stdout(&format!("shot {arguments} --at key")));
+    let find = |pattern| {
+        regex::Regex::new(pattern)
+            .unwrap()
+            .captures(&shot)
+            .expect(&shot)[1]
+            .to_owned()
+    };
+    let clock = find(r"( [\d.]+s ━)");
+    let caption = format!(
+        "The problem: {} records failed so far.",
+        find(r"▞ failed (\d+)")
+    );
+    let recording = record(&folder, &format!("{arguments} --fix"));
+    let marker = recording
+        .markers
+        .iter()
+        .find(|(label, _)| *label == caption);
+    assert!(
+        marker.is_some_and(|(_, screen)| screen.contains(&clock)),
+        "{caption}: {:?}",
+        labels(&recording)
+    );
+    folder.write("card.keys", "press E Enter Enter\nwait 1s");
+    let card = record(&folder, &format!("{arguments} --keys card.keys"))
+        .screens
+        .pop()
+        .unwrap();
+    assert!(card.contains(&clock) && card.contains("(shown)"), "{card}");
+}
+
+#[test]
+fn a_paced_lesson_gives_each_caption_its_time_until_a_speed_is_chosen() {
+    let folder = Folder::new();
+    // Their captions are a second apart, and four minutes apart.
+    for name in ["retry-storm-no-idempotence", "idle-drop"] {
+        folder.write("watch.keys", "session speed=1 paced\nwait 60s");
+        let cast = folder.stdout(&format!("record {name} --keys watch.keys --fps 5"));
+        let events = cast
+            .lines()
+            .map(|it| serde_json::from_str::<serde_json::Value>(it).unwrap());
+        let markers: Vec<_> = events.filter(|it| it[1] == "m").collect();
+        assert!(markers.len() > 2, "{markers:?}");
+        for pair in markers.windows(2) {
+            let seconds = pair[1][0].as_f64().unwrap() - pair[0][0].as_f64().unwrap();
+            // Eighteen characters a second.
+            assert!(
+                pair[0][2].as_str().unwrap().len() as f64 / 18.0 < seconds,
+                "{pair:?}"
+            );
+        }
+        assert!(
+            Recording::play(&cast)
+                .screens
+                .pop()
+                .unwrap()
+                .contains("ended"),
+            "{name}"
+        );
+    }
+    folder.write(
+        "watch.keys",
+        "session speed=1 paced\nwait 1s\npress =\nwait 1s",
+    );
+    let screens = record(&folder, "idle-drop --keys watch.keys").screens;
+    assert!(screens[0].contains("speed auto") && screens[screens.len() - 1].contains("speed ×1"));
+}
+
+#[test]
+fn search_finds_the_words_of_lessons_before_a_guessed_symptom() {
+    let folder = Folder::new();
+    for (term, name) in [
+        ("murmur2", "two-clients"),
+        ("batch.size", "huge-batches"),
+        ("epoch", "zombie"),
+        ("buffer.memory", "full-buffer"),
+    ] {
+        let list = folder.stdout(&format!("list {term}"));
+        assert!(list.contains(&format!("\n  {name} ")), "{list}");
+    }
+    assert!(
+        folder
+            .stdout("list sticky slow broker")
+            .contains("these words\n  sticky-generations")
+    );
 }
 
 mod slow {
     use super::*;
-
-    #[test]
-    #[ignore = "every lesson"]
-    fn the_other_key_frames_are_full() {
-        assert_key_frames_are_full(Tier::Rest);
-    }
 
     #[test]
     #[ignore = "every lesson"]

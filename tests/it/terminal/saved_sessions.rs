@@ -132,14 +132,16 @@ impl User {
 }
 
 fn assert_sequences_are_reproduced(tier: Tier) {
-    const SCENARIOS: [&str; 5] = [
+    const SCENARIOS: [&str; 7] = [
+        "retry-storm-no-idempotence",
+        "idle-drop",
         "tour --speed 4",
         "acks-1-loss --speed 8 --seed 3",
         "zombie --speed 16 --mouse",
         "hot-key --theme light --until 20s",
         "dead-leader --speed 16 --presenter",
     ];
-    const STEPS: [&str; 30] = [
+    const STEPS: [&str; 33] = [
         " ",
         " ",
         " ",
@@ -167,6 +169,9 @@ fn assert_sequences_are_reproduced(tier: Tier) {
         "t\x1b[C",
         ":goto 6s\r",
         ":what-if linger.ms=30\r",
+        ":what-if partitions=13\r",
+        ":what-if append-rate=9MB/s\r",
+        "D",
         ":\x1b[A\r",
         ":brokr\x7fer ki\t3\r",
         // A click on the timeline.
@@ -191,6 +196,24 @@ fn a_saved_script_reproduces_the_digest_and_each_paused_screen() {
 }
 
 #[test]
+fn a_short_name_is_saved_and_an_edit_needs_a_recording() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("own.toml", "extends = 'hot-key'");
+    let mut user = User::start("own.toml", sandbox, new_home());
+    user.press(&format!("{ESC} :goto 2s\r:what-if partitions=13\r"));
+    user.assert_reproduced();
+    assert!(user.sandbox.read("talk.keys").contains("partitions=13"));
+    user.sandbox
+        .write("own.toml", "extends = 'hot-key'\nset = ['linger.ms=40']");
+    user.press("\x12");
+    user.pty.press(b":save edit.keys\r");
+    user.wait_for("cannot repeat an edit");
+    assert!(!user.sandbox.path("edit.keys").exists());
+    user.save("edit.cast");
+    user.assert_shown_in("edit.cast");
+}
+
+#[test]
 fn the_first_screen_has_the_four_panes_and_its_tour_can_be_saved() {
     let mut user = User::start("", Sandbox::empty(), new_home());
     user.pty.press(b"\r");
@@ -199,7 +222,7 @@ fn the_first_screen_has_the_four_panes_and_its_tour_can_be_saved() {
         "4.0 MiB of 4.0 MiB",
         "▲blocked",
         "hot key region-1",
-        "COMMIT",
+        "✓ commit",
     ] {
         user.wait_for(text);
     }

@@ -95,7 +95,12 @@ fn bottleneck(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
         }),
         value: first.and_then(|it| cause(scene, pipeline, it)),
     };
-    let text = scene.hold(Part::Bottleneck(pipeline.view.index), state);
+    let part = Part::Bottleneck(pipeline.view.index);
+    let mut text = scene.hold(part, state);
+    // A finding about the client names whichever broker has answered last.
+    if first.is_some_and(|it| it.obstacle == Obstacle::Client) {
+        text = text.map(|it| scene.settled(part, it));
+    }
     text.filter(|it| scene.is_first_to_say(Pane::Fill, it))
 }
 

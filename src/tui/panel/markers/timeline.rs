@@ -126,7 +126,7 @@ impl<'a> Timeline<'a> {
         axis_height += take(1);
         let has_lag_rows = take(partitions) == partitions;
         let mut rows = Vec::new();
-        for row in row::arrange(groups, page.into()) {
+        for row in row::arrange(scene, groups, page.into()) {
             let subject = row.subject;
             let lane = row.lane;
             rows.push(row);

@@ -25,8 +25,6 @@ const BAR_CELLS_MIN: u16 = 4;
 const NOTES_WIDTH_MIN: u16 = 34;
 /// A full bar is at least this many times the mean, so that an even load looks like one.
 const HEADROOM: f64 = 1.3;
-/// The scale of bars that show rates.
-pub(super) const SCALE: Part = Part::Scale(Pane::Partitions, None);
 
 /// The pattern of a part of a bar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,22 +93,18 @@ pub(super) struct BarTable {
     pub(super) mean_label: Option<String>,
     /// The value of a full bar.
     pub(super) top: f64,
+    /// Whether the bars are records so far, and not rates.
+    pub(super) shows_totals: bool,
     /// The cells that a full bar leaves for notes.
     pub(super) reserved: u16,
 }
 
 impl BarTable {
     /// Chooses a scale for values up to `largest`, and gives a repeated note's detail once.
-    pub(super) fn scaled(
-        mut self,
-        scene: &Scene<'_>,
-        largest: f64,
-        scale: Part,
-        width: u16,
-    ) -> Self {
+    pub(super) fn scaled(mut self, largest: f64, width: u16) -> Self {
         let means = self.rows.iter().filter_map(|row| row.mean);
         let top = means.fold(largest, |top, mean| top.max(HEADROOM * mean));
-        self.top = scene.scale(scale, nice_top(top));
+        self.top = nice_top(top);
         let cells = self.note_cells(width);
         let mut said = Vec::new();
         for note in self.rows.iter_mut().filter_map(|row| row.note.as_mut()) {
@@ -120,12 +114,21 @@ impl BarTable {
             said.push(note.text.clone());
             self.reserved = self.reserved.max(text::width(note.fitting(cells)));
         }
-        // Runs that are compared have different notes, but need bars of one length.
-        if scene.other().is_some() {
-            self.reserved = cells;
-        }
-        self.reserved = cells.min(scene.scale(Part::NoteWidth, self.reserved.into()) as u16);
         self
+    }
+
+    /// Widens the scale to that of the run that this one is compared with, and of earlier frames.
+    pub(super) fn share_scale(&mut self, scene: &Scene<'_>, other: Option<&Self>) {
+        if let Some(other) = other.filter(|it| it.shows_totals == self.shows_totals) {
+            self.top = self.top.max(other.top);
+            self.reserved = self.reserved.max(other.reserved);
+        }
+        self.top = if self.shows_totals {
+            scene.scale(Part::Totals, self.top)
+        } else {
+            scene.pane_scale(Pane::Partitions, self.top)
+        };
+        self.reserved = scene.scale(Part::NoteWidth, self.reserved.into()) as u16;
     }
 
     /// The cells that are left for bars and notes in a pane of this width.
@@ -178,6 +181,11 @@ impl BarTable {
             .zip(self.rows.first().and_then(mean_cell))
         {
             let glyph = mean_glyph(theme);
+            let label = if text::width(label) + 2 <= area.width {
+                label
+            } else {
+                "mean"
+            };
             let cells = text::width(label) + 1;
             let (x, label) = if x + cells < area.width {
                 (x, format!("{glyph} {label}"))

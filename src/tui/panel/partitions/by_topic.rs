@@ -80,13 +80,15 @@ pub(in crate::tui::panel) fn read<'a>(
     });
     let visible = scene.visible(PANE, &order, height).iter();
     let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();
-    let pane = Topics {
+    let mut pane = Topics {
         theme: scene.theme(),
         table: build(scene, &visible, area.width),
         all: rows.len(),
         listed: order.len(),
         listing: Listing::table(&sort_keys),
     };
+    let other = scene.counterpart().map(|it| read(&it, area).0.table);
+    pane.table.share_scale(scene, other.as_ref());
     let key = |&it: &usize| RowKey::Topic(rows[it].views[0].topic);
     (pane, order.iter().map(key).collect())
 }
@@ -123,22 +125,14 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
     };
     let differences = notes::differences(scene, &topics);
     let rows: Vec<_> = visible.iter().zip(differences).map(bar_row).collect();
-    let other = scene.other();
-    let beside = other
-        .iter()
-        .flat_map(|other| topics.iter().map(|&it| super::topic_rate(other, it)));
-    let largest = rows
-        .iter()
-        .map(|row| row.value)
-        .chain(beside)
-        .fold(0.0, f64::max);
+    let largest = rows.iter().map(|row| row.value).fold(0.0, f64::max);
     let table = BarTable {
         columns,
         rows,
         has_markers: has_markers(scene, visible.iter().flat_map(|(row, _)| row.views)),
         ..BarTable::default()
     };
-    table.scaled(scene, largest, bars::SCALE, width)
+    table.scaled(largest, width)
 }
 
 fn columns(

@@ -22,6 +22,7 @@ use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
@@ -64,18 +65,12 @@ impl<'a> Partitions<'a> {
         let mut height = area.height.saturating_sub(1);
         let mut built = Vec::new();
         loop {
+            scene.worst_first(PANE, &mut order, height, severity);
             let first = match role {
-                Role::Main => {
-                    scene.worst_first(PANE, &mut order, height, severity);
-                    scene
-                        .model
-                        .scroll_of(PANE, list(order.len(), height))
-                        .into()
-                }
-                Role::Secondary if order.len() > height.into() => {
-                    order.stable_sort_by_cached_key(|&it| std::cmp::Reverse(severity(it)));
-                    0
-                }
+                Role::Main => scene
+                    .model
+                    .scroll_of(PANE, list(order.len(), height))
+                    .into(),
                 Role::Secondary => 0,
             };
             if role == Role::Secondary || scene.model.orders[PANE.index()] == Order::default() {
@@ -104,6 +99,10 @@ impl<'a> Partitions<'a> {
             }
             height = left;
         }
+        let other = scene
+            .counterpart()
+            .map(|it| Partitions::read_as(&it, area, role).0.table);
+        pane.table.share_scale(scene, other.as_ref());
         if role == Role::Main {
             pane.add_key_map(scene, area);
         }
@@ -171,6 +170,12 @@ impl<'a> Partitions<'a> {
         if self.table.has_bars(area.width) {
             footer.extend(segments.legend(area.width));
         }
+        let state = State {
+            rank: footer.len() as u8,
+            kind: (),
+            value: footer.len(),
+        };
+        footer.resize(scene.hold(Part::Footer, state), Line::default());
         let rows = ROWS_MIN.min(u16::try_from(self.listed).unwrap_or(u16::MAX));
         footer.truncate(
             area.height

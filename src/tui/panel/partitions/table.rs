@@ -7,7 +7,7 @@ use super::columns::{Field, HISTORY_CELLS, Request};
 use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, Tone};
 use super::segments::{Division, Segments};
 use super::severity::{LAG_MIN, Lags, is_lag_outlier};
-use super::{Row, compares_bytes, has_markers, read, sorted_field};
+use super::{Row, compares_bytes, has_markers, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
@@ -113,6 +113,7 @@ pub(super) fn build<'a>(
     let table = BarTable {
         columns,
         rows: bar_rows,
+        shows_totals,
         heading: match flagged {
             Field::Records => "so far",
             _ if shows_totals => "records so far",
@@ -126,30 +127,7 @@ pub(super) fn build<'a>(
         },
         ..BarTable::default()
     };
-    let largest = rows
-        .iter()
-        .map(value)
-        .fold(largest_beside(scene, shows_totals), f64::max);
-    let scale = if shows_totals {
-        Part::Totals
-    } else {
-        bars::SCALE
-    };
-    table.scaled(scene, largest, scale, width)
-}
-
-/// The longest bar of the run that this one is compared with.
-fn largest_beside(scene: &Scene<'_>, shows_totals: bool) -> f64 {
-    let Some(other) = scene.other() else {
-        return 0.0;
-    };
-    let all = other.session.insight().partitions();
-    let views = other.topic().map_or(all, |topic| of_topic(all, topic));
-    let value = |view: &PartitionView| match read::rates(&other, view) {
-        _ if shows_totals => view.records_in as f64,
-        rates => rates.map_or(0.0, |it| it.records),
-    };
-    views.iter().map(value).fold(0.0, f64::max)
+    table.scaled(rows.iter().map(value).fold(0.0, f64::max), width)
 }
 
 fn topics<'a, 'v>(

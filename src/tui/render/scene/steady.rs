@@ -1,5 +1,5 @@
-//! The rules that keep a frame quiet: states and scales are held while the run plays, and a sentence
-//! appears once.
+//! The rules that keep a frame quiet: states and scales are held while the run plays, and a
+//! sentence appears once.
 
 use std::cmp::Reverse;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -16,6 +16,8 @@ use crate::tui::state::steady::{Held, Part, Scale, State};
 /// What the panes of one frame share.
 #[derive(Default)]
 pub(super) struct Shared {
+    /// Whether the scene is only read for its scales, and so must not change what is held.
+    is_unseen: bool,
     backlogs: OnceLock<Backlogs>,
     shows_events: OnceLock<bool>,
     sentences: Mutex<Vec<Sentence>>,
@@ -27,6 +29,13 @@ struct Sentence {
 }
 
 impl Scene<'_> {
+    /// The run that this one is compared with, as a pane would show it alone.
+    pub(crate) fn counterpart(&self) -> Option<Self> {
+        let mut other = self.other()?.beside(None);
+        other.shared.is_unseen = true;
+        Some(other)
+    }
+
     /// Calls `update` with the memory of a part, which is empty unless the run is playing.
     pub(crate) fn remembering<M: Default + Send + 'static, R>(
         &self,
@@ -34,7 +43,10 @@ impl Scene<'_> {
         update: impl FnOnce(&mut M, Duration) -> R,
     ) -> R {
         let steady = &self.model.view().steady;
-        if self.model.pace.motion == Motion::Running && steady.has_played_to(self.now()) {
+        if self.model.pace.motion == Motion::Running
+            && !self.shared.is_unseen
+            && steady.has_played_to(self.now())
+        {
             steady.with(part, self.branch, update)
         } else {
             update(&mut M::default(), Duration::ZERO)
@@ -113,29 +125,27 @@ impl Scene<'_> {
         self.shared.shows_events.get() == Some(&true)
     }
 
-    /// Whether no other pane has printed this sentence, apart from details in parentheses. If so,
-    /// it belongs to `pane`. A pane in which the user selects rows leaves none out.
+    /// Whether no other pane has printed this sentence, apart from numbers and parentheses. If so,
+    /// it belongs to `pane`. Nothing is left out while the user selects rows.
     pub(crate) fn is_first_to_say(&self, pane: Pane, text: &str) -> bool {
         if self.is_expanded() || self.model.view().selected.is_some() {
             return true;
         }
         let text = text.split_once(" (").map_or(text, |(start, _)| start);
+        let text = text.replace(|it: char| it.is_ascii_digit(), "");
         let mut sentences = self
             .shared
             .sentences
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         let has_it = |it: &&Sentence| {
-            let rest = it.text.strip_prefix(text);
+            let rest = it.text.strip_prefix(&text);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([':', ';', ',']))
         };
         if let Some(said) = sentences.iter().find(has_it) {
             return said.pane == pane;
         }
-        sentences.push(Sentence {
-            text: text.to_owned(),
-            pane,
-        });
+        sentences.push(Sentence { text, pane });
         true
     }
 }

@@ -16,6 +16,7 @@ use crate::sim::view::{EndedBy, ProcessState, TransactionView};
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::steady::Part;
 use crate::tui::style::text;
 
 /// With more transactions than this, their counts matter more than the details of the latest.
@@ -30,6 +31,15 @@ pub(super) enum Subject<'a> {
     Partition(TopicPartition),
     /// The distance from last stable offset to high watermark, below its partition.
     Lag,
+}
+
+impl Subject<'_> {
+    const fn partition(self) -> Option<TopicPartition> {
+        match self {
+            Self::Partition(it) => Some(it),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -76,7 +86,16 @@ pub(super) fn groups<'a>(scene: &Scene<'a>) -> [Vec<Row<'a>>; 3] {
 }
 
 /// All rows, such that the first `page` of them include the worst of each group.
-pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
+pub(super) fn arrange<'a>(
+    scene: &Scene<'_>,
+    groups: [Vec<Row<'a>>; 3],
+    page: usize,
+) -> Vec<Row<'a>> {
+    let stalled = groups[2]
+        .iter()
+        .filter(|row| row.lane.is(Activity::Stalled));
+    let stalled: Vec<_> = stalled.map(|row| row.subject.partition()).collect();
+    let stalled = scene.settled(Part::Order(Pane::Markers, groups[2].len()), stalled);
     let overflows = groups.iter().map(Vec::len).sum::<usize>() > page;
     let mut ranked = Vec::new();
     for (group, mut rows) in groups.into_iter().enumerate() {
@@ -96,7 +115,7 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
                         .runs(Activity::Idle)
                         .first()
                         .is_some_and(|run| run.from.as_seconds() >= 1.0);
-                Reverse((row.lane.is(Activity::Stalled), seen, is_late))
+                Reverse((stalled.contains(&row.subject.partition()), seen, is_late))
             });
         }
         ranked.extend(
@@ -180,8 +199,9 @@ impl Row<'_> {
                 let stable = view.last_stable_offset;
                 let high = view.high_watermark;
                 let lag = count(high.saturating_sub(stable), "offset");
-                if stable >= high || (self.is_committing(scene) && !self.lane.is(Activity::Stalled))
-                {
+                if self.is_committing(scene) && !self.lane.is(Activity::Stalled) {
+                    vec![theme.plain("flowing")]
+                } else if stable >= high {
                     vec![theme.plain("not blocked")]
                 } else if self.lane.is(Activity::Stalled) {
                     let state = Span::styled("blocked", theme.styles.tone.warn);
