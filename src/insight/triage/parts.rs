@@ -205,6 +205,11 @@ fn of_warnings(
                     (!is_active || growth > 1.0)
                         && 1.0 + amount as f64 / 100.0 < SUSTAINED_FACTOR * growth
                 }
+                // Runs of keyless records even out, and only leave consumers idle meanwhile.
+                Subject::Topic(topic) if kind == WarningKind::StickySkew => {
+                    let mut read = insight.groups().iter().flat_map(|it| &it.partitions);
+                    !read.any(|it| it.partition.name().topic == topic)
+                }
                 // Regular commits are the application's choice.
                 _ if kind == WarningKind::ReadersWaitForTransaction => {
                     history.periods.len() > 1

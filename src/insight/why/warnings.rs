@@ -53,7 +53,7 @@ impl<'a> Context<'a> {
             (Subject::Topic(it), Kind::PartitionsOffline | Kind::UnderMinIsr) => {
                 self.of_replication(of_topic(self.insight.partitions(), it))
             }
-            (Subject::Topic(it), Kind::SkewedPartitions | Kind::StickySkew) => {
+            (Subject::Topic(it), Kind::SkewedPartitions) => {
                 let hot = self.hot_partitions(it).into_iter();
                 hot.map(Effect::Skewed).collect()
             }

@@ -66,6 +66,30 @@ fn a_scenario_can_set_the_expiry_of_a_python_client_without_a_delivery_timeout()
 }
 
 #[test]
+fn runs_of_keyless_records_are_a_problem_only_for_consumers() {
+    let sandbox = Sandbox::empty();
+    let quiet = "scenario = { title = 'Quiet', duration = '25s' }
+        cluster = { brokers = 3 }
+        topic = [{ name = 't', partitions = 3 }]
+        producer = [{ name = 'app', load = [{ topic = 't', rate = 5, value = { bytes = 10 } }] }]";
+    sandbox.write("run.toml", quiet);
+    sandbox
+        .run("run.toml --headless", 0)
+        .has("sticky-skew")
+        .has("No change is needed");
+    sandbox.write(
+        "run.toml",
+        format!("{quiet}\nconsumer = [{{ group = 'g', topic = 't', members = 3 }}]"),
+    );
+    let report = sandbox
+        .run("run.toml --headless --format json", 0)
+        .has("distinct keys")
+        .json();
+    let why = report["answer"]["why"].to_string();
+    assert_eq!(why.matches("is skewed").count(), 1, "{why}");
+}
+
+#[test]
 fn an_answer_about_capacity_names_its_guesses_and_unlimited_resources() {
     let sandbox = Sandbox::of("answers");
     sandbox.write(
