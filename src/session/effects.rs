@@ -50,7 +50,9 @@ pub(crate) struct Aim<'a> {
 
 impl Effect {
     fn of(change: &Change) -> Self {
-        use Measure::{Blocked, BufferFull, Commits, Consumed, Pending, Requests, Written};
+        use Measure::{
+            Blocked, BufferFull, Commits, Consumed, Lag, Pending, Requests, Skew, Written,
+        };
         let measure = change.measure();
         let amounts = change
             .values()
@@ -66,7 +68,8 @@ impl Effect {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
                 Some(BufferFull | Pending | Consumed | Commits) => Role::Detail,
                 Some(Blocked) if change.is_better() => Role::Detail,
-                Some(Requests | Written) if !is_large(amounts) => Role::Detail,
+                Some(Lag | Requests | Written) if !is_large(amounts) => Role::Detail,
+                Some(Skew) if change.is_better() && !is_large(amounts) => Role::Detail,
                 _ => Role::Other,
             },
         }

@@ -31,7 +31,7 @@ pub(crate) struct Fault {
     /// What it did, if its line is a plan that is too long to quote.
     summary: Option<String>,
     /// When `--for` or a later command has restored all that it changed.
-    end: Option<SimTime>,
+    pub(super) end: Option<SimTime>,
 }
 
 impl Fault {

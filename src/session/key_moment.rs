@@ -4,13 +4,15 @@
 use super::Session;
 use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
-use crate::insight::triage::{Finding, Part, Symptom, Triage};
+use crate::insight::triage::{Class, Finding, Part, Symptom, Triage};
 use crate::insight::warning::Subject;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// A delay or lag is at its height from this share of its peak on. The peak itself is often the
 /// instant of the recovery.
 const HEIGHT: f64 = 0.9;
+/// The distance from the start and the end of harm, in which the panes still show a transition.
+const MARGIN: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct KeyMoment {
@@ -64,7 +66,8 @@ impl Session {
         triage.problems().map(|it| it.symptom).collect()
     }
 
-    /// When a delay or lag was near its peak, and otherwise when the harm last occurred.
+    /// When a delay or lag was near its peak, and otherwise when the harm last occurred. A stall
+    /// is shown before the repair of its fault.
     fn height(&self, problem: &Finding, victim: Subject) -> SimTime {
         let part = problem.main();
         let near_peak = |series| near_peak(series, part);
@@ -85,9 +88,19 @@ impl Session {
                 let lag = self.insight.series(Metric::Group(it, GroupFigure::Lag));
                 lag.and_then(|it| near_peak(it).next())
             }
+            (Symptom::Records(_), _) => Some((part.last - MARGIN).max(part.first + MARGIN)),
             _ => None,
         };
-        at.unwrap_or(part.last)
+        let is_stall = matches!(problem.symptom.class(), Class::Delivery | Class::Delay);
+        let start = part.cause.command().map(|(at, _)| at).filter(|_| is_stall);
+        let faults = self
+            .applied_faults()
+            .into_iter()
+            .filter(|it| Some(it.at) == start);
+        faults
+            .filter_map(|it| Some(it.end? - MARGIN))
+            .filter(|&at| part.first < at)
+            .fold(at.unwrap_or(part.last), SimTime::min)
     }
 }
 

@@ -32,7 +32,7 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
         ),
         ("rows", r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|  /\d+) "),
         ("scales", r"[\d,]+ \w+/cell|[\d.,]+( \w+)?┤"),
-        ("notes", r"▲ ?([a-z<][\w.():-]* ?){1,5}"),
+        ("notes", r"▲ ?(broker \d+ |[a-z<][\w.():-]* ?){1,5}"),
     ]
     .map(|(name, pattern)| (name, Regex::new(pattern).expect("a pattern")))
 });
@@ -45,12 +45,23 @@ impl Stage {
         self.run.session.now().as_seconds()
     }
 
-    /// Whether a fault, one of its consequences, a new client or a caption has come since this second.
+    /// Whether a fault or its consequence, a new client, a script's call or a caption has come
+    /// since this second.
     fn has_event_since(&self, second: f64) -> bool {
         let session = &self.run.session;
-        let markers = session.insight().log().markers().iter().map(|it| it.at);
+        let markers = session
+            .insight()
+            .log()
+            .markers()
+            .iter()
+            .map(|it| it.last_at);
         let entries = session.insight().log().entries();
-        let starts = entries.filter(|it| matches!(it.first.fact, Fact::ClientStarted { .. }));
+        let starts = entries.filter(|it| {
+            matches!(
+                it.first.fact,
+                Fact::ClientStarted { .. } | Fact::CallReturned { .. } | Fact::IsrChanged { .. }
+            )
+        });
         let mut times = markers
             .chain(starts.map(|it| it.last_at))
             .chain(session.captions().map(|(at, _)| at));

@@ -111,7 +111,13 @@ impl Storyboard {
             self.stops
                 .push(Stop::key(key, "This is the moment to compare.".to_owned()));
         }
+        // The change is announced beside the problem, and stays while the run is played again.
         let mut actions = play(&self);
+        let pause = pacing::pause(&change.caption, false, REPLAYING);
+        actions.extend([
+            Action::Say(change.caption),
+            Action::Wait(SimSpan::from_millis((pause * 1e3) as u64)),
+        ]);
         actions.push(Action::Try(
             change.choice.clone(),
             start,
@@ -119,13 +125,19 @@ impl Storyboard {
         ));
         // A change that adds clients or partitions resets the panes.
         actions.extend(dry.tells_findings().then_some(Action::Show(dry.key)));
-        self.stops = vec![
-            Stop::new(start, change.caption),
-            Stop::key(
-                key,
-                "The same moment as before, with that change.".to_owned(),
-            ),
-        ];
+        let replay = legs(
+            key.since(start),
+            REPLAYING / key.since(start).as_seconds().sqrt(),
+        );
+        let mut now = start;
+        for (span, speed) in replay {
+            now += span;
+            actions.extend([Action::Play(speed), Action::At(now.since(SimTime::ZERO))]);
+        }
+        self.stops = vec![Stop::key(
+            key,
+            "The same moment as before, with that change.".to_owned(),
+        )];
         actions.extend(play(&self));
         actions.extend([Action::Compare(change.choice), Action::Wait(COMPARING)]);
         actions

@@ -94,14 +94,12 @@ impl DryRun {
                 self.key.at,
                 format!("{}.", harm(&then, problem.symptom, self.key.victim)),
             ));
-            let cause = &problem.main().cause;
-            // A warning without a command behind it states its own cause.
-            let is_warning = matches!(problem.symptom, Symptom::Warning(_));
-            let at = cause
-                .command()
-                .map(|(at, _)| at)
-                .or((!is_warning).then_some(self.key.at));
-            if let Some((at, root)) = at.zip(cause.links().last()) {
+            let part = problem.main();
+            let links = part.cause.links();
+            // The first link of a warning is the warning itself.
+            let own = usize::from(matches!(problem.symptom, Symptom::Warning(_)));
+            if let Some(root) = links.iter().skip(own).next_back() {
+                let at = part.cause.command().map_or(part.first, |(at, _)| at);
                 stops.push(Stop::new(at, format!("The cause: {}.", root.text)));
             }
         } else {

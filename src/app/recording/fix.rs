@@ -96,7 +96,11 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
     let first = |verdict| fixes.clone().find(|it| it.verdict == verdict);
     let Some(proposal) = first(Verdict::Helps).or_else(|| first(Verdict::Untested)) else {
         return match dry.assessment().counterfactual.clone() {
-            Some(it) => Change::of(it, "No setting helps, so the same run again", &dry.session),
+            Some(it) => Change::of(
+                it,
+                "No setting is known to help, so the run is played again",
+                &dry.session,
+            ),
             None => Err(error(
                 "no suggestion or tested fix improves this run",
                 &dry.session,
@@ -110,7 +114,12 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
         "A possible fix"
     };
     let mut change = Change::of(fix.clone(), heading, &dry.session)?;
-    change.caption = format!("{heading}: {}.", fix.label());
+    let run = if fix.omitted.is_empty() {
+        ""
+    } else {
+        "the same run "
+    };
+    change.caption = format!("{heading}: {run}{}.", fix.label());
     change.choice.title = fix.advice();
     change.choice.detail.clear();
     Ok(change)

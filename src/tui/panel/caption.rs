@@ -203,11 +203,10 @@ fn current_text(scene: &Scene<'_>) -> Text {
     if scene.session.are_captions_outdated() {
         return Text::Event(latest_event(scene).unwrap_or_default());
     }
-    // A paced lesson gives each caption its turn, even if several fire at once.
+    // A paced lesson shows each caption until the next, even if several fire at once.
     if let Some(pacing) = scene.model.pacing(scene.session)
         && scene.model.pace.motion == Motion::Running
         && pacing.at == scene.now()
-        && (pacing.shown < pacing.reading || pacing.captions < scene.session.captions().count())
         && let Some((_, caption)) = scene.session.captions().take(pacing.captions).last()
     {
         return Text::Caption(caption.say.clone());

@@ -321,7 +321,7 @@ impl<'a> Picture<'a> {
                 theme.glyphs.ellipsis,
             );
         } else if !self.scene.is_secret()
-            && self.pipeline.bottlenecks.is_empty()
+            && status::rank(self.pipeline.bottlenecks.first().map(|it| it.obstacle)) == 0
             && !self.rows.iter().any(|row| row.is_backed_up)
         {
             text::put(buffer, last, (0, 0), "no bottleneck", theme.styles.text.dim);

@@ -42,7 +42,7 @@ pub(crate) enum Part {
     /// The load pane's column of this number.
     Column(u8),
     NoteWidth,
-    /// The height of the lines below the load bars.
+    /// The lines below the load bars.
     Footer,
     /// Whether the load pane shows rates.
     Rates,

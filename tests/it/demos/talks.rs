@@ -1,10 +1,9 @@
-//! Tests what a talk needs: markers, a problem with its fix, visible keys, images, and key frames
-//! that use the screen.
+//! Tests what a talk needs: markers, a problem with its fix, visible keys, images, and lessons
+//! that are easy to find and to follow.
 
 use kdrill::scenario::library;
 
 use super::{Folder, Recording};
-use crate::tier::Tier;
 
 fn record(folder: &Folder, options: &str) -> Recording {
     let recording = Recording::play(&folder.stdout(&format!("record --fps 5 {options}")));
@@ -25,13 +24,6 @@ fn labels(recording: &Recording) -> Vec<&str> {
         .iter()
         .map(|(label, _)| label.as_str())
         .collect()
-}
-
-fn lessons(tier: Tier, stride: usize) -> Vec<String> {
-    let lessons = library::list()
-        .into_iter()
-        .filter(|it| it.category != "incidents");
-    tier.select(lessons.map(|it| it.name), stride)
 }
 
 #[test]
@@ -229,7 +221,7 @@ fn a_paced_lesson_gives_each_caption_its_time_until_a_speed_is_chosen() {
     }
     folder.write(
         "watch.keys",
-        "session speed=1 paced\nwait 1s\npress =\nwait 1s",
+        "session speed=1 paced\nwait 3s\npress =\nwait 1s",
     );
     let screens = record(&folder, "idle-drop --keys watch.keys").screens;
     assert!(screens[0].contains("speed auto") && screens[screens.len() - 1].contains("speed ×1"));

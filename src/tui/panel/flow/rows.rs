@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 
+use super::status;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::names;
 use crate::insight::obstacle::Route;
@@ -137,7 +138,9 @@ fn share_lines(routes: &[Route], orders: &[Vec<(Severity, usize)>], height: usiz
     let mut lines = vec![0; routes.len()];
     if height < routes.len() {
         let mut worst: Vec<_> = (0..routes.len()).collect();
-        worst.stable_sort_by_key(|&it| Reverse((routes[it].obstacle.is_some(), orders[it][0].0)));
+        worst.stable_sort_by_key(|&it| {
+            Reverse((status::rank(routes[it].obstacle), orders[it][0].0))
+        });
         for index in worst.into_iter().take(height.saturating_sub(1)) {
             lines[index] = 1;
         }

@@ -74,9 +74,13 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
     scene.hold(Part::Stall(pipeline.view.index), state)
 }
 
-/// An outage takes the place of another obstacle at once.
+/// An outage takes the place of another obstacle at once. A mere sign of load must last to show.
 pub(super) fn rank(obstacle: Option<Obstacle>) -> u8 {
-    obstacle.map_or(0, |it| 1 + u8::from(it.is_outage()))
+    use Obstacle::{Disconnected, InFlightLimit, Replicas, Retries};
+    match obstacle {
+        None | Some(Disconnected | InFlightLimit | Replicas(_, None) | Retries) => 0,
+        Some(fault) => 1 + u8::from(fault.is_outage()),
+    }
 }
 
 /// The bottleneck to show, unless another pane has the same sentence.
@@ -315,6 +319,14 @@ pub(in crate::tui::panel) fn obstacle_text(
         Obstacle::Quota => format!("throttled by {at}"),
         Obstacle::MinIsr(_) => format!("too few in-sync replicas on {at}"),
         Obstacle::Stalled(_) => format!("a request on {at} still waits for the old min ISR"),
+        Obstacle::Replicas(_, Some(follower)) => {
+            let state = match scene.session.simulation().broker(follower).state {
+                BrokerState::Running => String::new(),
+                state => format!(", which is {}", label(Obstacle::Broker(state))),
+            };
+            let id = names::broker(scene.config(), follower);
+            format!("{at} {waits} for replicas on broker {id}{state}")
+        }
         Obstacle::Replicas(..) => format!("{at} {waits} for replicas"),
         Obstacle::Disk if brokers.iter().all(|&it| has_slowed_disk(scene, it)) => {
             format!("slow disk on {at}")

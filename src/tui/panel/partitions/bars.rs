@@ -149,6 +149,37 @@ impl BarTable {
         BAR_CELLS_MIN <= self.space(width)
     }
 
+    /// Draws the line above the bars. `mean` is the column of the first row's mean.
+    fn draw_heading(&self, theme: &Theme, mean: Option<u16>, area: Rect, buffer: &mut Buffer) {
+        let markers =
+            Some("with markers").filter(|it| self.has_markers && text::width(it) <= area.width);
+        let markers = markers.unwrap_or_default();
+        let heading = format!("{} {markers}", self.heading);
+        let end = text::put(
+            buffer,
+            area,
+            (0, 0),
+            heading.trim(),
+            theme.styles.text.heading,
+        );
+        if let Some((label, x)) = self.mean_label.as_ref().zip(mean) {
+            let glyph = mean_glyph(theme);
+            let label = if text::width(label) + 2 <= area.width {
+                label
+            } else {
+                "mean"
+            };
+            let cells = text::width(label) + 1;
+            let (x, label) = if x + cells < area.width {
+                (x, format!("{glyph} {label}"))
+            } else {
+                (x.saturating_sub(cells), format!("{label} {glyph}"))
+            };
+            let x = x.max(end + 2 * u16::from(end > 0));
+            text::put(buffer, area, (x, 0), &label, theme.styles.text.heading);
+        }
+    }
+
     pub(super) fn draw(&self, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         let cells: Vec<_> = self.rows.iter().map(|row| row.cells.clone()).collect();
         Table::new(theme, &self.columns, &cells).render(area, buffer);
@@ -166,35 +197,7 @@ impl BarTable {
             let mean = row.mean.filter(|mean| *mean > 0.0)?;
             Some(cell_of(mean).min(bar_cells - 1))
         };
-        let markers = if self.has_markers { "with markers" } else { "" };
-        let heading = format!("{} {markers}", self.heading);
-        let end = text::put(
-            buffer,
-            area,
-            (0, 0),
-            heading.trim(),
-            theme.styles.text.heading,
-        );
-        if let Some((label, x)) = self
-            .mean_label
-            .as_ref()
-            .zip(self.rows.first().and_then(mean_cell))
-        {
-            let glyph = mean_glyph(theme);
-            let label = if text::width(label) + 2 <= area.width {
-                label
-            } else {
-                "mean"
-            };
-            let cells = text::width(label) + 1;
-            let (x, label) = if x + cells < area.width {
-                (x, format!("{glyph} {label}"))
-            } else {
-                (x.saturating_sub(cells), format!("{label} {glyph}"))
-            };
-            let x = x.max(end + 2 * u16::from(end > 0));
-            text::put(buffer, area, (x, 0), &label, theme.styles.text.heading);
-        }
+        self.draw_heading(theme, self.rows.first().and_then(mean_cell), area, buffer);
         let segments = self.rows.iter().flat_map(|row| &row.segments);
         let rest = segments.last().map_or(Fill::Whole, |_| Fill::Rest);
         for (line, row) in below(area, 1).rows().zip(&self.rows) {
@@ -213,7 +216,7 @@ impl BarTable {
             if let Some(note) = row.note.as_ref().filter(|_| note_cells > 0) {
                 // A long note begins as far left as its bar allows.
                 let free = length.max(mean.map_or(0, |x| x + 1)) + 1;
-                let shown = note.fitting(area.width.saturating_sub(free));
+                let shown = note.fitting(note_cells);
                 let x = area
                     .width
                     .saturating_sub(text::width(shown))

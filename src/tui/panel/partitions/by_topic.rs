@@ -253,9 +253,7 @@ impl Row<'_> {
             let cause = Some(notes.cause(hot, worst));
             return Some(Note::new(self.scene.theme(), Tone::Warning, &name, cause));
         }
-        let note = notes
-            .of(worst, self.views, hot)
-            .filter(|note| note.tone > Tone::Remark);
+        let note = notes.of(worst, hot).filter(|note| note.tone > Tone::Remark);
         let named = note.map(|note| note.named(&name));
         named.or_else(|| {
             Some(Note::new(

@@ -109,14 +109,8 @@ impl<'a> Notes<'a> {
         Self { scene }
     }
 
-    /// The most serious fact about `view`, which is one of a topic's `partitions`. `hot` are the
-    /// hot ones among them.
-    pub(super) fn of(
-        &self,
-        view: &PartitionView,
-        partitions: &[PartitionView],
-        hot: &[Hot],
-    ) -> Option<Note> {
+    /// The most serious fact about `view`. `hot` are the hot partitions of its topic.
+    pub(super) fn of(&self, view: &PartitionView, hot: &[Hot]) -> Option<Note> {
         let scene = self.scene;
         let theme = self.scene.theme();
         if view.leader.is_none() {
@@ -149,7 +143,7 @@ impl<'a> Notes<'a> {
             let cause = is_explained.then(|| self.cause(&hot[rank], view));
             state.rank = 2;
             state.value = Some(Note::new(theme, Tone::Warning, &headline, cause));
-        } else if let Some(backlog) = self.backlog(view, partitions) {
+        } else if let Some(backlog) = self.backlog(view) {
             state = backlog;
         }
         scene
@@ -171,16 +165,15 @@ impl<'a> Notes<'a> {
         Reason::of(session.simulation(), sampled, view).brief
     }
 
-    /// The note of a partition that a fault holds up, while others of its topic flow.
-    fn backlog(
-        &self,
-        view: &PartitionView,
-        partitions: &[PartitionView],
-    ) -> Option<State<Option<Obstacle>, Option<Note>>> {
+    /// The note of a partition that a fault holds up, while others flow.
+    fn backlog(&self, view: &PartitionView) -> Option<State<Option<Obstacle>, Option<Note>>> {
         let scene = self.scene;
         let backlogs = scene.backlogs();
         let producer = backlogs.producer(view.index)?;
-        partitions
+        scene
+            .session
+            .insight()
+            .partitions()
             .iter()
             .find(|it| !backlogs.has(it) && it.records_in > 0)?;
         let fault = backlogs.fault(view, scene.session.simulation())?;

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::key_map::{self, KeyMap};
-use super::notes::Tone;
+use super::notes::{Note, Tone};
 use super::segments::Segments;
 use super::severity::{self, Lags};
 use super::table::{self, Visible};
@@ -156,17 +156,16 @@ impl<'a> Partitions<'a> {
             .rev()
             .max_by_key(|(index, note)| (note.tone, fullest(*index)));
         let note_cells = self.table.note_cells(area.width);
-        let mut footer = Vec::new();
-        if let Some((index, note)) = worst {
-            let named = note.clone().named(&self.rows[index].name);
-            if note_cells < text::width(&note.text) {
-                footer.push(Line::from(Span::styled(
-                    named.text.clone(),
-                    note.style(self.theme),
-                )));
-            }
-            self.cause = Some(named.text);
-        }
+        let named = worst.map(|(index, note)| note.clone().named(&self.rows[index].name));
+        let cut = worst.filter(|(_, note)| note_cells < text::width(&note.text));
+        let state = State {
+            rank: cut.map_or(0, |(_, note)| 1 + note.tone as u8),
+            kind: cut.map(|(index, _)| index),
+            value: cut.and(named.clone()),
+        };
+        self.cause = named.map(|it| it.text);
+        let line = |note: Note| Line::from(Span::styled(note.text.clone(), note.style(self.theme)));
+        let mut footer = Vec::from_iter(scene.hold(Part::Footer, state).map(line));
         if self.table.has_bars(area.width) {
             footer.extend(segments.legend(area.width));
         }

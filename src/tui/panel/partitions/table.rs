@@ -94,7 +94,7 @@ pub(super) fn build<'a>(
         let topic = topics
             .iter_mut()
             .find(|it| it.partitions[0].topic == row.topic)?;
-        let note = notes.of(view, topic.partitions, topic.hot);
+        let note = notes.of(view, topic.hot);
         let note =
             note.or_else(|| Some(Note::new(theme, Tone::Remark, &topic.remark.take()?, None)));
         let cells = fields.iter().zip(&columns);
