@@ -48,6 +48,8 @@ pub(crate) enum Part {
     Rates,
     /// The scale of its bars if it does not.
     Totals,
+    /// The legend of the transaction lanes.
+    Legend,
     Warning(usize),
     Comparison,
 }

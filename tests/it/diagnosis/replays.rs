@@ -340,7 +340,7 @@ fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
         .type_in("a");
     let without = without
         .shows("what if without broker kill 1")
-        .shows("lost 144 → 0");
+        .lists("lost 144 → 0");
     let folder = tempfile::tempdir().expect("a folder");
     let saved = without
         .run
@@ -355,7 +355,7 @@ fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
     let fixed = explained()
         .shows("b try `acks=all enable.idempotence=true`")
         .type_in("b");
-    fixed.shows("what if acks=all").shows("lost 144 → 0");
+    fixed.shows("what if acks=all").lists("lost 144 → 0");
 }
 
 /// Checks a library report's numbers against separate runs, and the length of its opening answer.

@@ -399,6 +399,11 @@ impl Panel for Timeline<'_> {
             let more = format!("{}{} more", theme.glyphs.more_below, hidden - first);
             text::put(buffer, names, (0, self.page), &more, styles.dim);
         }
+        // The state at the end of a lane changes with every frame, so the legend only grows.
+        let symbols = scene.remembering(Part::Legend, |seen: &mut SortedSet<Symbol>, _| {
+            seen.extend(symbols.iter().copied());
+            seen.clone()
+        });
         self.draw_below(&scale, &symbols, below(area, self.page), buffer);
     }
 }
