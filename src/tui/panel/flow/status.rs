@@ -303,6 +303,7 @@ pub(in crate::tui::panel) fn obstacle_text(
     brokers: &[BrokerIndex],
     producer: ProducerIndex,
 ) -> String {
+    let state = |broker| scene.session.simulation().broker(broker).state;
     let (at, is, waits) = match brokers[..] {
         [it] => (
             format!("broker {}", names::broker(scene.config(), it)),
@@ -319,13 +320,11 @@ pub(in crate::tui::panel) fn obstacle_text(
         Obstacle::Quota => format!("throttled by {at}"),
         Obstacle::MinIsr(_) => format!("too few in-sync replicas on {at}"),
         Obstacle::Stalled(_) => format!("a request on {at} still waits for the old min ISR"),
-        Obstacle::Replicas(_, Some(follower)) => {
-            let state = match scene.session.simulation().broker(follower).state {
-                BrokerState::Running => String::new(),
-                state => format!(", which is {}", label(Obstacle::Broker(state))),
-            };
+        // Behind a slow link, each leader can wait for another follower.
+        Obstacle::Replicas(_, Some(follower)) if state(follower) != BrokerState::Running => {
             let id = names::broker(scene.config(), follower);
-            format!("{at} {waits} for replicas on broker {id}{state}")
+            let state = label(Obstacle::Broker(state(follower)));
+            format!("{at} {waits} for replicas on broker {id}, which is {state}")
         }
         Obstacle::Replicas(..) => format!("{at} {waits} for replicas"),
         Obstacle::Disk if brokers.iter().all(|&it| has_slowed_disk(scene, it)) => {
