@@ -48,6 +48,7 @@ pub(crate) mod real_clients;
 pub(crate) mod record_trace;
 pub(crate) mod repeats;
 pub mod skew;
+pub(crate) mod statement;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod transaction_history;

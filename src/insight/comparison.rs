@@ -108,13 +108,8 @@ impl Change {
 
     /// `lost 144 → 0`.
     pub(crate) fn text(&self, arrow: &str) -> String {
-        self.label() + &self.parts(arrow).concat()
-    }
-
-    /// [`Change::text`] after the label: the text before the second value, and that value.
-    pub(crate) fn parts(&self, arrow: &str) -> [String; 2] {
         let [before, after] = self.phrases();
-        [format!(" {before} {arrow} "), after]
+        format!("{} {before} {arrow} {after}", self.label())
     }
 
     /// [`Change::shown`] to follow the label, as in `buffer full at 7.7 s`.

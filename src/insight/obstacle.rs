@@ -199,13 +199,15 @@ pub(super) fn overdue(producer: ProducerIndex, simulation: &Simulation) -> SimTi
     simulation.now() - simulation.client_settings(producer).linger() - BACKED_UP
 }
 
+fn has_record_before(time: SimTime, view: &ProducerView, simulation: &Simulation) -> bool {
+    view.oldest_age()
+        .is_some_and(|age| simulation.now() - age < time)
+}
+
 /// A producer's queues that are backed up.
 pub(super) fn backed_up(view: &ProducerView, simulation: &Simulation) -> Vec<PartitionQueue> {
     let overdue = overdue(view.index, simulation);
-    if view
-        .oldest_age()
-        .is_none_or(|age| overdue <= simulation.now() - age)
-    {
+    if !has_record_before(overdue, view, simulation) {
         return Vec::new();
     }
     let mut queues = simulation.partition_queues(view.index);
@@ -273,9 +275,7 @@ fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck>
     let queue = view.queue.unwrap_or_default();
     let wait = longest_wait(view);
     let overdue = overdue(view.index, simulation);
-    let is_old = view
-        .oldest_age()
-        .is_some_and(|age| simulation.now() - age < overdue);
+    let is_old = has_record_before(overdue, view, simulation);
     let (bottleneck, is_flagged) = match wait {
         Some((BlockedOn::Metadata { .. }, since)) => {
             (of_metadata(view.index, simulation), since < overdue)

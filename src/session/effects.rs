@@ -99,8 +99,6 @@ fn is_large(amounts: [Option<f64>; 2]) -> bool {
 /// All differences between two runs so far.
 pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<Effect> {
     let mut changes = brief_changes(&runs[0].summary(), &runs[1].summary());
-    // The expectations of a lesson describe its fault.
-    changes.retain(|it| it.measure().is_some() || runs[0].lesson().measures.is_empty());
     let mut lead = of_lesson(runs, aim.promised, &mut changes);
     let mut take_gain = |is_wanted: &dyn Fn(&Effect) -> bool| {
         let index = changes
@@ -121,6 +119,15 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<Effect> {
         .into_iter()
         .chain(changes.iter().map(Effect::of))
         .collect();
+    // The expectations of a lesson describe its fault.
+    for effect in &mut effects {
+        if effect.role == Role::Other
+            && effect.measure.is_none()
+            && !runs[0].lesson().measures.is_empty()
+        {
+            effect.role = Role::Detail;
+        }
+    }
     let prices = effects
         .iter_mut()
         .filter(|it| it.is_worse && it.role == Role::Other);

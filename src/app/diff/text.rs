@@ -50,7 +50,8 @@ pub(super) fn render(
         text.push_str("\nChanges from A to B\n");
     }
     for change in changes {
-        let values = change.parts("→").concat();
+        let [before, after] = change.phrases();
+        let values = format!(" {before} → {after}");
         let label = cut(
             &change.label(),
             COLUMNS.saturating_sub(values.chars().count() + 2),

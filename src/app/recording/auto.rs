@@ -4,6 +4,8 @@
 //! proportion to its square root, and passes fastest in the middle. Lengths in `f64` are seconds of
 //! the recording.
 
+use std::ops::Range;
+
 use super::findings::{DryRun, Stop};
 use super::fix::{self, Change, Wanted};
 use super::script::Action;
@@ -125,15 +127,8 @@ impl Storyboard {
         ));
         // A change that adds clients or partitions resets the panes.
         actions.extend(dry.tells_findings().then_some(Action::Show(dry.key)));
-        let replay = legs(
-            key.since(start),
-            REPLAYING / key.since(start).as_seconds().sqrt(),
-        );
-        let mut now = start;
-        for (span, speed) in replay {
-            now += span;
-            actions.extend([Action::Play(speed), Action::At(now.since(SimTime::ZERO))]);
-        }
+        let scale = REPLAYING / key.since(start).as_seconds().sqrt();
+        self.travel(start..key, scale, &mut actions);
         self.stops = vec![Stop::key(
             key,
             "The same moment as before, with that change.".to_owned(),
@@ -230,10 +225,25 @@ impl Storyboard {
         }
     }
 
+    fn whole_frames(&self, seconds: f64) -> f64 {
+        (seconds * self.fps).ceil() / self.fps
+    }
+
+    /// Appends the actions that play a gap, and returns their screen time.
+    fn travel(&self, gap: Range<SimTime>, scale: f64, actions: &mut Vec<Action>) -> f64 {
+        let mut now = gap.start;
+        let mut seconds = 0.0;
+        for (span, speed) in legs(gap.end.since(now), scale) {
+            now += span;
+            seconds += self.whole_frames(span.as_seconds() / speed.factor());
+            actions.extend([Action::Play(speed), Action::At(now.since(SimTime::ZERO))]);
+        }
+        seconds
+    }
+
     /// A script and its length. `scale` is the screen time for a gap of one simulated second, and
     /// `padding` is added to each pause.
     fn script(&self, scale: f64, padding: f64) -> (Vec<Action>, f64) {
-        let whole_frames = |seconds: f64| (seconds * self.fps).ceil() / self.fps;
         let mut actions = Vec::new();
         let mut length = 0.0;
         for (index, stop) in self.stops.iter().enumerate() {
@@ -247,13 +257,10 @@ impl Storyboard {
             let mut moving = 0.0;
             let mut now = stop.at;
             for to in events.chain([next]) {
-                for (span, speed) in legs(to.since(now), scale) {
-                    now += span;
-                    moving += whole_frames(span.as_seconds() / speed.factor());
-                    motion.extend([Action::Play(speed), Action::At(now.since(SimTime::ZERO))]);
-                }
+                moving += self.travel(now..to, scale, &mut motion);
+                now = now.max(to);
             }
-            let pause = whole_frames(pacing::pause(&stop.text, stop.is_key, moving) + padding);
+            let pause = self.whole_frames(pacing::pause(&stop.text, stop.is_key, moving) + padding);
             actions.extend([
                 Action::Say(stop.text.clone()),
                 Action::Pause,

@@ -24,7 +24,7 @@ macro_rules! warnings {
         $(cause: $cause:literal,)?
     })*) => {
         /// A warning. Its name is that of the variant, in kebab case.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[derive(strum::EnumString, strum::IntoStaticStr, strum::VariantArray)]
         #[strum(serialize_all = "kebab-case")]
         pub(crate) enum WarningKind {

@@ -3,6 +3,7 @@
 
 use super::Context;
 use crate::insight::events::message::count;
+use crate::insight::statement::Statement;
 use crate::insight::warning::{Subject, WarningKind as Kind, consumer};
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
@@ -23,6 +24,8 @@ pub(crate) struct Note {
     pub(crate) text: String,
     /// Whether it describes a present problem, which `why` explains, and not only history.
     pub(crate) is_problem: bool,
+    /// The warning that says the same.
+    pub(crate) statement: Option<Statement>,
 }
 
 /// The numbers of a broker's replicas.
@@ -40,6 +43,15 @@ impl Note {
         Self {
             text,
             is_problem: true,
+            statement: None,
+        }
+    }
+
+    const fn warning(kind: Kind, subject: Subject, text: String) -> Self {
+        Self {
+            text,
+            is_problem: true,
+            statement: Some(Statement { kind, subject }),
         }
     }
 
@@ -47,6 +59,7 @@ impl Note {
         Self {
             text,
             is_problem: false,
+            statement: None,
         }
     }
 }
@@ -123,14 +136,15 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
         let keys = count(reads.keys, "key");
         format!("{records} of {keys} read out of order")
     });
-    let texts = [
-        timeout,
-        absent,
-        consumer::skipped_text(group, simulation),
-        reordered,
+    let skipped = consumer::skipped_text(group, simulation);
+    let subject = Subject::Group(group.index);
+    let notes = [
+        timeout.map(Note::problem),
+        absent.map(Note::problem),
+        skipped.map(|text| Note::warning(Kind::OffsetsSkipped, subject, text)),
+        reordered.map(Note::problem),
     ];
-    let texts = texts.into_iter().flatten();
-    texts.map(Note::problem).collect()
+    notes.into_iter().flatten().collect()
 }
 
 /// The completed rebalances of a group since it first formed.
@@ -150,12 +164,14 @@ impl Context<'_> {
             let kind = warning
                 .kind()
                 .filter(|&kind| is_selected(warning.subject, kind))?;
-            if kind.definition().cause.is_empty() {
-                return Some(warning.text.clone());
-            }
-            Some(kind.observe(warning.subject, self.simulation)?.text)
+            let text = if kind.definition().cause.is_empty() {
+                warning.text.clone()
+            } else {
+                kind.observe(warning.subject, self.simulation)?.text
+            };
+            Some(Note::warning(kind, warning.subject, text))
         });
-        notes.take(NOTES_MAX).map(Note::problem).collect()
+        notes.take(NOTES_MAX).collect()
     }
 
     /// Racks of several brokers, none of which is available.

@@ -11,7 +11,9 @@ use super::{Panel, list, warnings};
 use crate::compact::SortedMap;
 use crate::insight::events::kind::Severity;
 use crate::insight::events::row::Event;
+use crate::insight::statement::Statement;
 use crate::insight::warning::Standing;
+use crate::sim::extension::Occurrence;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
@@ -127,8 +129,10 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
             (Some(service), count @ 2..) => {
                 headline(&format!("{service}: {count} {}", first.summary))
             }
-            _ if !scene.is_first_to_say(Pane::Warnings, first.headline()) => return None,
-            _ => headline(&scene.settled(Part::Warning(group[0]), first.headline().to_owned())),
+            _ if !scene.is_first_to_say(Pane::Warnings, Statement::of_warning(first)) => {
+                return None;
+            }
+            _ => headline(&scene.settled(Part::Headline(group[0]), first.headline().to_owned())),
         };
         Some(Block {
             key: RowKey::Warning(group[0]),
@@ -166,10 +170,10 @@ impl<'a> Activity<'a> {
             .filter(|(_, it)| is_shown(it))
             .filter(|(_, it)| match it.row.event {
                 // A symptom has the text of its warning.
-                Event::Occurrence(_) => {
-                    scene.is_first_to_say(Pane::Events, &it.row.event.text(config))
+                Event::Occurrence(Occurrence::Symptom(symptom)) => {
+                    scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
                 }
-                Event::Fact(_) => true,
+                _ => true,
             })
             .take(EVENTS_MAX)
             .map(|(key, it)| block(key, it));

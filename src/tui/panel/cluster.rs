@@ -194,7 +194,7 @@ fn read_notes(scene: &Scene<'_>, replicas: &[Replicas], height: u16) -> Vec<Note
     let height = usize::from(height);
     let spare = height.saturating_sub(config.brokers.len() + config.producers.len());
     notes.truncate(spare.max(height / 3));
-    notes.retain(|note| scene.is_first_to_say(Pane::Cluster, &note.text));
+    notes.retain(|note| scene.is_first_to_say(Pane::Cluster, note.statement));
     notes
 }
 

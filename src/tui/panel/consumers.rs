@@ -11,6 +11,7 @@ use super::partitions::severity::{LAG_MIN, is_lag_outlier};
 use crate::compact::Sort;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
+use crate::insight::metrics::registry::consumer::total_unread;
 use crate::insight::names;
 use crate::insight::why::notes;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
@@ -73,7 +74,7 @@ impl<'a> Consumers<'a> {
         scene.worst_first(Pane::Markers, &mut order, height, |it| {
             (
                 groups[it].state != GroupState::Stable,
-                (unread(&groups[it]) / LAG_MIN).checked_ilog10(),
+                (unread(scene, &groups[it]) / LAG_MIN).checked_ilog10(),
             )
         });
         let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
@@ -131,17 +132,16 @@ impl Panel for Consumers<'_> {
 }
 
 /// The part of a group's lag that does not rise and fall with each commit.
-fn unread(group: &GroupView) -> u64 {
-    group
-        .partitions
-        .iter()
-        .filter_map(|it| it.unread().or(it.lag()))
-        .sum()
+fn unread(scene: &Scene<'_>, group: &GroupView) -> u64 {
+    total_unread(
+        &scene.session.insight().reading(scene.session.simulation()),
+        group,
+    )
 }
 
 /// Moves the members that own an outlying partition to the front.
 fn lagging_first(scene: &Scene<'_>, group: &GroupView, members: &mut [RowKey]) {
-    let mean = unread(group) / group.partitions.len().max(1) as u64;
+    let mean = unread(scene, group) / group.partitions.len().max(1) as u64;
     let lagging: Vec<_> = group
         .partitions
         .iter()
@@ -161,7 +161,7 @@ fn notes_of(scene: &Scene<'_>, key: RowKey, width: u16) -> Vec<Line<'static>> {
             let notes = notes::of_group(&insight.groups()[group.index()], simulation, insight);
             let lines = notes
                 .iter()
-                .filter(|note| scene.is_first_to_say(Pane::Markers, &note.text))
+                .filter(|note| scene.is_first_to_say(Pane::Markers, note.statement))
                 .flat_map(|note| note_lines(scene.theme(), note, width));
             lines.collect()
         }

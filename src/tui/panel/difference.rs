@@ -10,11 +10,13 @@ use crate::command::screen::Branch;
 use crate::insight::comparison::{Change, brief_changes};
 use crate::insight::expect::judge::Outcome;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::session::effects::{self, Aim, Effect};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{GroupView, ProducerTotals};
 use crate::text::number;
+use crate::tui::panel::before_after::{self, ROWS_MAX};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
@@ -26,7 +28,7 @@ const TABLE_LINES: u16 = 4;
 const HEIGHT_TABLE: u16 = 44;
 /// Cells of the rows' names.
 const LABEL_CELLS: u16 = 8;
-/// Cells between two columns or effects.
+/// Cells between two columns.
 const GAP: u16 = 3;
 /// The most cells of a change's label, which may hold a long name.
 const NAME_CELLS: u16 = 44;
@@ -56,7 +58,8 @@ pub struct Difference<'a> {
     theme: &'a Theme,
     focus: Branch,
     changes: Vec<Change>,
-    effects: Vec<Vec<Span<'static>>>,
+    effects: Vec<Effect>,
+    is_over: bool,
 }
 
 impl<'a> Difference<'a> {
@@ -67,19 +70,31 @@ impl<'a> Difference<'a> {
         Some(Self {
             theme: scene.theme(),
             focus: scene.branch?,
-            effects: effects(scene, &changes),
+            effects: effects::between(of_both(scene, |it| it.session)?, Aim::default()),
+            is_over: scene.session.is_over(),
             changes,
         })
     }
 
-    /// `A → B   lost 144 → 0   …`, as many as fit.
+    /// `A → B   lost 144 → 0`, and the other rows of a what-if's table if they fit.
     fn line(&self, width: u16) -> Line<'static> {
-        let label = format!(" A {} B", self.theme.glyphs.arrow);
-        with_effects(
-            Span::styled(label, self.theme.styles.text.accent),
-            &self.effects,
-            width,
-        )
+        let theme = self.theme;
+        let label = format!(" A {} B", theme.glyphs.arrow);
+        let mut line = Line::from(Span::styled(label, theme.styles.text.accent));
+        if self.effects.is_empty() {
+            let so_far = if self.is_over { "" } else { " so far" };
+            line.push_span(theme.dim(format!("   no difference{so_far}")));
+        }
+        for effect in before_after::chosen(&self.effects, ROWS_MAX) {
+            let mut effect = effect.clone();
+            effect.label = text::fit(&effect.label, NAME_CELLS, theme.glyphs.ellipsis).into_owned();
+            let span = theme.plain(format!("   {}", effect.text(theme.glyphs.arrow)));
+            if 1 < line.spans.len() && line.width() + span.width() > width.into() {
+                break;
+            }
+            line.push_span(span);
+        }
+        line
     }
 
     fn table(&self, area: Rect, buffer: &mut Buffer) {
@@ -132,7 +147,7 @@ impl Widget for &Difference<'_> {
 }
 
 /// A value of branch A and of branch B; `None` without a fork.
-fn of_both<T>(scene: &Scene<'_>, read: impl Fn(&Scene<'_>) -> T) -> Option<[T; 2]> {
+fn of_both<'a, T>(scene: &Scene<'a>, read: impl Fn(&Scene<'a>) -> T) -> Option<[T; 2]> {
     let focus = scene.branch?;
     let other = scene.other()?;
     Some(match focus {
@@ -141,48 +156,8 @@ fn of_both<T>(scene: &Scene<'_>, read: impl Fn(&Scene<'_>) -> T) -> Option<[T; 2
     })
 }
 
-/// The spans of each change, or of "no difference" if there is none.
-fn effects(scene: &Scene<'_>, changes: &[Change]) -> Vec<Vec<Span<'static>>> {
-    let theme = scene.theme();
-    if changes.is_empty() {
-        let so_far = if scene.session.is_over() {
-            ""
-        } else {
-            " so far"
-        };
-        return vec![vec![theme.dim(format!("no difference{so_far}"))]];
-    }
-    let effect = |change: &Change| {
-        let [lead, value] = change.parts(theme.glyphs.arrow);
-        let lead = label(change, theme) + &lead;
-        vec![
-            theme.plain(lead),
-            Span::styled(value, theme.styles.text.strong),
-        ]
-    };
-    changes.iter().map(effect).collect()
-}
-
 fn label(change: &Change, theme: &Theme) -> String {
     text::fit(&change.label(), NAME_CELLS, theme.glyphs.ellipsis).into_owned()
-}
-
-/// The width of an effect with the gap before it.
-fn cells(effect: &[Span<'_>]) -> usize {
-    usize::from(GAP) + effect.iter().map(Span::width).sum::<usize>()
-}
-
-/// A label, the first effect and as many further ones as fit.
-fn with_effects(label: Span<'static>, effects: &[Vec<Span<'static>>], width: u16) -> Line<'static> {
-    let mut line = Line::from(label);
-    for (index, effect) in effects.iter().enumerate() {
-        if index > 0 && line.width() + cells(effect) > width.into() {
-            break;
-        }
-        line.push_span(" ".repeat(GAP.into()));
-        line.extend(effect.iter().cloned());
-    }
-    line
 }
 
 /// The row under a pane that compares its main value in both branches; `None` without a fork.

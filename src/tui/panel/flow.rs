@@ -253,7 +253,9 @@ impl<'a> Picture<'a> {
             slots,
             rate,
             needs_legend: pane.areas[1].is_empty(),
-            unit: pane.scene.scale(Part::Queues(pipeline.view.index), unit) as u64,
+            unit: pane
+                .scene
+                .scale(Part::BatchesPerCell(pipeline.view.index), unit) as u64,
         }
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::command::screen::Branch;
 use crate::compact::SortedMap;
-use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 use crate::tui::state::pane::Pane;
 
@@ -32,18 +32,24 @@ pub(crate) enum Part {
     /// The scale of the trend chart at this column and row.
     Trend(u16, u16),
     Queues(ProducerIndex),
+    BatchesPerCell(ProducerIndex),
     Stall(ProducerIndex),
+    Errors(ProducerIndex),
     Bottleneck(ProducerIndex),
     Outlook(ProducerIndex),
     Route(ProducerIndex, Option<BrokerIndex>),
     Link(ProducerIndex, BrokerIndex),
     Members(GroupIndex),
     Note(PartitionIndex),
+    /// The partition that a topic's note is about.
+    WorstOf(TopicIndex),
     /// The load pane's column of this number.
     Column(u8),
     NoteWidth,
-    /// The lines below the load bars.
+    /// The note below the load bars.
     Footer,
+    /// The height of their legend.
+    Segments,
     /// Whether the load pane shows rates.
     Rates,
     /// The scale of its bars if it does not.
@@ -51,6 +57,7 @@ pub(crate) enum Part {
     /// The legend of the transaction lanes.
     Legend,
     Warning(usize),
+    Headline(usize),
     Comparison,
 }
 

@@ -198,13 +198,13 @@ impl Load {
         self.baseline = now;
     }
 
-    /// Errors and old batches each weigh as much as a half-full buffer. Merely sending is enough
-    /// only to outrank an idle producer.
+    /// Errors weigh as much as a full buffer, and old batches half as much. Merely sending is
+    /// enough only to outrank an idle producer.
     fn delivery_score(&self, view: &ProducerView) -> f64 {
         let fails = self.error_rate > 0.0 || errors(&view.totals) > errors(&self.baseline);
         let age = view.oldest_age();
         let age = age.map_or(0.0, |age| (age.as_seconds() / AGE_MAX).min(1.0));
-        0.5 * (f64::from(fails) + age) + LEAD * NOISE * f64::from(self.send_rate > 0.0)
+        f64::from(fails) + 0.5 * age + LEAD * NOISE * f64::from(self.send_rate > 0.0)
     }
 }
 

@@ -13,6 +13,7 @@ use crate::insight::obstacle::{
     Awaited, Bottleneck, Obstacle, Route, is_disk_slowed, longest_wait,
 };
 use crate::insight::pipeline::{Pipeline, restart_text};
+use crate::insight::statement::Statement;
 use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -85,27 +86,31 @@ pub(super) fn rank(obstacle: Option<Obstacle>) -> u8 {
 
 /// The bottleneck to show, unless another pane has the same sentence.
 fn bottleneck(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
+    let simulation = scene.session.simulation();
+    let producer = pipeline.view.index;
     let first = pipeline.bottlenecks.first();
+    let statement = first.and_then(|it| Statement::of_bottleneck(it, producer, simulation));
+    let seen = statement.and_then(|it| it.kind.observe(it.subject, simulation)?.seen);
     let state = State {
         rank: rank(first.map(|it| it.obstacle)),
         kind: first.map(|it| {
             let holder = route_of(pipeline, it).and_then(|it| holder(pipeline, it));
-            let brokers: SortedSet<_> = it.brokers.iter().copied().collect();
+            let brokers: SortedSet<_> = it
+                .brokers
+                .iter()
+                .copied()
+                .chain(seen.map(|seen| seen.symptom.broker))
+                .collect();
             (
                 discriminant(&it.obstacle),
                 brokers,
                 holder.map(|it| it.partition),
             )
         }),
-        value: first.and_then(|it| cause(scene, pipeline, it)),
+        value: (first.and_then(|it| cause(scene, pipeline, it)), statement),
     };
-    let part = Part::Bottleneck(pipeline.view.index);
-    let mut text = scene.hold(part, state);
-    // A finding about the client names whichever broker has answered last.
-    if first.is_some_and(|it| it.obstacle == Obstacle::Client) {
-        text = text.map(|it| scene.settled(part, it));
-    }
-    text.filter(|it| scene.is_first_to_say(Pane::Fill, it))
+    let (text, statement) = scene.hold(Part::Bottleneck(producer), state);
+    text.filter(|_| scene.is_first_to_say(Pane::Fill, statement))
 }
 
 fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
@@ -206,7 +211,7 @@ pub(super) fn lines(
     };
     let mut lines = events::truncated(theme, lines, height.into(), width);
     if scene.hold_flag(
-        Part::Stall(pipeline.view.index),
+        Part::Errors(pipeline.view.index),
         error_rate(scene, pipeline) > 0.0,
     ) {
         let producer = Some(pipeline.view.index);

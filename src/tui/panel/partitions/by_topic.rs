@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, PROFILE_CELLS, Request};
-use super::notes::{self, Note, Notes, Tone};
+use super::notes::{self, Note, Tone};
 use super::severity::{self, LAG_MIN, Lags};
 use super::{compares_bytes, has_markers, read, sorted_field, table};
 use crate::insight::events::message::count;
@@ -109,7 +109,6 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
         .filter(|_| has_bytes_bar)
         .map(|(row, _)| row.rate(|it| it.bytes));
     let bytes_max = bytes.fold(1.0, f64::max);
-    let notes = Notes::new(scene);
     let bar_row = |((row, load), difference): (&Visible<'_>, Option<String>)| {
         let cells = fields.iter().zip(&columns);
         BarRow {
@@ -120,7 +119,7 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
             segments: Vec::new(),
             mean: None,
             is_hot: false,
-            note: row.note(&notes, load.as_ref(), difference),
+            note: row.note(load.as_ref(), difference),
         }
     };
     let differences = notes::differences(scene, &topics);
@@ -215,12 +214,7 @@ impl Row<'_> {
     }
 
     /// The note of the worst partition, or else how the topic's producer differs from the others.
-    fn note(
-        &self,
-        notes: &Notes<'_>,
-        load: Option<&TopicLoad>,
-        difference: Option<String>,
-    ) -> Option<Note> {
+    fn note(&self, load: Option<&TopicLoad>, difference: Option<String>) -> Option<Note> {
         let hot = load.map_or(&[][..], |load| &load.hot);
         let worst = self.views.iter().rev().max_by_key(|view| {
             let is_hottest = hot.first().is_some_and(|it| it.partition == view.index);
@@ -237,7 +231,7 @@ impl Row<'_> {
             kind: worst.number,
             value: worst.number as usize,
         };
-        let held = self.scene.hold(Part::Note(self.views[0].index), state);
+        let held = self.scene.hold(Part::WorstOf(worst.topic), state);
         let worst = self
             .views
             .get(held)
@@ -250,10 +244,10 @@ impl Row<'_> {
             .first()
             .filter(|_| is_writable && !self.scene.is_secret())
         {
-            let cause = Some(notes.cause(hot, worst));
+            let cause = Some(notes::cause(self.scene, hot, worst));
             return Some(Note::new(self.scene.theme(), Tone::Warning, &name, cause));
         }
-        let note = notes.of(worst, hot).filter(|note| note.tone > Tone::Remark);
+        let note = notes::of(self.scene, worst, hot).filter(|note| note.tone > Tone::Remark);
         let named = note.map(|note| note.named(&name));
         named.or_else(|| {
             Some(Note::new(

@@ -61,12 +61,27 @@ impl Note {
         Self { tone, text, short }
     }
 
-    /// The same note about the partition of this name.
-    pub(super) fn named(mut self, name: &str) -> Self {
-        let start = match self.tone {
+    /// The byte offset of the headline, after the mark.
+    fn start(&self) -> usize {
+        match self.tone {
             Tone::Remark => 0,
             Tone::Warning | Tone::Failure => self.text.find(' ').map_or(0, |index| index + 1),
-        };
+        }
+    }
+
+    /// The note without a headline that is already shown in `cells`.
+    pub(super) fn rest(&self, cells: u16) -> Self {
+        let mut rest = self.clone();
+        if self.has_detail() && text::width(&self.text[..self.short]) <= cells {
+            rest.text.drain(self.start()..self.short + ": ".len());
+            rest.short = rest.text.len();
+        }
+        rest
+    }
+
+    /// The same note about the partition of this name.
+    pub(super) fn named(mut self, name: &str) -> Self {
+        let start = self.start();
         let name = format!("{}: ", text::visible(name));
         self.text.insert_str(start, &name);
         self.short += name.len();
@@ -99,101 +114,91 @@ impl Note {
     }
 }
 
-/// Writes the notes of one frame.
-pub(super) struct Notes<'a> {
-    scene: &'a Scene<'a>,
+/// The most serious fact about `view`. `hot` are the hot partitions of its topic.
+pub(super) fn of(scene: &Scene<'_>, view: &PartitionView, hot: &[Hot]) -> Option<Note> {
+    let theme = scene.theme();
+    if view.leader.is_none() {
+        return Some(Note::new(theme, Tone::Failure, "offline: no leader", None));
+    }
+    if view.isr.len() < view.min_isr {
+        let detail = format!("{} in sync, {} needed", view.isr.len(), view.min_isr);
+        return Some(Note::new(
+            theme,
+            Tone::Failure,
+            "under min ISR",
+            Some(detail),
+        ));
+    }
+    if let lost @ 1.. = lost_records(scene, view) {
+        let headline = format!("{} acked but lost", number::count(lost));
+        return Some(Note::new(theme, Tone::Failure, &headline, None));
+    }
+    let mut state = State {
+        rank: 0,
+        kind: None,
+        value: None,
+    };
+    if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
+        // The bar shows the last second, whose multiple can differ.
+        let factor = hot[rank].factor;
+        let window = hot[rank].window_brief();
+        let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
+        let is_explained = rank < CAUSES_MAX && !scene.is_secret();
+        let cause = is_explained.then(|| cause(scene, &hot[rank], view));
+        state.rank = 2;
+        state.value = Some(Note::new(theme, Tone::Warning, &headline, cause));
+    } else if let Some(backlog) = backlog(scene, view) {
+        state = backlog;
+    }
+    scene
+        .hold(Part::Note(view.index), state)
+        .or_else(|| unused(scene, view))
 }
 
-impl<'a> Notes<'a> {
-    pub(super) const fn new(scene: &'a Scene<'a>) -> Self {
-        Self { scene }
+/// Why a partition is hot, in a few words.
+pub(super) fn cause(scene: &Scene<'_>, hot: &Hot, view: &PartitionView) -> String {
+    let session = scene.session;
+    if hot.sticky.is_some() {
+        return "sticky partitioner".to_owned();
     }
+    let sampled = of_topic(session.insight().partitions(), view.topic);
+    let view = sampled
+        .iter()
+        .find(|it| it.index == view.index)
+        .unwrap_or(view);
+    Reason::of(session.simulation(), sampled, view).brief
+}
 
-    /// The most serious fact about `view`. `hot` are the hot partitions of its topic.
-    pub(super) fn of(&self, view: &PartitionView, hot: &[Hot]) -> Option<Note> {
-        let scene = self.scene;
-        let theme = self.scene.theme();
-        if view.leader.is_none() {
-            return Some(Note::new(theme, Tone::Failure, "offline: no leader", None));
-        }
-        if view.isr.len() < view.min_isr {
-            let detail = format!("{} in sync, {} needed", view.isr.len(), view.min_isr);
-            return Some(Note::new(
-                theme,
-                Tone::Failure,
-                "under min ISR",
-                Some(detail),
-            ));
-        }
-        if let lost @ 1.. = lost_records(scene, view) {
-            let headline = format!("{} acked but lost", number::count(lost));
-            return Some(Note::new(theme, Tone::Failure, &headline, None));
-        }
-        let mut state = State {
-            rank: 0,
-            kind: None,
-            value: None,
-        };
-        if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
-            // The bar shows the last second, whose multiple can differ.
-            let factor = hot[rank].factor;
-            let window = hot[rank].window_brief();
-            let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
-            let is_explained = rank < CAUSES_MAX && !scene.is_secret();
-            let cause = is_explained.then(|| self.cause(&hot[rank], view));
-            state.rank = 2;
-            state.value = Some(Note::new(theme, Tone::Warning, &headline, cause));
-        } else if let Some(backlog) = self.backlog(view) {
-            state = backlog;
-        }
-        scene
-            .hold(Part::Note(view.index), state)
-            .or_else(|| self.unused(view))
-    }
+/// The note of a partition that a fault holds up, while others flow.
+fn backlog(
+    scene: &Scene<'_>,
+    view: &PartitionView,
+) -> Option<State<Option<Obstacle>, Option<Note>>> {
+    let backlogs = scene.backlogs();
+    let producer = backlogs.producer(view.index)?;
+    scene
+        .session
+        .insight()
+        .partitions()
+        .iter()
+        .find(|it| !backlogs.has(it) && it.records_in > 0)?;
+    let fault = backlogs.fault(view, scene.session.simulation())?;
+    let cause = obstacle_text(scene, fault, &[view.leader?], producer);
+    let cause = Some(cause).filter(|_| !scene.is_secret());
+    Some(State {
+        rank: 1,
+        kind: Some(fault),
+        value: Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause)),
+    })
+}
 
-    /// Why a partition is hot, in a few words.
-    pub(super) fn cause(&self, hot: &Hot, view: &PartitionView) -> String {
-        let session = self.scene.session;
-        if hot.sticky.is_some() {
-            return "sticky partitioner".to_owned();
-        }
-        let sampled = of_topic(session.insight().partitions(), view.topic);
-        let view = sampled
-            .iter()
-            .find(|it| it.index == view.index)
-            .unwrap_or(view);
-        Reason::of(session.simulation(), sampled, view).brief
-    }
-
-    /// The note of a partition that a fault holds up, while others flow.
-    fn backlog(&self, view: &PartitionView) -> Option<State<Option<Obstacle>, Option<Note>>> {
-        let scene = self.scene;
-        let backlogs = scene.backlogs();
-        let producer = backlogs.producer(view.index)?;
-        scene
-            .session
-            .insight()
-            .partitions()
-            .iter()
-            .find(|it| !backlogs.has(it) && it.records_in > 0)?;
-        let fault = backlogs.fault(view, scene.session.simulation())?;
-        let cause = obstacle_text(scene, fault, &[view.leader?], producer);
-        let cause = Some(cause).filter(|_| !scene.is_secret());
-        Some(State {
-            rank: 1,
-            kind: Some(fault),
-            value: Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause)),
-        })
-    }
-
-    /// The note for an added partition that a producer has not discovered.
-    fn unused(&self, view: &PartitionView) -> Option<Note> {
-        let scene = Some(self.scene).filter(|scene| !scene.is_secret())?;
-        let (producer, _) = unaware_producer(scene.session.simulation(), view.topic, view.number)?;
-        let name = names::producer(scene.config(), producer);
-        let headline = format!("not yet in the metadata of {name}");
-        Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
-    }
+/// The note for an added partition that a producer has not discovered.
+fn unused(scene: &Scene<'_>, view: &PartitionView) -> Option<Note> {
+    let scene = Some(scene).filter(|scene| !scene.is_secret())?;
+    let (producer, _) = unaware_producer(scene.session.simulation(), view.topic, view.number)?;
+    let name = names::producer(scene.config(), producer);
+    let headline = format!("not yet in the metadata of {name}");
+    Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
 }
 
 /// The acknowledged records that a partition has lost.

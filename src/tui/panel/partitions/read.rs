@@ -161,20 +161,22 @@ impl<'a> Partitions<'a> {
         let state = State {
             rank: cut.map_or(0, |(_, note)| 1 + note.tone as u8),
             kind: cut.map(|(index, _)| index),
-            value: cut.and(named.clone()),
+            value: cut.map(|(index, note)| note.rest(note_cells).named(&self.rows[index].name)),
         };
         self.cause = named.map(|it| it.text);
         let line = |note: Note| Line::from(Span::styled(note.text.clone(), note.style(self.theme)));
         let mut footer = Vec::from_iter(scene.hold(Part::Footer, state).map(line));
+        let mut legend = Vec::new();
         if self.table.has_bars(area.width) {
-            footer.extend(segments.legend(area.width));
+            legend.extend(segments.legend(area.width));
         }
         let state = State {
-            rank: footer.len() as u8,
+            rank: legend.len() as u8,
             kind: (),
-            value: footer.len(),
+            value: legend.len(),
         };
-        footer.resize(scene.hold(Part::Footer, state), Line::default());
+        legend.resize(scene.hold(Part::Segments, state), Line::default());
+        footer.extend(legend);
         let rows = ROWS_MIN.min(u16::try_from(self.listed).unwrap_or(u16::MAX));
         footer.truncate(
             area.height

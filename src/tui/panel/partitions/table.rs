@@ -4,7 +4,7 @@ use ratatui::text::Span;
 
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, HISTORY_CELLS, Request};
-use super::notes::{self, COMPARED_TOPICS_MAX, Note, Notes, Tone};
+use super::notes::{self, COMPARED_TOPICS_MAX, Note, Tone};
 use super::segments::{Division, Segments};
 use super::severity::{LAG_MIN, Lags, is_lag_outlier};
 use super::{Row, compares_bytes, has_markers, sorted_field};
@@ -87,14 +87,13 @@ pub(super) fn build<'a>(
     let flagged = fields.last().copied().unwrap_or(Field::Rate);
     let format = Format::of(scene, rows, visible.indices, (columns[0].cells, flagged));
     let theme = scene.theme();
-    let notes = Notes::new(scene);
     let bar_row = |&index: &usize| {
         let row = &rows[index];
         let view = &visible.views[index];
         let topic = topics
             .iter_mut()
             .find(|it| it.partitions[0].topic == row.topic)?;
-        let note = notes.of(view, topic.hot);
+        let note = notes::of(scene, view, topic.hot);
         let note =
             note.or_else(|| Some(Note::new(theme, Tone::Remark, &topic.remark.take()?, None)));
         let cells = fields.iter().zip(&columns);

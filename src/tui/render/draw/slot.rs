@@ -147,6 +147,13 @@ fn row_count(
     if matches!(pane, Pane::Warnings | Pane::Events) || scene.pane_view(pane) == View::Log {
         return None;
     }
+    if rows.is_empty() && 0 < extent.scroll_max() {
+        return Some(
+            scene
+                .theme()
+                .dim(format!(" {} of {} lines", extent.visible, extent.lines)),
+        );
+    }
     let count = |lines: &[RowKey]| lines.chunk_by(PartialEq::eq).count();
     let lines = panel::list(rows.len(), 0)
         .lines

@@ -6,8 +6,9 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use super::Scene;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::pipeline::Backlogs;
+use crate::insight::statement::Statement;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::pane::Pane;
@@ -20,12 +21,7 @@ pub(super) struct Shared {
     is_unseen: bool,
     backlogs: OnceLock<Backlogs>,
     shows_events: OnceLock<bool>,
-    sentences: Mutex<Vec<Sentence>>,
-}
-
-struct Sentence {
-    text: String,
-    pane: Pane,
+    speakers: Mutex<SortedMap<Statement, Pane>>,
 }
 
 impl Scene<'_> {
@@ -125,27 +121,17 @@ impl Scene<'_> {
         self.shared.shows_events.get() == Some(&true)
     }
 
-    /// Whether no other pane has printed this sentence, apart from numbers and parentheses. If so,
-    /// it belongs to `pane`. Nothing is left out while the user selects rows.
-    pub(crate) fn is_first_to_say(&self, pane: Pane, text: &str) -> bool {
+    /// Whether no other pane has made this statement. If so, it belongs to `pane`. Nothing is left
+    /// out while the user selects rows.
+    pub(crate) fn is_first_to_say(&self, pane: Pane, statement: Option<Statement>) -> bool {
         if self.is_expanded() || self.model.view().selected.is_some() {
             return true;
         }
-        let text = text.split_once(" (").map_or(text, |(start, _)| start);
-        let text = text.replace(|it: char| it.is_ascii_digit(), "");
-        let mut sentences = self
+        let mut speakers = self
             .shared
-            .sentences
+            .speakers
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let has_it = |it: &&Sentence| {
-            let rest = it.text.strip_prefix(&text);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([':', ';', ',']))
-        };
-        if let Some(said) = sentences.iter().find(has_it) {
-            return said.pane == pane;
-        }
-        sentences.push(Sentence { text, pane });
-        true
+        statement.is_none_or(|it| *speakers.entry(it).or_insert(pane) == pane)
     }
 }
