@@ -41,7 +41,7 @@ pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
 pub use names::Names;
 pub(crate) use parse::{Bootstrap, Parsed, parse_action, parse_invocation, parse_line};
 pub use problem::CommandProblem;
-pub(crate) use problem::{Kind, Problem, Resembles};
+pub(crate) use problem::{Kind, Missing, Problem, Resembles};
 pub use reference::reference;
 pub(crate) use reference::{is_simulator_only, operator_reference};
 pub use render::render;

@@ -196,6 +196,8 @@ pub struct Rehearsal {
     verdict: Verdict,
     /// Set once all goals have held for long enough.
     recovery: Option<Recovery>,
+    /// Says what is left to do at the recovery, if anything is.
+    reminder: Option<String>,
     /// The time of the last sample.
     now: SimTime,
 }
@@ -244,6 +246,7 @@ impl Rehearsal {
             chains: Vec::new(),
             verdict: Verdict::UnderWay,
             recovery: None,
+            reminder: None,
             now: SimTime::ZERO,
         }
     }
@@ -347,6 +350,7 @@ impl Rehearsal {
         let harms = self.losses(given, simulation, insight);
         self.deleted = harms.iter().map(Harm::deleted).sum();
         let losses = Losses {
+            harms: &harms,
             deleted: self.deleted,
             may_skip: self
                 .config

@@ -67,6 +67,10 @@ pub(crate) trait Backend {
     fn is_operator(&self) -> bool;
     /// Whether a delayed action on this broker or client has yet to finish.
     fn is_changing(&self, host: Peer) -> bool;
+    /// Whether such actions leave it running; `None` unless one starts or stops it.
+    fn will_run(&self, host: Peer) -> Option<bool>;
+    /// What the latest change is waiting for, if it is queued.
+    fn awaited(&self) -> Option<String>;
     fn simulation(&self) -> &Simulation;
     fn names(&self) -> &Names;
     fn processes(&self) -> &Processes;

@@ -3,6 +3,8 @@
 
 mod play;
 mod render;
+mod report;
+mod waiting;
 
 use std::path::{Path, PathBuf};
 

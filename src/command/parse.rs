@@ -578,7 +578,7 @@ impl Resolver<'_> {
         let known: Vec<String> = known.into_iter().map(|it| it.to_string()).collect();
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
         let problem = Problem::new(format!("unknown {what} `{name}`"), self.place.of(name));
-        problem.maybe(near, || {
+        problem.lacking(super::Missing::Name).maybe(near, || {
             let shown: Vec<&str> = known.iter().take(SHOWN_MAX).map(String::as_str).collect();
             match known.len() {
                 0 => "the scenario defines none".to_owned(),

@@ -63,6 +63,16 @@ impl std::error::Error for CommandProblem {}
 pub(crate) struct Problem {
     pub(crate) kind: Kind,
     pub(crate) detail: CommandProblem,
+    pub(crate) missing: Option<Missing>,
+}
+
+/// What a command would need in order to run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Missing {
+    /// A current host.
+    Host,
+    /// A topic, group, client or broker that the scenario does not have.
+    Name,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,6 +110,12 @@ impl Problem {
         Self { kind, ..self }
     }
 
+    #[must_use]
+    pub(crate) const fn lacking(mut self, missing: Missing) -> Self {
+        self.missing = Some(missing);
+        self
+    }
+
     pub(crate) fn rejected(detail: CommandProblem) -> Self {
         Self::from(detail).of_kind(Kind::Rejected)
     }
@@ -133,12 +149,20 @@ impl Problem {
 impl From<CommandProblem> for Problem {
     fn from(detail: CommandProblem) -> Self {
         let kind = Kind::Failed;
-        Self { kind, detail }
+        Self {
+            kind,
+            detail,
+            missing: None,
+        }
     }
 }
 
 impl From<Problem> for CommandProblem {
-    fn from(Problem { kind, mut detail }: Problem) -> Self {
+    fn from(
+        Problem {
+            kind, mut detail, ..
+        }: Problem,
+    ) -> Self {
         if kind == Kind::Outdated {
             detail.message.insert_str(0, "outdated: ");
         }

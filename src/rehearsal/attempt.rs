@@ -2,6 +2,7 @@
 
 use super::log::CommandLog;
 use super::operator::Mode;
+use crate::sim::time::SimTime;
 
 /// Where the replies that arrive during a `wait` are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,6 +31,8 @@ pub(crate) struct Attempt {
     pub(crate) failures: Option<Vec<String>>,
     /// The numbers of the script's lines that were not due before the rehearsal ended.
     pub(crate) unplayed: Vec<usize>,
+    /// A win waits until this time for the remaining lines of a user's script.
+    pub(crate) script_end: SimTime,
     /// Whether the briefing was printed while the incident was being prepared.
     pub(crate) is_briefed: bool,
     /// Whether a person types the commands, so that a new page ends a `wait`.

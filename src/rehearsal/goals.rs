@@ -4,6 +4,7 @@
 //! A goal that limits lag counts at least the records that the group has really not consumed. A
 //! goal that limits the latency of producers has no value while all of them have exited.
 
+use super::handover::{Harm, Risk};
 use super::playbook::{Playbook, Predicate};
 use super::steps::Sample;
 use super::watch::Watch;
@@ -25,8 +26,23 @@ const LAG_SUMS: [&str; 4] = ["kdrill-unread", "kdrill-lag", "lag_sum", "lag"];
 const LAG_MAXIMA: [&str; 2] = ["kdrill-lag-max", "records-lag-max"];
 
 const LOST: &str = "records-lost-acknowledged";
+const LOG_START: &str = "LogStartOffset";
 
-pub(super) struct Losses {
+impl Playbook {
+    /// Whether stored records must be kept: in every variant, and where a goal limits lost, deleted
+    /// or unread ones.
+    pub(super) fn keeps_records(&self) -> bool {
+        let mut metrics = self
+            .victory
+            .iter()
+            .flat_map(|it| limited(&it.check.predicate));
+        self.variant > 0
+            || metrics.any(|it| is_lag(*it) || [LOST, LOG_START].contains(&it.definition().name))
+    }
+}
+
+pub(super) struct Losses<'a> {
+    pub(super) harms: &'a [Harm],
     /// Acknowledged records that the operator has deleted.
     pub(super) deleted: u64,
     /// By group: whether the incident allows it to skip records.
@@ -63,7 +79,7 @@ impl Exemptions {
         goals: &mut [Watch],
         simulation: &Simulation,
         sample: &Sample<'_>,
-        losses: &Losses,
+        losses: &Losses<'_>,
     ) {
         let insight = sample.insight;
         let mut backlogs = Vec::new();
@@ -82,6 +98,15 @@ impl Exemptions {
                     Some(value.max(unconsumed(metric, &backlogs, simulation.config()) as f64))
                 } else if metric.subject == Subject::Ledger && metric.definition().name == LOST {
                     Some(value + losses.deleted as f64)
+                } else if let Subject::Partition(partition) = metric.subject
+                    && metric.definition().name == LOG_START
+                    && losses
+                        .harms
+                        .iter()
+                        .any(|it| it.risk == Risk::Expired(partition.topic))
+                {
+                    // The log start offset is about to advance.
+                    None
                 } else {
                     (!is_void).then_some(value)
                 }

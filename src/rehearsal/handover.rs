@@ -2,7 +2,7 @@
 //! command did that, what it costs, and how to undo it.
 //!
 //! Invariants:
-//! - A command is charged once, for the worst thing that it did.
+//! - A command has one row, and is charged once, for the worst thing that it did.
 //! - Inspections and escalations add no cost here.
 
 mod effects;
@@ -20,7 +20,7 @@ use serde::Serialize;
 
 use super::log::Entry;
 use super::score::Item;
-use crate::compact::Sort;
+use crate::compact::{Sort, push_new};
 use crate::insight::Insight;
 use crate::rehearsal::Rehearsal;
 use crate::secrets::Secrets;
@@ -53,6 +53,9 @@ pub(crate) enum Standing {
     /// A producer's unacknowledged records went with its process.
     #[strum(to_string = "discarded records")]
     DiscardedRecords,
+    /// A group was rewound over records that it had processed.
+    #[strum(to_string = "repeated records")]
+    RepeatedRecords,
     #[strum(to_string = "needless disruption")]
     Disruption,
     #[strum(to_string = "needless change")]
@@ -88,7 +91,8 @@ impl Standing {
             | Self::WeakerDurability
             | Self::WiderAccess
             | Self::MovedKeys
-            | Self::DiscardedRecords => 25,
+            | Self::DiscardedRecords
+            | Self::RepeatedRecords => 25,
             Self::Disruption | Self::Unrelated | Self::OpenFault => 15,
             Self::WeakerForATime => 10,
             _ => 0,
@@ -149,6 +153,27 @@ impl Row {
         }
     }
 
+    /// Whether it is about the command of this entry.
+    fn is_of(&self, entry: Option<usize>, entries: &[Entry]) -> bool {
+        let pair = self.entries.first().zip(entry);
+        pair.is_some_and(|(&own, other)| entries[own].is_same_command(&entries[other]))
+    }
+
+    /// Adds another row of the same command, which is no worse.
+    fn absorb(&mut self, mut other: Self) {
+        if self.standing.points() > 0
+            && matches!(other.standing, Standing::Fix | Standing::Containment)
+        {
+            other.undo.clear();
+        }
+        for command in other.undo {
+            push_new(&mut self.undo, command);
+        }
+        self.differences.extend(other.differences);
+        self.entries.extend(other.entries);
+        self.is_certain |= other.is_certain && other.standing.is_needless();
+    }
+
     const fn is_doubtful(&self) -> bool {
         self.standing.is_needless() && !self.is_certain
     }
@@ -200,16 +225,32 @@ fn shortened(mut texts: Vec<String>) -> String {
     texts.join("; ")
 }
 
-/// The worst row first.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Handover(Vec<Row>);
+#[serde(transparent)]
+pub(crate) struct Handover {
+    /// The worst first.
+    rows: Vec<Row>,
+    /// The same differences, with a row for each standing of a command.
+    #[serde(skip)]
+    parts: Vec<Row>,
+}
 
 impl Handover {
     pub(crate) const COLUMNS: [&str; 4] = ["Difference", "Command", "Cost", "Undo"];
     pub(crate) const EMPTY: &str = "The cluster is as it was before the incident.";
 
-    fn new(mut rows: Vec<Row>) -> Self {
-        rows.stable_sort_by_key(|it| (it.standing, !it.is_lasting));
+    fn new(mut parts: Vec<Row>, entries: &[Entry]) -> Self {
+        parts.stable_sort_by_key(|it| (it.standing, !it.is_lasting));
+        let mut rows: Vec<Row> = Vec::new();
+        for part in parts.iter().cloned() {
+            match rows
+                .iter_mut()
+                .find(|it| it.is_of(part.entries.first().copied(), entries))
+            {
+                Some(row) => row.absorb(part),
+                None => rows.push(part),
+            }
+        }
         for index in 0..rows.len() {
             let row = &rows[index];
             // Interrupting the same process again is the same mistake.
@@ -220,20 +261,18 @@ impl Handover {
                     && other.subject == row.subject
                     && other.standing == row.standing
             };
-            let is_counted = rows[..index].iter().any(|it| {
-                is_repeated(it) || it.entries.iter().any(|entry| row.entries.contains(entry))
-            });
+            let is_counted = rows[..index].iter().any(is_repeated);
             rows[index].points = if is_counted { 0 } else { row.standing.points() };
         }
-        Self(rows)
+        Self { rows, parts }
     }
 
     pub(crate) fn rows(&self) -> &[Row] {
-        &self.0
+        &self.rows
     }
 
     pub(crate) fn mask(&mut self, secrets: &Secrets) {
-        for row in &mut self.0 {
+        for row in self.rows.iter_mut().chain(&mut self.parts) {
             for text in row
                 .differences
                 .iter_mut()
@@ -248,7 +287,7 @@ impl Handover {
     /// The records whose loss loses the incident, if there are any.
     pub(crate) fn loss(&self) -> Option<String> {
         let rows = self
-            .0
+            .parts
             .iter()
             .filter(|it| it.standing == Standing::LostRecords);
         Some(shortened(
@@ -259,13 +298,13 @@ impl Handover {
 
     /// The rows that a replay could excuse.
     pub(crate) fn doubtful(&self) -> impl Iterator<Item = &Row> {
-        self.0.iter().filter(|it| it.is_doubtful())
+        self.rows.iter().filter(|it| it.is_doubtful())
     }
 
-    /// The deductions. Those of one input, such as a loop, are added up.
+    /// The deductions. Those of one input are added up.
     pub(crate) fn costs(&self) -> Vec<Item> {
         let mut items: Vec<Item> = Vec::new();
-        for row in self.0.iter().filter(|it| it.points > 0) {
+        for row in self.rows.iter().filter(|it| it.points > 0) {
             let cause = row.command.as_ref().map_or_else(
                 || shortened(row.differences.clone()),
                 |it| format!("`{it}`"),
@@ -282,9 +321,20 @@ impl Handover {
         items
     }
 
+    /// The operator's changes that cost points, or are a leftover throttle, and can be undone.
+    pub(super) fn untidy(&self) -> Option<String> {
+        let rows = self.parts.iter().filter(|it| {
+            it.command.is_some()
+                && !it.undo.is_empty()
+                && (it.standing.points() > 0 || it.standing == Standing::Remark)
+        });
+        let differences: Vec<_> = rows.flat_map(|it| it.differences.clone()).collect();
+        (!differences.is_empty()).then(|| shortened(differences))
+    }
+
     /// The differences that are still there.
     pub(super) fn left_behind(&self) -> Vec<String> {
-        self.0
+        self.parts
             .iter()
             .filter(|it| it.is_lasting)
             .flat_map(|it| it.differences.clone())
@@ -325,7 +375,9 @@ impl Rehearsal {
         insight: &Insight,
     ) -> Vec<Harm> {
         Harm::of(entries, simulation, insight, |entry, risk| {
-            entry.team().is_none() && !matches!(risk, Risk::Abandoned(_)) && !self.allows(risk)
+            entry.team().is_none()
+                && !matches!(risk, Risk::Abandoned(_) | Risk::Repeated(_))
+                && !self.allows(risk)
         })
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::handover::Impact;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 
 use super::transcript::{Input, Transcript};
@@ -28,6 +29,8 @@ pub(crate) struct Entry {
     pub(crate) scheduled: Vec<Scheduled>,
     /// For a delayed action, its completion time and the message shown then.
     pub(crate) completion: Option<(SimTime, String)>,
+    /// For a queued action, a clause that says which earlier one finishes when.
+    pub(crate) awaits: Option<String>,
     /// Set for an escalation that names its subject.
     pub(crate) request: Option<Request>,
     /// The whole shell input that the command came from, with secrets masked.
@@ -78,6 +81,7 @@ impl Entry {
             meanings: Vec::new(),
             scheduled: Vec::new(),
             completion: None,
+            awaits: None,
             request: None,
             input: None,
             impact: Impact::default(),
@@ -106,6 +110,20 @@ impl Entry {
             .as_ref()
             .zip(other.input.as_ref())
             .is_some_and(|(a, b)| Arc::ptr_eq(a, b))
+    }
+
+    /// Whether both are parts of one command, such as a rollout or a loop over brokers.
+    pub(crate) fn is_same_command(&self, other: &Self) -> bool {
+        let actions = self.meanings.first().zip(other.meanings.first());
+        std::ptr::eq(self, other)
+            || (self.has_input_of(other) && actions.is_some_and(|(a, b)| a.is_same_action(b)))
+    }
+
+    /// What it does to a broker or client.
+    pub(crate) fn meaning_for(&self, host: Peer) -> Option<&Meaning> {
+        self.meanings
+            .iter()
+            .find(|it| it.hosts().any(|own| own.includes(host)))
     }
 
     /// The input that repeats this entry alone; `None` if it cannot change the result.

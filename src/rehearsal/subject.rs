@@ -1,17 +1,14 @@
 //! Resolves the subject of a rehearsal's `escalate` command: a broker, rack, client or principal.
 
 use super::handover::topics_of;
-use crate::command::{self, CommandProblem, Names};
+use crate::command::{self, Names};
 use crate::insight::names;
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::text::pattern::is_in;
 
-/// Words that are ignored around a subject.
-const FILLER: &str = "about at broker client consumer for group host node of on please pod \
-    principal producer re regarding service team the to topic user volume with zone";
-const EXAMPLES: &str =
-    "name one broker, rack, client or principal: `broker ID`, `rack NAME`, `CLIENT` or `User:NAME`";
+pub(crate) const EXAMPLES: &str =
+    "name a broker, rack, client or principal: `broker ID`, `rack NAME`, `CLIENT` or `User:NAME`";
 
 /// The brokers or clients that a name stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,43 +38,31 @@ pub(crate) struct Directory<'a> {
 }
 
 impl Directory<'_> {
-    /// The one subject that `words` name; `None` if they are all filler. `line` contains them.
-    pub(crate) fn subject(
-        &self,
-        words: &[&str],
-        line: &str,
-    ) -> Result<Option<Subject>, CommandProblem> {
-        let problem = |text: String| CommandProblem::new(text, 0..line.len()).hint(EXAMPLES);
-        let mut words = words
-            .iter()
-            .map(|it| it.trim_matches(['"', '\'', '`', '.', ',', ':']));
-        let mut found = Vec::new();
-        let mut fallback = None;
-        while let Some(word) = words.next() {
-            let lower = word.to_lowercase();
-            if word.is_empty() || is_in(&lower, FILLER) {
-                // A client may have such a name.
-                fallback = self.find(word).or(fallback);
-            } else if lower == "rack" {
-                found.push(format!("rack:{}", words.next().unwrap_or_default()));
-            } else {
-                found.push(word.to_owned());
+    /// The subjects that a text names, in its order. A bare number may be an amount, so it counts
+    /// as a broker only if there is no name.
+    pub(crate) fn subjects(&self, words: &[&str]) -> Vec<Subject> {
+        let mut named = Vec::new();
+        let mut numbered = Vec::new();
+        let mut previous = String::new();
+        for word in words.iter().flat_map(|it| it.split_whitespace()) {
+            let word = word
+                .trim_matches(|c| "\"'`.,:;!?()".contains(c))
+                .trim_end_matches("'s");
+            match previous.as_str() {
+                // A list or a pattern would ask about everything at once.
+                _ if word.contains([',', ';', '*', '?', '{', '[', '|', '+']) => {}
+                "rack" if self.names.rack(word).is_some() => {
+                    named.extend(self.find(&format!("rack:{word}")));
+                }
+                kind if kind != "broker" && word.parse::<u32>().is_ok() => {
+                    numbered.extend(self.find(word));
+                }
+                _ => named.extend(self.find(word)),
             }
+            previous = word.to_lowercase();
         }
-        let is_several = |name: &String| name.contains([',', ';', '*', '?', '{', '[', '|', '+']);
-        let subjects = found.iter().map(|name| match self.find(name) {
-            _ if is_several(name) => Err(problem(format!("`{name}` is not one subject"))),
-            None => Err(problem(format!(
-                "unknown host, client or principal `{name}`"
-            ))),
-            Some(subject) => Ok(subject),
-        });
-        let mut subjects = subjects.collect::<Result<Vec<_>, _>>()?;
-        subjects.dedup();
-        if subjects.len() > 1 {
-            return Err(problem("a request has one subject".to_owned()));
-        }
-        Ok(subjects.pop().or(fallback))
+        named.dedup();
+        if named.is_empty() { numbered } else { named }
     }
 
     fn find(&self, word: &str) -> Option<Subject> {

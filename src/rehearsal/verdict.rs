@@ -3,25 +3,56 @@
 use std::sync::Arc;
 
 use super::attempt::Attempt;
-use super::handover::{Harm, Standing, State, Survey};
+use super::handover::{Handover, Harm, Standing, State, Survey};
 use super::log::{Entry, Kind};
 use super::{Loss, Mode, Rehearsal, Verdict};
 use crate::insight::Insight;
 use crate::sim::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// After the recovery, an operator has this long to repair or hand over the faults that are left.
+/// After the recovery, an operator has this long to undo changes, and to repair or hand over faults.
 const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(60);
-const FAULT_IS_LEFT: &str = "Service is restored, but a fault is left. You have a minute to repair \
-                             it, or to escalate it to its owner.";
+/// A change after the recovery is watched for this long, because it may end the recovery.
+const OBSERVATION: SimSpan = SimSpan::from_seconds(20);
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Recovery {
     /// When all goals began to hold, and when they had held for long enough.
     pub(crate) since: SimTime,
     pub(crate) at: SimTime,
-    /// Whether the verdict waited for the handover of a fault.
+    /// Whether something is left to repair, hand over or undo.
     is_partial: bool,
+    /// Whether a goal has stopped holding after a later change.
+    pub(crate) is_undone: bool,
+}
+
+impl Recovery {
+    const fn new(since: SimTime, at: SimTime) -> Self {
+        Self {
+            since,
+            at,
+            is_partial: false,
+            is_undone: false,
+        }
+    }
+}
+
+/// What is left to do after the recovery. It names no fault, which would give the cause away.
+fn reminder(handover: &Handover) -> Option<String> {
+    let has_fault = handover
+        .rows()
+        .iter()
+        .any(|it| it.standing == Standing::OpenFault);
+    let start = if has_fault {
+        "Service is restored, but a fault is left. You have a minute to repair it, or to escalate \
+         it to its owner."
+    } else {
+        "Service is restored. You have a minute to undo what is no longer needed."
+    };
+    let changes = handover
+        .untidy()
+        .map(|it| format!("{start} Still different: {it}."));
+    changes.or_else(|| has_fault.then(|| start.to_owned()))
 }
 
 impl Rehearsal {
@@ -29,11 +60,43 @@ impl Rehearsal {
         self.recovery
     }
 
-    /// The time and text of the message that a fault is left after the recovery.
-    pub(crate) fn reminder(&self) -> Option<(SimTime, &'static str)> {
-        self.recovery
-            .filter(|it| it.is_partial)
-            .map(|it| (it.at, FAULT_IS_LEFT))
+    /// The time and text of the message that something is left to do after the recovery.
+    pub(crate) fn reminder(&self) -> Option<(SimTime, &str)> {
+        Some((self.recovery?.at, self.reminder.as_deref()?))
+    }
+
+    /// Follows the operator's commands after the recovery, and returns whether the verdict waits.
+    fn is_tidying(
+        &mut self,
+        entries: &[Entry],
+        attempt: &Attempt,
+        simulation: &Simulation,
+        insight: &Insight,
+    ) -> bool {
+        let now = self.now;
+        let Some(mut recovery) = self.recovery.filter(|_| attempt.mode == Mode::Operator) else {
+            return false;
+        };
+        if recovery.at == now || !entries.is_empty() {
+            let left = reminder(&Survey::of(self, &attempt.log, simulation, insight).handover(&[]));
+            recovery.is_partial = left.is_some();
+            if recovery.at == now {
+                self.reminder = left;
+            }
+        }
+        let later = attempt
+            .log
+            .entries()
+            .iter()
+            .filter(|it| (recovery.at..now).contains(&it.at) && it.team().is_none());
+        let changed = later.filter_map(Entry::done_at).max();
+        recovery.is_undone = changed.is_some() && self.goals.iter().any(|it| it.since().is_none());
+        self.recovery = Some(recovery);
+        now < self.deadline()
+            && (recovery.is_undone
+                || (recovery.is_partial && now < recovery.at + HANDOVER_TIME)
+                || changed.is_some_and(|it| now < it + OBSERVATION)
+                || now <= attempt.script_end)
     }
 
     /// Updates the verdict at a sample. `entries` are the commands since the last one.
@@ -56,24 +119,9 @@ impl Rehearsal {
         let reached = self
             .all_reached(now)
             .filter(|_| can_be_won)
-            .map(|since| Recovery {
-                since,
-                at: now,
-                is_partial: false,
-            });
+            .map(|since| Recovery::new(since, now));
         self.recovery = self.recovery.or(reached);
-        let has_open_fault = || {
-            let handover = Survey::of(self, &attempt.log, simulation, insight).handover(&[]);
-            handover
-                .rows()
-                .iter()
-                .any(|it| it.standing == Standing::OpenFault)
-        };
-        let waits = |it: Recovery| {
-            attempt.mode == Mode::Operator
-                && now < self.deadline().min(it.at + HANDOVER_TIME)
-                && ((it.is_partial && entries.is_empty()) || has_open_fault())
-        };
+        let is_tidying = self.is_tidying(entries, attempt, simulation, insight);
         let lost = Verdict::Lost {
             at: now,
             how: Loss::TooLate,
@@ -87,13 +135,8 @@ impl Rehearsal {
             {
                 lost
             }
-            Some(it) if waits(it) => {
-                self.recovery = Some(Recovery {
-                    is_partial: true,
-                    ..it
-                });
-                return;
-            }
+            Some(_) if is_tidying => return,
+            Some(it) if it.is_undone => lost,
             Some(Recovery { since, .. }) => Verdict::Won { since, at: now },
             None if self.deadline() <= now && !self.pages.is_empty() => lost,
             None => return,
@@ -113,21 +156,26 @@ impl Rehearsal {
         };
         // Meeting the goals without any page counts as a win: the incident was prevented.
         let prevented = self.all_reached(now).filter(|_| self.pages.is_empty());
-        self.recovery = self.recovery.or(prevented.map(|since| Recovery {
-            since,
-            at: now,
-            is_partial: false,
-        }));
-        self.verdict = self.recovery.map_or(late, |it| Verdict::Won {
-            since: it.since,
-            at: now,
-        });
+        self.recovery = self
+            .recovery
+            .or(prevented.map(|since| Recovery::new(since, now)));
+        self.verdict = self
+            .recovery
+            .filter(|it| !it.is_undone)
+            .map_or(late, |it| Verdict::Won {
+                since: it.since,
+                at: now,
+            });
     }
 
     /// The verdict so far. Giving up decides at once, and loses unless service is restored.
     pub(crate) fn verdict_after(&self, entries: &[Entry]) -> Verdict {
         let gave_up = entries.iter().find(|it| it.kind == Kind::GaveUp);
-        match (self.verdict, gave_up, self.recovery) {
+        match (
+            self.verdict,
+            gave_up,
+            self.recovery.filter(|it| !it.is_undone),
+        ) {
             (Verdict::UnderWay, Some(entry), Some(Recovery { since, .. })) => Verdict::Won {
                 since,
                 at: entry.at,

@@ -1,11 +1,10 @@
 //! Operator mode of a rehearsal: allows only what a real on-call engineer can do, with realistic
 //! delays, and implements the `wait` and `diagnose` commands.
 
+mod actions;
 mod escalate;
 mod handover;
 mod progress;
-
-use std::sync::Arc;
 
 use super::Session;
 use super::until::Stride;
@@ -16,13 +15,11 @@ use crate::compact::Sort;
 use crate::insight::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
-use crate::rehearsal::log::{Entry, Kind, Scheduled};
-use crate::rehearsal::operator::{STOP_TIMEOUT, TEAMS};
+use crate::rehearsal::log::{Entry, Kind};
+use crate::rehearsal::operator::TEAMS;
 use crate::rehearsal::{Loss, Mode, Rehearsal, Verdict};
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
-use crate::sim::command::{BrokerFault, Command};
-use crate::sim::config::Peer;
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
@@ -296,124 +293,6 @@ impl Session {
             return Err(CommandProblem::on_line(MESSAGE, line));
         }
         Ok(())
-    }
-
-    /// Logs an accepted change and gives it to the engine: at once, or with an operator's delays.
-    /// Returns what to tell the operator instead of the operation's own reply.
-    pub(super) fn act(
-        &mut self,
-        mut entry: Entry,
-        operation: &Arc<Operation>,
-    ) -> Result<Option<String>, CommandProblem> {
-        let canonical = command::render_action(operation, &self.names);
-        let delay = operation.delay(self.simulation.config());
-        let delay = delay.filter(|_| self.mode() == Mode::Operator);
-        // The nominal delay; a hung broker takes longer.
-        let expected = delay.unwrap_or_default();
-        let at_once = || Scheduled {
-            at: entry.at,
-            line: entry.line.clone(),
-            operation: Arc::clone(operation),
-        };
-        entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
-            Some(scheduled) => scheduled,
-            None if expected == SimSpan::ZERO => vec![at_once()],
-            None => vec![self.after(expected, Operation::clone(operation))],
-        };
-        let is_repeated = self.in_progress().any(|it| it.line == entry.line);
-        let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
-            entry.meanings = Vec::new();
-            entry.scheduled = Vec::new();
-            self.record(entry);
-            let why = if is_repeated {
-                "already in progress"
-            } else {
-                "nothing to do"
-            };
-            return Ok(Some(format!("{why}: {canonical}")));
-        };
-        for meaning in &mut entry.meanings {
-            meaning.is_disruptive |= self.interrupts(meaning);
-        }
-        self.add_impact(&mut entry, operation);
-        let is_delayed = entry.at < done;
-        entry.completion = (is_delayed && self.rehearsal.is_some())
-            .then(|| (done, format!("finished: {canonical}")));
-        self.submit(entry)?;
-        Ok(if expected > SimSpan::ZERO {
-            Some(format!(
-                "{canonical}: takes about {}",
-                show_duration(expected)
-            ))
-        } else {
-            is_delayed.then(|| format!("{canonical}: waiting for the process to exit"))
-        })
-    }
-
-    /// The operations that a service manager performs for `broker stop`, `start` and `restart`;
-    /// `None` for any other operation.
-    fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
-        let mut scheduled = Vec::new();
-        for step in &operation.steps {
-            let (broker, stops, starts) = match *step {
-                Step::Command(Command::Broker(it, BrokerFault::Stop)) => (it, true, false),
-                Step::Command(Command::Broker(it, BrokerFault::Start)) => (it, false, true),
-                Step::Restart(it) => (it, true, true),
-                _ => return None,
-            };
-            let mut stopped = SimSpan::ZERO;
-            if !self.simulation.is_stopping_or_down(broker) {
-                if !stops {
-                    continue;
-                }
-                let mut fault = BrokerFault::Stop;
-                if !self.simulation.is_serving(broker) {
-                    let lose_tail_records = 0;
-                    stopped = STOP_TIMEOUT;
-                    fault = BrokerFault::Kill { lose_tail_records };
-                }
-                scheduled.push(self.after(stopped, Command::Broker(broker, fault).into()));
-            }
-            if starts {
-                // A restart also waits for a shutdown that is still in progress.
-                let restart = Operation {
-                    line: format!("broker restart {}", self.names.broker_name(broker)),
-                    steps: vec![Step::Restart(broker)],
-                    duration: None,
-                };
-                scheduled.push(self.after(stopped + BROKER_START, restart));
-            }
-        }
-        Some(scheduled)
-    }
-
-    /// Whether a command stops a process that is running now, and that can work without a restart.
-    fn interrupts(&self, meaning: &Meaning) -> bool {
-        let simulation = &self.simulation;
-        let runs = |state| !matches!(state, ProcessState::Exited | ProcessState::NotStarted);
-        let member_runs = |it| runs(simulation.consumer(it).state);
-        let is_running = |host| match host {
-            Peer::Broker(it) => !simulation.is_stopping_or_down(it),
-            Peer::Producer(it) => {
-                runs(simulation.producer(it).state) && !simulation.is_client_unusable(it)
-            }
-            Peer::Group(it) => simulation
-                .members_of(it)
-                .skip(meaning.scales_to.unwrap_or(0).into())
-                .any(member_runs),
-            Peer::Member(group, number) => simulation.members_of(group).any(|it| {
-                simulation.config().consumers[it.index()].number == number && member_runs(it)
-            }),
-            Peer::Controller | Peer::Any => false,
-        };
-        matches!(
-            meaning.verb,
-            Verb::StopBroker
-                | Verb::RestartBroker
-                | Verb::StopClient
-                | Verb::RestartClient
-                | Verb::Deploy
-        ) && meaning.hosts().any(is_running)
     }
 }
 

@@ -34,6 +34,17 @@ impl Session {
             };
             let now = self.now();
             let is_due = |line: &&ScriptLine| due_at(line).is_some_and(|at| at <= now);
+            if self.spec.attempt.failures.is_some() {
+                let is_awaited = |line: &&ScriptLine| {
+                    self.delays_win(due_at(line).unwrap_or(now), &line.command)
+                };
+                // A line may take any time, so the end is known only once the last one has run.
+                self.spec.attempt.script_end = if left.iter().any(is_awaited) {
+                    SimTime::NEVER
+                } else {
+                    self.spec.attempt.script_end.min(now)
+                };
+            }
             if let Some(index) = left.iter().position(is_due) {
                 self.type_line(left.remove(index))?;
                 continue;
@@ -62,6 +73,25 @@ impl Session {
         Ok(())
     }
 
+    /// Whether a win waits for a line of a user's script. A saved attempt ends as it did.
+    fn delays_win(&self, at: SimTime, command: &str) -> bool {
+        let first = command.trim_start().lines().next().unwrap_or_default();
+        !self.spec.attempt.is_saved
+            && self.rehearsal().is_some_and(|it| at < it.deadline())
+            && !matches!(
+                self.parse_script_line(first),
+                Line::Rehearsal(_)
+                    | Line::Session(SessionCommand::Diagnose(_) | SessionCommand::Wait(_))
+            )
+    }
+
+    /// Makes a win wait for a line that the caller is going to type.
+    pub(crate) fn expect_line(&mut self, at: SimTime, command: &str) {
+        if self.delays_win(at, command) {
+            self.spec.attempt.script_end = self.spec.attempt.script_end.max(at);
+        }
+    }
+
     /// The reviewed attempt as a script with its result, and without the secrets known by now.
     pub(crate) fn attempt_script(&self, review: &Review) -> String {
         let mask = |input: &str| self.shell.secrets.mask_for_replay(input);
@@ -85,7 +115,8 @@ impl Session {
         page.or(self.called_at().filter(|_| self.mode() == Mode::Operator))
     }
 
-    /// A refused change or failed inspection is part of the attempt; an invalid change is an error.
+    /// A refused change or failed inspection is part of the attempt; an invalid change before the
+    /// recovery is an error.
     fn type_line(&mut self, line: &ScriptLine) -> Result<(), ScriptProblem> {
         if let Line::Rehearsal(command) = self.parse_script_line(&line.command) {
             let _reply = self.rehearsal_command(command);
@@ -102,7 +133,9 @@ impl Session {
             .get(before..)
             .unwrap_or_default();
         let is_refused = logged.iter().any(|it| matches!(it.kind, Kind::Refused(_)));
-        let may_fail = self.spec.attempt.failures.is_some() && !self.shell.has_failed_change;
+        let has_recovered = self.rehearsal().is_some_and(|it| it.recovery().is_some());
+        let may_fail = self.spec.attempt.failures.is_some()
+            && (has_recovered || !self.shell.has_failed_change);
         if logged.is_empty() && !may_fail {
             let line = line.number;
             let text = problem.to_string();

@@ -42,6 +42,14 @@ impl Session {
         result
     }
 
+    /// [`Session::run_input`] on a host, which does not stay the current one.
+    pub(crate) fn run_input_on(&mut self, host: &str, text: &str) -> Result<String, Problem> {
+        self.shell.host = Some(host.to_owned());
+        let result = self.run_input(text);
+        self.shell.host.take_if(|it| it == host);
+        result
+    }
+
     /// Whether `text` needs more lines: a continuation, quote, pipe, here-document or loop is open.
     pub fn is_incomplete(text: &str) -> bool {
         shell::input::is_incomplete(text)
@@ -192,6 +200,14 @@ impl Backend for Session {
     fn is_changing(&self, host: Peer) -> bool {
         let mut meanings = self.in_progress().flat_map(|it| &it.meanings);
         meanings.any(|it| it.hosts().any(|other| other == host))
+    }
+
+    fn will_run(&self, host: Peer) -> Option<bool> {
+        self.pending_run_state(host)
+    }
+
+    fn awaited(&self) -> Option<String> {
+        self.command_log().entries().last()?.awaits.clone()
     }
 
     fn simulation(&self) -> &Simulation {

@@ -13,9 +13,9 @@ mod scale;
 mod sysctl;
 mod systemd;
 
-use super::machine::{Machine, Status, Stop, invalid, needs_value, problem, unsupported};
+use super::machine::{Machine, Status, Stop, problem, unsupported};
 use super::{clock, expand, tool};
-use crate::command::Kind;
+use crate::command::{Kind, Missing};
 use crate::logs::processes::{Exit, Life};
 use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
@@ -262,11 +262,12 @@ impl Machine<'_> {
                 "no host, pod or container named `{name}`\n\
                  available: {known}{more}; {OWN_NAMES}"
             );
-            if self.is_named_like_a_broker(name) {
-                invalid(text)
+            let kind = if self.is_named_like_a_broker(name) {
+                Kind::Failed
             } else {
-                unsupported(text)
-            }
+                Kind::Unsupported
+            };
+            Stop::Refused(problem(&text).of_kind(kind).lacking(Missing::Name))
         })
     }
 
@@ -319,11 +320,12 @@ impl Machine<'_> {
     fn no_host(&self) -> Stop {
         let example = self.brokers().first().map(|it| self.host_name(*it));
         let example = example.unwrap_or_default();
-        needs_value(&format!(
+        let problem = problem(&format!(
             "this command needs a current host\n\
              start on one with `--set shell.host={example}`, choose one with `ssh {example}`, \
              or write `ssh {example} COMMAND`"
-        ))
+        ));
+        Stop::Refused(problem.of_kind(Kind::NeedsValue).lacking(Missing::Host))
     }
 
     pub(super) fn current_host(&self) -> Result<Vec<Process>, Stop> {
@@ -473,7 +475,16 @@ impl Machine<'_> {
         let is_deaf = self.ignores_sigterm(process)
             && !(self.backend.is_operator() && matches!(process, Process::Broker(_)));
         let is_pending = seen.phase == Phase::Starting && seen.life.is_down;
+        let will_run = self.backend.will_run(crate::logs::peer(
+            self.backend.simulation().config(),
+            process,
+        ));
+        // The state that counts is the one after the actions in progress.
+        let is_queued = will_run == Some(seen.life.is_down);
         match (process, control, seen.phase) {
+            (_, Start | Restart, _) if is_queued => &["restart"],
+            (Process::Broker(_), Stop | Kill, _) if is_queued && seen.life.is_down => &["stop"],
+            (_, Stop | Kill, _) if is_queued && seen.life.is_down => &["crash"],
             _ if is_pending => &[],
             (_, _, Phase::Created)
             | (_, Stop | Kill, Phase::Ended(_))

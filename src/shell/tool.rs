@@ -56,7 +56,13 @@ impl Machine<'_> {
     pub(super) fn ask(&mut self, line: &str) -> Result<Reply, Stop> {
         self.step()?;
         let line = &self.state.secrets.mask_arguments(line);
+        let changes = self.backend.changes();
         let result = self.backend.execute(line);
+        if changes != self.backend.changes()
+            && let Some(earlier) = self.backend.awaited()
+        {
+            self.note(&format!("note: this waits until {earlier}"));
+        }
         interrupt::check()?;
         result.map_err(|mut problem| {
             problem.detail.range = self.located(problem.detail.range, line);

@@ -137,6 +137,11 @@ fn each_change_has_its_kind_and_its_undo_removes_the_difference() {
 fn only_the_owner_repairs_a_fault_by_any_of_its_names() {
     for (fault, owner, subject) in [
         (CUT, "network", "z-b"),
+        (
+            CUT,
+            "network",
+            "for 3 minutes now, shop cannot reach kafka-2!",
+        ),
         ("disk slow 2 1KiB/s", "storage", "pvc/data-kafka-2"),
         (QUOTA, "platform", "till"),
         ("broker slow 2 3s", "platform", "node-2"),
@@ -249,6 +254,180 @@ fn a_shorter_retention_loses_once_it_deletes_records() {
 }
 
 #[test]
+fn actions_on_one_target_keep_their_order_and_others_overlap() {
+    let stop = "ssh kafka-3 systemctl stop kafka";
+    let start = "ssh kafka-3 systemctl start kafka";
+    for (lines, pod, is_running) in [
+        (
+            &["kubectl delete pod kafka-3", "wait 5s", stop][..],
+            "kafka-3",
+            false,
+        ),
+        (&["broker heap 3 2GB", stop, start], "kafka-3", true),
+        (&[stop, "wait 5s", start, stop, start], "kafka-3", true),
+        (
+            &["deploy web linger.ms=7", "systemctl stop web"],
+            "web",
+            false,
+        ),
+        (
+            &[
+                "deploy web linger.ms=7",
+                "systemctl stop web",
+                "systemctl start web",
+            ],
+            "web",
+            true,
+        ),
+        (
+            &["deploy billing replicas=2", "deploy billing replicas=0"],
+            "billing",
+            false,
+        ),
+    ] {
+        let mut session = played(CUT, lines);
+        session.command("sleep 90").unwrap();
+        let pods = session.command("kubectl get pods").unwrap();
+        assert_eq!(
+            pods.lines()
+                .any(|it| it.starts_with(pod) && it.contains("Running")),
+            is_running,
+            "{lines:?}\n{pods}"
+        );
+    }
+    let mut session = played(CUT, &["disk resize 3 20GB"]);
+    let [same, other] = [3, 1].map(|id| {
+        session
+            .command(&format!("kubectl delete pod kafka-{id}"))
+            .unwrap()
+    });
+    // The page is at 20 s, and the resize takes 30 s.
+    assert!(
+        same.contains("waits until `disk resize 3 20GB` finishes at 00:00:50"),
+        "{same}"
+    );
+    assert!(!other.contains("waits"), "{other}");
+}
+
+#[test]
+fn a_change_can_be_undone_for_a_minute_after_the_recovery() {
+    let mut left = played(
+        CUT,
+        &["escalate network", "topic config clicks segment.ms=99000"],
+    );
+    let said = left.command("wait 100s").unwrap();
+    assert!(
+        said.contains("Still different: topic clicks: segment.ms is 99000"),
+        "{said}"
+    );
+    let mut tidied = left.clone();
+    tidied
+        .command("kafka-configs.sh --alter --topic clicks --delete-config segment.ms; sleep 60")
+        .unwrap();
+    left.command("wait 60s").unwrap();
+    assert_eq!(
+        tidied.debrief().unwrap().score,
+        left.debrief().unwrap().score + 15
+    );
+}
+
+#[test]
+fn a_change_that_ends_the_recovery_loses() {
+    let mut session = played("disk slow 2 1KiB/s", &["broker stop 2"]);
+    assert!(
+        session
+            .command("wait 60s")
+            .unwrap()
+            .contains("Service is restored")
+    );
+    session.command("broker stop 1; sleep 400").unwrap();
+    assert_eq!(review(&session)["verdict"], "lost");
+}
+
+#[test]
+fn a_rewind_counts_the_records_that_are_read_again() {
+    let mut session = played("link cut web *", &["consumer close billing; sleep 2"]);
+    let read = session
+        .command(
+            "kafka-consumer-groups.sh --describe --group billing \
+             | awk '/orders/ {n += $4} END {print n}'",
+        )
+        .unwrap();
+    session
+        .command(
+            "kafka-consumer-groups.sh --group billing --reset-offsets --all-topics \
+             --to-earliest --execute",
+        )
+        .unwrap();
+    session
+        .command("consumer restart billing; sleep 40")
+        .unwrap();
+    let row = &review(&session)["handover"][0];
+    let text = format!(
+        "group billing reads {} records again",
+        read.lines().last().unwrap()
+    );
+    assert_eq!(
+        [&row["differences"], &row["points"]],
+        [&json!([text]), &json!(25)]
+    );
+}
+
+#[test]
+fn a_purge_loses_only_where_records_must_be_kept() {
+    let keep = "victory=[{metric='ledger.records-lost-acknowledged', equals=0, for='20s'}]";
+    let allow = "rehearsal.solution=['at page+1s topic config orders retention.ms=5000']";
+    for (set, change, verdict) in [
+        (&[keep][..], "topic config orders retention.ms=1000", "lost"),
+        (&[keep], "topic config orders retention.bytes=1", "lost"),
+        (&[keep], "broker config * log.retention.ms=1000", "lost"),
+        (&[keep], "topic config orders retention.ms=3600000", "won"),
+        (
+            &[keep, allow],
+            "topic config orders retention.ms=1000",
+            "won",
+        ),
+        (&[], "topic config orders retention.ms=1000", "won"),
+    ] {
+        let set = [&["rehearsal={briefing='b', cause='c'}"], set].concat();
+        let mut session = begin(&sandbox("link cut web *").open("shop.toml", &set), None).unwrap();
+        session.command(&format!("{change}; sleep 100")).unwrap();
+        assert_eq!(
+            session.debrief().unwrap().verdict,
+            verdict,
+            "{set:?} {change}"
+        );
+    }
+}
+
+#[test]
+fn an_inherited_setting_is_restored_by_deleting_its_override() {
+    let session = played(
+        CUT,
+        &[
+            "topic config orders retention.ms=3600000 min.insync.replicas=1",
+            "wait 2s",
+        ],
+    );
+    let undo = review(&session)["handover"][0]["undo"].to_string();
+    assert!(
+        undo.contains("--delete-config retention.ms")
+            && undo.contains("--add-config min.insync.replicas=2"),
+        "{undo}"
+    );
+}
+
+#[test]
+fn the_words_of_the_cause_excuse_no_change() {
+    let cause = "rehearsal={briefing='b', cause='It had nothing to do with segment.ms.'}";
+    let mut session = begin(&sandbox(CUT).open("shop.toml", &[cause]), None).unwrap();
+    session
+        .command("topic config orders segment.ms=600000; escalate network; sleep 200")
+        .unwrap();
+    assert_eq!(kinds(&review(&session)), ["unrelated"]);
+}
+
+#[test]
 fn a_handover_has_no_secret() {
     let review = review(&played(
         CUT,
@@ -271,8 +450,8 @@ fn a_runbook_is_undecided_only_by_a_line_that_could_change_something() {
             "Incident: not resolved",
         ),
         ("sudo jstack 1 | grep -E 'a|b'", 1, "Incident: not resolved"),
-        ("kubectl top pods && terraform apply", 3, "undecided"),
-        ("ssh kafka-2 'dmesg; ./repair'", 3, "undecided"),
+        ("kubectl top pods && terraform apply", 3, "might resolve it"),
+        ("ssh kafka-2 'dmesg; ./repair'", 3, "might resolve it"),
         (
             "kubectl scale deploy/<app> --replicas=4",
             1,

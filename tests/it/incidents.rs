@@ -5,6 +5,7 @@ mod buffers;
 mod fixes;
 mod goals;
 mod grading;
+mod playbooks;
 
 use kdrill::headless::rehearse::{begin, load_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;

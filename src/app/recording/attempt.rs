@@ -128,6 +128,9 @@ impl Attempt {
         if note.is_some() {
             session.expect_saved_attempt();
         }
+        for (at, command) in &timed {
+            session.expect_line(*at, command);
+        }
         Ok(Replay {
             session,
             journal: timed.into(),

@@ -1,16 +1,14 @@
 //! The player of `kdrill runbook`: runs a runbook's commands in order, then judges each line and
 //! whether the incident was resolved.
 
-use std::ops::Range;
-
-use serde::Serialize;
-
 use super::RunbookOptions;
+use super::report::{Incident, Played, Report, Status};
+use super::waiting::{self, Wait};
 use crate::app::refuse;
-use crate::command::{self, Problem, Resembles};
+use crate::command::{self, Missing, Problem, Resembles};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-use crate::rehearsal::handover::{Handover, Standing};
+use crate::rehearsal::handover::Handover;
 use crate::rehearsal::{Rehearsal, Verdict};
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment, with_placeholders};
 use crate::scenario::Loaded;
@@ -18,7 +16,9 @@ use crate::secrets::TooMany;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::shell::intent::only_reads;
+use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::pattern::pattern;
 
 /// Time between the commands of one step, unless the pause is shorter.
 pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
@@ -31,106 +31,12 @@ const STRIDE: SimSpan = SimSpan::from_seconds(1);
 /// Bytes of one command's output that the report keeps.
 const OUTPUT_MAX: usize = 16 << 10;
 
-#[derive(Serialize)]
-pub(super) struct Report {
-    format: u32,
-    pub(super) runbook: String,
-    pub(super) scenario: String,
-    pub(super) title: String,
-    pub(super) seed: u64,
-    pub(super) mode: String,
-    pub(super) is_strict: bool,
-    pub(super) start_seconds: f64,
-    /// The alert that had fired first when the runbook began.
-    pub(super) page: Option<String>,
-    pub(super) lines: Vec<Played>,
-    /// `None` if the scenario has no victory conditions.
-    pub(super) incident: Option<Incident>,
-    /// Empty if the incident is not judged.
-    pub(super) handover: Handover,
-    exit_code: u8,
-}
-
-#[derive(Serialize)]
-pub(super) struct Played {
-    pub(super) line: usize,
-    /// The nearest heading above the command.
-    pub(super) section: Option<String>,
-    pub(super) command: String,
-    pub(super) status: Status,
-    pub(super) at_seconds: Option<f64>,
-    pub(super) message: Option<String>,
-    pub(super) output: String,
-    pub(super) is_needless_disruption: bool,
-    /// The worst row of the handover that costs this line points.
-    pub(super) mistake: Option<Standing>,
-    /// Whether it is meant to change nothing.
-    #[serde(skip)]
-    only_reads: bool,
-    /// For a refused command: an earlier line that was not played, and may be the cause.
-    depends_on: Option<usize>,
-    /// The command's indices in the command log.
-    #[serde(skip)]
-    actions: Range<usize>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, strum::Display, strum::VariantArray)]
-#[serde(rename_all = "kebab-case")]
-#[strum(serialize_all = "lowercase")]
-pub(super) enum Status {
-    Worked,
-    Failed,
-    Outdated,
-    Unsupported,
-    #[strum(to_string = "needs a value")]
-    NeedsValue,
-    Skipped,
-    #[strum(to_string = "not reached")]
-    NotReached,
-}
-
-#[derive(Serialize)]
-pub(super) struct Incident {
-    pub(super) is_resolved: bool,
-    /// If the incident is not resolved: why the runbook might resolve it nevertheless.
-    pub(super) undecided: Option<String>,
-    pub(super) text: String,
-    /// When all goals began to hold.
-    resolved_seconds: Option<f64>,
-    deadline_seconds: f64,
-    pub(super) unmet_goals: Vec<String>,
-}
-
-impl Report {
-    pub(super) fn is_failure(&self, line: &Played) -> bool {
-        matches!(line.status, Status::Failed | Status::Outdated)
-            || line.mistake == Some(Standing::LostRecords)
-            || self.is_strict && (line.status == Status::Unsupported || line.mistake.is_some())
-    }
-
-    pub(super) fn exit(&self) -> Exit {
-        let has = |status| self.lines.iter().any(|it| it.status == status);
-        let unresolved = self.incident.as_ref().filter(|it| !it.is_resolved);
-        let has_failed = unresolved.is_some_and(|incident| incident.undecided.is_none())
-            || self.lines.iter().any(|line| self.is_failure(line));
-        let is_undecided =
-            unresolved.is_some() || self.lines.iter().any(|line| line.depends_on.is_some());
-        if has_failed {
-            Exit::Failed
-        } else if is_undecided
-            || has(Status::NeedsValue)
-            || has(Status::NotReached)
-            || !has(Status::Worked)
-        {
-            Exit::Inconclusive
-        } else {
-            Exit::Held
-        }
-    }
-}
-
 struct Player {
     session: Session,
+    /// Where a line runs that needs a host and names none.
+    faulty_host: Option<String>,
+    has_assumed_host: bool,
+    is_on_own_cluster: bool,
 }
 
 pub(super) fn play(
@@ -148,7 +54,12 @@ pub(super) fn play(
     let masked = runbook.mask(session.secrets());
     masked.map_err(|_| refuse(format!("error: {}", TooMany::MESSAGE)))?;
     session.prepare_queries(runbook.commands().map(|(_, it)| it.input.as_str()));
-    let mut player = Player { session };
+    let mut player = Player {
+        session,
+        faulty_host: None,
+        has_assumed_host: false,
+        is_on_own_cluster: options.cluster.on.is_some(),
+    };
     match options.at {
         Some(at) => player.wait(at)?,
         None if player.is_judged() => {
@@ -158,6 +69,7 @@ pub(super) fn play(
     }
     let start = player.session.now();
     let page = page(&player.session);
+    player.faulty_host = faulty_host(&player.session);
     let mut lines = player.play_all(&runbook, options.pause)?;
     if player.is_judged() {
         player.await_verdict()?;
@@ -169,24 +81,7 @@ pub(super) fn play(
         .unwrap_or_default();
     interrupt::check()?;
     let incident = player.is_judged().then(|| player.judge(&lines, &handover));
-    let secrets = player.session.secrets().clone();
-    for line in &mut lines {
-        // A later command may have shown that an earlier value is a credential.
-        let texts = [&mut line.command, &mut line.output].into_iter();
-        for text in texts.chain(&mut line.message).chain(&mut line.section) {
-            *text = secrets.mask(text);
-        }
-        let mut rows = handover.rows().iter().filter(|row| {
-            row.standing.points() > 0 && row.entries.iter().any(|it| line.actions.contains(it))
-        });
-        line.mistake = rows.next().map(|it| it.standing);
-        let entries = &player.session.command_log().entries()[line.actions.clone()];
-        line.is_needless_disruption = line.mistake.is_some()
-            && entries
-                .iter()
-                .flat_map(|it| &it.meanings)
-                .any(|it| it.is_disruptive);
-    }
+    player.review(&mut lines, &handover);
     let scenario = player.session.scenario();
     let mut report = Report {
         format: 1,
@@ -198,6 +93,7 @@ pub(super) fn play(
         is_strict: options.strict,
         start_seconds: start.as_seconds(),
         page,
+        assumed_host: player.faulty_host.filter(|_| player.has_assumed_host),
         lines,
         incident,
         handover,
@@ -205,6 +101,16 @@ pub(super) fn play(
     };
     report.exit_code = report.exit().code();
     Ok(report)
+}
+
+/// The host of the first broker that has a fault of its own.
+fn faulty_host(session: &Session) -> Option<String> {
+    let broker = session.survey()?.faults().iter().find_map(|fault| {
+        let mut brokers = fault.hosts(session.simulation());
+        brokers.retain(|it| matches!(it, Peer::Broker(_)));
+        brokers.pop().filter(|_| brokers.is_empty())
+    })?;
+    Some(format!("kafka-{}", session.names().peer_name(broker)))
 }
 
 fn page(session: &Session) -> Option<String> {
@@ -235,6 +141,41 @@ impl Player {
             .advance_until("playing", latest, stride, &is_met)
     }
 
+    fn wait_until(&mut self, wait: &Wait) -> Result<(), Interrupted> {
+        self.wait_for(self.session.now() + wait.limit, wait.until)
+    }
+
+    /// Lets a `watch` run until it has nothing more to show.
+    fn watch(&mut self, line: &mut Played) -> Result<(), Interrupted> {
+        let reads = &self.session.command_log().entries()[line.actions.clone()];
+        for wait in waiting::of_watch(&self.session, reads) {
+            self.wait_until(wait)?;
+            self.wait(TYPING)?;
+            if let Some(output) = self.session.renew_watch() {
+                line.output = shortened(output);
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs an input, and again on the faulty broker if it has only lacked a host.
+    fn run(&mut self, input: &str) -> Result<String, Problem> {
+        let changes = self.session.command_log().schedule().len();
+        let result = self.session.run_input(input);
+        let problem = result
+            .as_ref()
+            .err()
+            .or(self.session.input_caveats().untested.as_ref());
+        if let Some(host) = &self.faulty_host
+            && problem.is_some_and(|it| it.missing == Some(Missing::Host))
+            && changes == self.session.command_log().schedule().len()
+        {
+            self.has_assumed_host = true;
+            return self.session.run_input_on(host, input);
+        }
+        result
+    }
+
     fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Played>, Interrupted> {
         let mut lines = Vec::new();
         let mut section = None;
@@ -250,14 +191,16 @@ impl Player {
             if line.status == Status::NotReached {
                 if !is_assignment(&command.input) {
                     let is_same_step = step.replace(command.step) == Some(command.step);
-                    self.wait(if is_same_step {
-                        TYPING.min(pause)
+                    if is_same_step {
+                        self.wait(TYPING.min(pause))?;
                     } else {
-                        pause
-                    })?;
+                        self.wait(pause)?;
+                        self.wait_until(&waiting::OWN_ACTIONS)?;
+                    }
                 }
                 if !self.session.is_over() {
                     self.play_one(&command.input, &mut line, &lines);
+                    self.watch(&mut line)?;
                     interrupt::check()?;
                 }
             }
@@ -267,6 +210,16 @@ impl Player {
             {
                 line.status = Status::Unsupported;
                 line.message = Some(message);
+                line.flags.clear();
+            }
+            if line.status == Status::Unsupported
+                && line.depends_on.is_none()
+                && is_about_zookeeper(&command.input)
+            {
+                line.status = Status::Outdated;
+                line.message =
+                    Some("Kafka no longer uses ZooKeeper; see kafka-metadata-quorum.sh".to_owned());
+                line.flags.clear();
             }
             lines.push(line);
         }
@@ -276,7 +229,7 @@ impl Player {
     fn play_one(&mut self, input: &str, line: &mut Played, earlier: &[Played]) {
         line.at_seconds = Some(self.session.now().as_seconds());
         let before = self.session.command_log().entries().len();
-        (line.status, line.message) = match self.session.run_input(input) {
+        (line.status, line.message) = match self.run(input) {
             Ok(output) => {
                 line.output = shortened(output);
                 let status = self.session.exit_status();
@@ -292,6 +245,14 @@ impl Player {
             Err(problem) => {
                 let output = self.session.partial_output().unwrap_or_default();
                 line.output = shortened(output.to_owned());
+                let flag = match problem.missing {
+                    Some(Missing::Host) => Some("--set shell.host=HOST"),
+                    Some(Missing::Name) if !self.is_on_own_cluster => {
+                        Some("--on YOUR-SCENARIO.toml")
+                    }
+                    _ => None,
+                };
+                line.flags.extend(flag.map(str::to_owned));
                 line.depends_on = prerequisite(&problem, input, earlier);
                 match line.depends_on {
                     Some(number) => {
@@ -328,6 +289,28 @@ impl Player {
         Ok(())
     }
 
+    /// Masks each line, and gives it its row of the handover.
+    fn review(&mut self, lines: &mut [Played], handover: &Handover) {
+        let secrets = self.session.secrets().clone();
+        for line in lines {
+            // A later command may have shown that an earlier value is a credential.
+            let texts = [&mut line.command, &mut line.output].into_iter();
+            for text in texts.chain(&mut line.message).chain(&mut line.section) {
+                *text = secrets.mask(text);
+            }
+            let mut rows = handover.rows().iter().filter(|row| {
+                row.standing.points() > 0 && row.entries.iter().any(|it| line.actions.contains(it))
+            });
+            line.mistake = rows.next().map(|it| it.standing);
+            let entries = &self.session.command_log().entries()[line.actions.clone()];
+            line.is_needless_disruption = line.mistake.is_some()
+                && entries
+                    .iter()
+                    .flat_map(|it| &it.meanings)
+                    .any(|it| it.is_disruptive);
+        }
+    }
+
     fn judge(&self, lines: &[Played], handover: &Handover) -> Incident {
         let loss = handover.loss();
         let session = &self.session;
@@ -339,16 +322,18 @@ impl Player {
             .into_iter()
             .flat_map(Rehearsal::unmet_goals);
         let unmet_goals: Vec<_> = unmet.map(str::to_owned).collect();
-        let (since, text) = match session.verdict() {
+        let recovery = session.rehearsal().and_then(Rehearsal::recovery);
+        let (since, text) = match recovery.map(|it| it.since) {
             _ if loss.is_some() => (
                 None,
                 format!("not resolved: {}", loss.as_deref().unwrap_or_default()),
             ),
-            Verdict::Won { since, .. } if unmet_goals.is_empty() => (
+            Some(since) if unmet_goals.is_empty() => (
                 Some(since),
                 format!("resolved at {since}; the deadline was {deadline}"),
             ),
-            Verdict::Won { since, .. } => (
+
+            Some(since) => (
                 None,
                 format!("resolved at {since}, but broken again afterwards"),
             ),
@@ -356,7 +341,10 @@ impl Player {
                 None,
                 format!("resolved only after the deadline of {deadline}"),
             ),
-            _ => (None, format!("not resolved by the deadline of {deadline}")),
+            _ => (
+                None,
+                format!("not resolved as played, by the deadline of {deadline}"),
+            ),
         };
         let unsupported = lines
             .iter()
@@ -375,12 +363,17 @@ impl Player {
     }
 }
 
+fn is_about_zookeeper(input: &str) -> bool {
+    pattern!(r"(?im)^[^#]*\b(zookeeper|zk(cli|server)?)\d*\b").is_match(input)
+}
+
 fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
     let flags = command.missing.iter().map(|name| {
         let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
         format!("--var {name}=VALUE")
     });
-    let (status, message) = match (command.skip, flags.collect::<Vec<_>>().join(" ")) {
+    let flags: Vec<_> = flags.filter(|_| command.skip.is_none()).collect();
+    let (status, message) = match (command.skip, flags.join(" ")) {
         (Some(why), _) => (Status::Skipped, why.to_owned()),
         (None, flags) if flags.is_empty() => (Status::NotReached, "the run was over".to_owned()),
         (None, flags) => (Status::NeedsValue, format!("add {flags}")),
@@ -392,6 +385,7 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         status,
         at_seconds: None,
         message: Some(message),
+        flags,
         output: String::new(),
         is_needless_disruption: false,
         mistake: None,

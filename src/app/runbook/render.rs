@@ -3,7 +3,8 @@
 use quick_junit::{TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
-use super::play::{Incident, Played, Report, Status};
+use super::report::{Incident, Played, Report, Status};
+use crate::compact::push_new;
 use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::strings::{append, escaped};
@@ -29,6 +30,13 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         report.start_seconds
     );
     paragraph(&mut text, 0, &head);
+    if let Some(host) = &report.assumed_host {
+        let note = format!(
+            "Lines without a host ran on the faulty broker, {host}. \
+             `--set shell.host=HOST` chooses another."
+        );
+        paragraph(&mut text, 0, &note);
+    }
     let mut section = None;
     for line in &report.lines {
         if section.replace(&line.section) != Some(&line.section) {
@@ -73,6 +81,46 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         verdict,
     );
     paragraph(&mut text, 0, &format!("Incident: {verdict}."));
+    text + &unplayed(report)
+}
+
+/// The lines that were not played, by status, and the options that would play some of them.
+fn unplayed(report: &Report) -> String {
+    let numbers = |is_listed: &dyn Fn(&Played) -> bool| {
+        let listed = report.lines.iter().filter(|it| is_listed(it));
+        match &listed.map(|it| it.line.to_string()).collect::<Vec<_>>()[..] {
+            [] => None,
+            [one] => Some(format!("line {one}")),
+            all => Some(format!("lines {}", all.join(", "))),
+        }
+    };
+    let mut text = String::new();
+    let statuses = [
+        Status::NeedsValue,
+        Status::Unsupported,
+        Status::Outdated,
+        Status::NotReached,
+    ];
+    let groups = statuses.into_iter().filter_map(|status| {
+        Some(format!(
+            "{} ({status})",
+            numbers(&|it| it.status == status)?
+        ))
+    });
+    if let Some(groups) = groups.reduce(|all, next| format!("{all}; {next}")) {
+        paragraph(&mut text, 0, &format!("Not played: {groups}."));
+    }
+    if let Some(lines) = numbers(&|it| !it.flags.is_empty()) {
+        let mut flags = Vec::new();
+        for flag in report.lines.iter().flat_map(|it| &it.flags) {
+            push_new(&mut flags, flag.as_str());
+        }
+        paragraph(
+            &mut text,
+            0,
+            &format!("To play {lines}, add {}", flags.join(" ")),
+        );
+    }
     text
 }
 
@@ -140,7 +188,7 @@ fn handover(handover: &Handover) -> String {
 
 fn verdict(incident: &Incident) -> String {
     let text = match &incident.undecided {
-        Some(reason) => format!("undecided: {reason}. As played, it was {}", incident.text),
+        Some(reason) => format!("{} ({reason})", incident.text),
         None => incident.text.clone(),
     };
     if incident.unmet_goals.is_empty() {

@@ -110,6 +110,11 @@ impl Effects<'_> {
                 self.each(|it| *it != property && property.includes(it), &value);
                 self.add(property, value);
             }
+            // Deleting an override restores the inherited value.
+            (Property::Setting(..), _) if value == *self.healthy.own(&property) => {
+                let value = self.healthy.get(&property).clone();
+                self.add(property, value);
+            }
             _ => self.add(property, value),
         }
     }

@@ -1,4 +1,4 @@
-//! The records that an operator's commands destroy, skip or discard.
+//! The records that an operator's commands destroy, skip, repeat or discard.
 
 use std::cell::LazyCell;
 use std::cmp::Ordering;
@@ -12,10 +12,12 @@ use crate::rehearsal::log::Entry;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Part, Property, Value};
-use crate::sim::command::tool::{GroupReset, ResetTarget};
+use crate::sim::command::tool::ResetTarget;
 use crate::sim::command::{BrokerFault, Command, ElectionType, ResetTo};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::simulation::backlog::Backlog;
+use crate::sim::time::SimSpan;
 use crate::sim::view::PartitionView;
 use crate::text::pattern::is_in;
 
@@ -31,6 +33,8 @@ pub(crate) enum Risk {
     /// Acknowledged, and in no log.
     Lost,
     Skipped(GroupIndex),
+    /// Consumed again after a rewind.
+    Repeated(GroupIndex),
     /// Unacknowledged, in the buffer of a producer that exits.
     Abandoned(ProducerIndex),
 }
@@ -40,6 +44,8 @@ pub(crate) enum Risk {
 pub(crate) struct Exposure {
     pub(super) risk: Risk,
     pub(super) before: u64,
+    /// The stored records that are beyond a new retention.
+    pub(super) purged: u64,
 }
 
 /// Records that a command has cost.
@@ -59,20 +65,29 @@ impl Risk {
         healthy: &State,
         config: &Config,
     ) -> Vec<Self> {
-        let skips = |to| !matches!(to, ResetTo::Earliest | ResetTo::Current);
+        let of_reset = |group, to| match to {
+            Some(ResetTo::Current) => Vec::new(),
+            Some(ResetTo::Earliest) => vec![Self::Repeated(group)],
+            Some(ResetTo::Latest) => vec![Self::Skipped(group)],
+            _ => vec![Self::Skipped(group), Self::Repeated(group)],
+        };
         let mut risks = match *step {
-            Step::ResetGroups(GroupReset {
-                to: ResetTarget::Position(to),
-                ..
-            }) if !skips(to) => Vec::new(),
             Step::ResetGroups(ref reset) => {
-                reset.groups.iter().copied().map(Self::Skipped).collect()
+                let to = match reset.to {
+                    ResetTarget::Position(to) => Some(to),
+                    _ => None,
+                };
+                reset
+                    .groups
+                    .iter()
+                    .flat_map(|&it| of_reset(it, to))
+                    .collect()
             }
-            Step::Command(Command::ResetOffsets(ref reset)) if skips(reset.to) => {
-                vec![Self::Skipped(reset.group)]
+            Step::Command(Command::ResetOffsets(ref reset)) => {
+                of_reset(reset.group, Some(reset.to))
             }
             Step::Command(Command::DeleteOffsets { group, .. } | Command::DeleteGroup(group)) => {
-                vec![Self::Skipped(group)]
+                of_reset(group, None)
             }
             Step::Command(
                 Command::ElectLeaders {
@@ -121,19 +136,59 @@ impl Risk {
         let sum = |topic, of: fn(&PartitionView) -> u64| {
             simulation.described_partitions(topic).iter().map(of).sum()
         };
+        let of_group = |group, of: fn(&Backlog) -> u64| {
+            simulation
+                .backlogs(&simulation.group(group))
+                .values()
+                .map(of)
+                .sum()
+        };
         match self {
             Self::Deleted(topic) => sum(topic, |it| it.records_kept),
             // The usual compaction is no harm.
             Self::Expired(topic) if was_compacted(topic) => sum(topic, |it| it.log_start_offset),
             Self::Expired(topic) => sum(topic, |it| it.records_in.saturating_sub(it.records_kept)),
             Self::Lost => insight.ledger().total().acknowledged_lost,
-            Self::Skipped(group) => simulation
-                .backlogs(&simulation.group(group))
-                .values()
-                .map(|it| it.skipped)
-                .sum(),
+            Self::Skipped(group) => of_group(group, |it| it.skipped),
+            Self::Repeated(group) => of_group(group, |it| it.repeated),
             Self::Abandoned(producer) => insight.ledger().of(producer).abandoned_absent,
         }
+    }
+
+    /// The stored records that are older or more than a retention that `effect` sets. A real broker
+    /// would delete them, but the log of a short run has no closed segment.
+    pub(super) fn purged(self, effect: &Effect, simulation: &Simulation) -> Option<u64> {
+        let (Self::Expired(topic), Property::Setting(part, key), Value::Text(limit)) =
+            (self, &effect.property, &effect.after)
+        else {
+            return None;
+        };
+        let key = key.trim_start_matches("log.");
+        let limit: u64 = limit.parse().ok()?;
+        let applies =
+            *part == Part::Topic(topic) || !simulation.topic_configs(topic).contains_key(key);
+        let beyond = |view: &PartitionView| match key {
+            "retention.ms" if limit < simulation.now().as_nanos() / 1_000_000 => {
+                let kept = simulation
+                    .offset_at(view.index, simulation.now() - SimSpan::from_millis(limit));
+                let first_kept = kept.map_or(view.high_watermark, |(offset, _)| offset);
+                first_kept
+                    .saturating_sub(view.log_start_offset)
+                    .min(view.records_kept)
+            }
+            "retention.bytes" => {
+                let record_bytes = (view.bytes_in / view.records_in.max(1)).max(1);
+                view.records_kept.saturating_sub(limit / record_bytes)
+            }
+            _ => 0,
+        };
+        (applies && simulation.topic_settings(topic)?.cleanup_policy.deletes()).then(|| {
+            simulation
+                .described_partitions(topic)
+                .iter()
+                .map(beyond)
+                .sum()
+        })
     }
 
     /// Whether an incident that takes this risk also allows `other`, which does no more harm.
@@ -165,7 +220,11 @@ impl Harm {
         let mut later: Vec<Exposure> = Vec::new();
         for (index, entry) in entries.iter().enumerate().rev() {
             for &exposure in &entry.impact.exposures {
-                let Exposure { risk, before } = exposure;
+                let Exposure {
+                    risk,
+                    before,
+                    purged,
+                } = exposure;
                 let now = LazyCell::new(|| risk.counter(simulation, insight));
                 let after = || {
                     later
@@ -176,9 +235,11 @@ impl Harm {
                 let records = match risk {
                     _ if !is_counted(entry, risk) => 0,
                     Risk::Deleted(_) => before,
-                    // Skipped records can be read after all.
-                    Risk::Skipped(_) => after().min(*now).saturating_sub(before),
-                    _ => after().saturating_sub(before),
+                    // Another reset can take it back.
+                    Risk::Skipped(_) | Risk::Repeated(_) => {
+                        after().min(*now).saturating_sub(before)
+                    }
+                    _ => after().saturating_sub(before).max(purged),
                 };
                 harms.extend((records > 0).then_some(Self {
                     entry: index,
@@ -208,7 +269,7 @@ impl Harm {
                 names::topic(config, it)
             ),
             Risk::Expired(it) => format!(
-                "log cleanup deleted {records} of topic {}",
+                "log cleanup deletes {records} of topic {}",
                 names::topic(config, it)
             ),
             Risk::Lost => format!(
@@ -216,6 +277,9 @@ impl Harm {
                 count(self.records, "acknowledged record")
             ),
             Risk::Skipped(it) => format!("group {} skipped {records}", names::group(config, it)),
+            Risk::Repeated(it) => {
+                format!("group {} reads {records} again", names::group(config, it))
+            }
             Risk::Abandoned(it) => format!(
                 "producer {} exited with {records} in its buffer",
                 names::producer(config, it)

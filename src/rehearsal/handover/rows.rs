@@ -4,8 +4,10 @@ use super::effects::{Effect, THROTTLED};
 use super::harm::{Harm, Risk};
 use super::rule::Rule;
 use super::state::whole;
+use super::wording::Form;
 use super::{Handover, Row, Standing, Survey, wording};
 use crate::compact::{SortedSet, push_new};
+use crate::insight::names;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
@@ -13,7 +15,6 @@ use crate::sim::command::operation::{Operation, Step, Verb};
 use crate::sim::command::property::{Part, Property, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
-use crate::sim::ids::ProducerIndex;
 
 struct Builder<'a> {
     survey: &'a Survey<'a>,
@@ -45,26 +46,85 @@ impl Survey<'_> {
             builder.add_fault(&fault);
         }
         builder.add_loose_ends();
-        Handover::new(builder.rows)
+        Handover::new(builder.rows, self.entries)
     }
 }
 
 impl Builder<'_> {
-    /// The service, group, broker or topic by which costs are counted once.
+    /// The deployment, group, broker or topic by which costs are counted once.
     fn subject(&self, part: Part) -> Part {
         match part {
             Part::Host(Peer::Producer(it)) => {
-                let service = self.survey.simulation.focus().service_of(it);
-                Part::Host(Peer::Producer(
-                    service.map_or(it, |it| ProducerIndex(it.producers.start)),
-                ))
+                let config = self.survey.config();
+                let deployment = |producer| names::service(names::producer(config, producer));
+                let first = config
+                    .producer_indices()
+                    .find(|&other| deployment(other) == deployment(it));
+                Part::Host(Peer::Producer(first.unwrap_or(it)))
             }
             Part::Host(it) => Part::Host(whole(it)),
             _ => part,
         }
     }
 
-    /// Adds a difference to the row of its command, or of the same input and subject.
+    /// All entries of the command that has this one.
+    fn command(&self, index: usize) -> impl Iterator<Item = &Entry> {
+        let entries = self.survey.entries;
+        entries
+            .iter()
+            .filter(move |it| it.is_same_command(&entries[index]))
+    }
+
+    /// Whether a command replaces a process of this part that has failed, or whose restart the
+    /// playbook calls for. A rollout cannot spare its siblings.
+    fn replaces_faulty(&self, index: usize, part: Part) -> bool {
+        self.command(index).any(|entry| {
+            entry.meanings.iter().any(|meaning| {
+                let mut hosts = meaning.hosts().map(|it| Part::Host(whole(it)));
+                hosts.any(|host| {
+                    let has_failed = |it: &Property| {
+                        matches!(it, Property::Process(_) | Property::Members(_))
+                            && it.part() == host
+                    };
+                    self.subject(host) == self.subject(part)
+                        && (entry.impact.faults.iter().any(has_failed)
+                            || self.survey.playbook().calls_for(meaning))
+                })
+            })
+        })
+    }
+
+    /// Whether a restart follows a change that a real process may notice only when it starts.
+    fn applies_change(&self, index: usize, meaning: &Meaning) -> bool {
+        let survey = self.survey;
+        let faults = &survey.entries[index].impact.faults;
+        let typed = survey.entries[..index]
+            .iter()
+            .flat_map(|it| it.impact.changes())
+            .map(|it| &it.property);
+        let repaired = survey
+            .struck
+            .iter()
+            .filter(|it| matches!(it, Property::Credential(_)) && !faults.contains(it));
+        let mut changed = typed.chain(repaired).filter(|it| {
+            matches!(
+                it,
+                Property::Credential(_)
+                    | Property::Acl(_)
+                    | Property::Heap(_)
+                    | Property::DiskSize(_)
+                    | Property::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _)
+            )
+        });
+        matches!(meaning.verb, Verb::RestartClient | Verb::RestartBroker)
+            && changed.any(|it| {
+                meaning
+                    .hosts()
+                    .all(|host| it.hosts(survey.simulation).contains(&whole(host)))
+            })
+    }
+
+    /// Adds a difference to the row of its command, or else of its subject.
     fn add(
         &mut self,
         entry: Option<usize>,
@@ -81,26 +141,25 @@ impl Builder<'_> {
             Some(_) => Standing::Untested,
             None => standing,
         };
-        let hosts = command
+        let hosts = entry
             .iter()
+            .flat_map(|&it| self.command(it))
             .flat_map(|it| &it.meanings)
+            .filter(|it| it.leaves_running().is_some() && it.verb != Verb::Deploy)
             .flat_map(Meaning::hosts);
         let is_blanket = hosts
             .map(|it| self.subject(Part::Host(it)))
             .collect::<SortedSet<_>>()
             .len()
             > 1;
-        let subject = self.subject(part);
+        let subject = if is_blanket {
+            Part::Cluster
+        } else {
+            self.subject(part)
+        };
         let is_same = |row: &Row| {
-            row.standing == standing
-                && match (row.entries.first(), entry) {
-                    (Some(&own), Some(other)) => {
-                        own == other
-                            || (row.subject == subject
-                                && entries[own].has_input_of(&entries[other]))
-                    }
-                    (own, other) => own.is_none() && other.is_none() && row.subject == subject,
-                }
+            let is_same_fault = entry.is_none() && row.entries.is_empty() && row.subject == subject;
+            row.standing == standing && (row.is_of(entry, entries) || is_same_fault)
         };
         let index = self.rows.iter().position(is_same).unwrap_or_else(|| {
             self.rows.push(Row::new(
@@ -125,7 +184,12 @@ impl Builder<'_> {
         property: &Property,
     ) -> &mut Row {
         let survey = self.survey;
-        let undo = wording::undo(property, survey.healthy.get(property), survey.config());
+        let undo = wording::undo(
+            property,
+            survey.healthy.own(property),
+            Form::Shell,
+            survey.config(),
+        );
         let row = self.add(entry, standing, property.part(), survey.describe(property));
         row.is_lasting = true;
         row.is_certain |= survey.state.get(property).is_fault();
@@ -147,22 +211,29 @@ impl Builder<'_> {
                 .any(|it| it.verb == Verb::RestartClient && !survey.playbook().calls_for(it))
                 && entry.impact.changes().next().is_none();
             let standing = match harm.risk {
+                Risk::Abandoned(it)
+                    if is_bare_restart
+                        && self.replaces_faulty(harm.entry, Part::Host(Peer::Producer(it))) =>
+                {
+                    Standing::Fix
+                }
                 Risk::Abandoned(_) if is_bare_restart => Standing::DiscardedRecords,
                 Risk::Abandoned(it) if self.rule.is_culprit(Peer::Producer(it), entry) => {
                     Standing::Containment
                 }
                 _ if entry.team().is_some() || survey.rehearsal.allows(harm.risk) => Standing::Fix,
                 Risk::Abandoned(_) => Standing::DiscardedRecords,
+                Risk::Repeated(_) => Standing::RepeatedRecords,
                 _ => Standing::LostRecords,
             };
             let part = match harm.risk {
                 Risk::Deleted(it) | Risk::Expired(it) => Part::Topic(it),
-                Risk::Skipped(it) => Part::Host(Peer::Group(it)),
+                Risk::Skipped(it) | Risk::Repeated(it) => Part::Host(Peer::Group(it)),
                 Risk::Abandoned(it) => Part::Host(Peer::Producer(it)),
                 Risk::Lost => Part::Cluster,
             };
             let row = self.add(Some(harm.entry), standing, part, harm.text(config));
-            row.is_lasting = true;
+            row.is_lasting |= !matches!(harm.risk, Risk::Repeated(_));
             if let Risk::Skipped(group) = harm.risk {
                 row.undo.extend(wording::rewind(group, survey.simulation));
             }
@@ -210,7 +281,10 @@ impl Builder<'_> {
                         format!("until it was restored, {text}"),
                     );
                 }
-                is_judged |= !standing.is_needless();
+                // A harmless setting that has been undone or replaced is free.
+                let is_setting = matches!(property, Property::Setting(..) | Property::Members(_))
+                    && !after.is_fault();
+                is_judged |= is_setting || !standing.is_needless();
             }
         }
         if let Step::Produce(tool) = step {
@@ -263,23 +337,7 @@ impl Builder<'_> {
                 meaning.verb,
                 Verb::CloneProducer | Verb::Credentials(_) | Verb::Certificate(_)
             );
-        // A rollout restarts all instances of a service, even if only one has failed.
-        let has_failed = |it: &Property| {
-            matches!(it, Property::Process(_) | Property::Members(_))
-                && self.subject(it.part()) == self.subject(part)
-        };
-        let mut rollout = survey.entries.iter().filter(|it| it.has_input_of(entry));
-        // A real client reads a renewed secret only when it starts.
-        let is_renewed = |it: &Property| {
-            matches!(it, Property::Credential(_))
-                && !entry.impact.faults.contains(it)
-                && meaning.verb == Verb::RestartClient
-                && meaning
-                    .hosts()
-                    .all(|host| it.hosts(survey.simulation).contains(&whole(host)))
-        };
-        let is_repair = rollout.any(|it| it.impact.faults.iter().any(has_failed))
-            || survey.struck.iter().any(is_renewed);
+        let is_repair = self.replaces_faulty(index, part) || self.applies_change(index, meaning);
         let has_harm = self
             .rows
             .iter()
@@ -354,7 +412,13 @@ impl Builder<'_> {
             None if needs_repair => Standing::OpenFault,
             None => Standing::Remark,
         };
-        let is_own = wording::undo(fault, survey.healthy.get(fault), survey.config()).is_some()
+        let is_own = wording::undo(
+            fault,
+            survey.healthy.own(fault),
+            Form::Shell,
+            survey.config(),
+        )
+        .is_some()
             || matches!(fault, Property::Partitions(_));
         let row = self.add_difference(report, standing, fault);
         if let Some(&host) = hosts
@@ -419,11 +483,12 @@ impl Builder<'_> {
                 self.add_difference(last_move, Standing::Remark, property);
             }
         }
+        // After the recovery, an alert only lags behind, or repeats another row.
         let firing = survey
             .rehearsal
             .pages()
             .iter()
-            .filter(|it| it.resolved.is_none());
+            .filter(|it| it.resolved.is_none() && survey.rehearsal.recovery.is_none());
         let firing = firing.map(|it| {
             format!(
                 "alert {} is firing",

@@ -114,13 +114,13 @@ impl<'a> Rule<'a> {
         let is_called_for = self
             .prescribed(property)
             .any(|it| it.is_fault() == value.is_fault());
-        if self.contains(property, value, step, entry) {
+        if self.is_containment(property, value, step, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {
             Standing::Fix
         } else if self.is_safer(property, value) {
             Standing::Safer
-        } else if self.is_named(property) {
+        } else if self.is_related(property) {
             Standing::Related
         } else if value.is_fault() {
             Standing::Disruption
@@ -174,24 +174,30 @@ impl<'a> Rule<'a> {
                 .any(uses)
     }
 
-    /// Whether it is a Kafka setting of an affected part that the
-    /// author's account of the cause names.
-    fn is_named(&self, property: &Property) -> bool {
+    /// Whether it is a setting of an affected part that a fault, the solution or a step changes
+    /// elsewhere.
+    fn is_related(&self, property: &Property) -> bool {
         let Property::Setting(part, key) = property else {
             return false;
         };
-        let mut words = self
-            .survey
-            .playbook()
-            .cause
-            .split(|c: char| !c.is_alphanumeric() && c != '.');
-        key.contains('.')
+        let mut known = self
+            .prescribed
+            .iter()
+            .map(|it| &it.property)
+            .chain(self.survey.struck.iter());
+        key != RATE
             && self.affected.contains(part)
-            && words.any(|it| it.trim_end_matches('.') == key)
+            && known.any(|it| matches!(it, Property::Setting(_, own) if own == key))
     }
 
     /// Whether it stops, throttles or rolls back a culprit, or moves work off a faulty broker.
-    fn contains(&self, property: &Property, value: &Value, step: &Step, entry: &Entry) -> bool {
+    fn is_containment(
+        &self,
+        property: &Property,
+        value: &Value,
+        step: &Step,
+        entry: &Entry,
+    ) -> bool {
         let is_limit = match (property, value, self.survey.healthy.get(property)) {
             (_, Value::Brokers(now), Value::Brokers(before)) => {
                 let is_relieved = |it: &BrokerIndex| {
@@ -290,6 +296,11 @@ impl<'a> Rule<'a> {
             (Property::Setting(_, key), ..) if key.contains(THROTTLED) => {
                 survey.entries.iter().any(|it| it.has_verb(Verb::Reassign))
             }
+            // Expiring producer ids frees a heap that is too small.
+            (Property::Setting(_, key), ..) if key.starts_with("producer.id.expiration") => self
+                .prescribed
+                .iter()
+                .any(|it| matches!(it.property, Property::Heap(_))),
             // With all replicas required, any restart stops the writes.
             (&Property::Setting(Part::Topic(topic), ref key), Value::Text(least), _)
                 if key == "min.insync.replicas" =>

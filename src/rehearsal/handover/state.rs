@@ -1,7 +1,7 @@
 //! A cluster as a list of properties that can be compared: processes, settings, replicas, access
 //! and infrastructure faults.
 
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::Insight;
 use crate::kafka::acl;
 use crate::kafka::quota::QuotaName;
@@ -147,6 +147,8 @@ pub(crate) struct State {
     pub(super) at: SimTime,
     /// None is [`Value::Unset`].
     values: SortedMap<Property, Value>,
+    /// The topic settings among them that are the brokers' defaults.
+    inherited: SortedSet<Property>,
 }
 
 impl State {
@@ -190,7 +192,17 @@ impl State {
         self.values.get(property).unwrap_or(&Value::Unset)
     }
 
+    /// [`Self::get`] without inherited values.
+    pub(super) fn own(&self, property: &Property) -> &Value {
+        if self.inherited.contains(property) {
+            &Value::Unset
+        } else {
+            self.get(property)
+        }
+    }
+
     pub(super) fn set(&mut self, property: Property, value: Value) {
+        self.inherited.remove(&property);
         if value == Value::Unset {
             self.values.remove(&property);
         } else {
@@ -224,7 +236,11 @@ impl State {
 
     /// Adds the value in effect of a setting that protects records, even if it is a default.
     fn add_effective(&mut self, part: Part, key: &str, value: &dyn ToString) {
-        self.set_key(part, key, Value::Text(value.to_string()));
+        let property = Property::Setting(part, key.to_owned());
+        if matches!(part, Part::Topic(_)) && !self.values.contains_key(&property) {
+            self.inherited.insert(property.clone());
+        }
+        self.values.insert(property, Value::Text(value.to_string()));
     }
 
     fn add_broker(&mut self, broker: BrokerIndex, simulation: &Simulation) {

@@ -193,7 +193,14 @@ impl<'a> Survey<'a> {
             let effects = self.effects(step);
             for risk in Risk::of(step, &effects, &self.healthy, self.config()) {
                 if !is_own_topic(risk) && impact.exposures.iter().all(|it| it.risk != risk) {
+                    let purged = effects
+                        .iter()
+                        .filter_map(|it| risk.purged(it, self.simulation))
+                        .max();
                     impact.exposures.push(Exposure {
+                        purged: purged
+                            .filter(|_| self.playbook().keeps_records())
+                            .unwrap_or(0),
                         risk,
                         before: risk.counter(self.simulation, self.insight),
                     });

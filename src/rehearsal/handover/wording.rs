@@ -13,9 +13,35 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, TopicPartition};
 use crate::text::number;
 
-const REASSIGN: &str =
-    "kafka-reassign-partitions.sh --execute --additional --reassignment-json-file";
-const ABORT: &str = "kafka-transactions.sh abort";
+/// How a command of Kafka's tools is written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// For a person, as the real tool accepts it.
+    Shell,
+    /// For the command parser, which has neither variables nor files.
+    Plain,
+}
+
+impl Form {
+    fn tool(self, name: &str) -> String {
+        match self {
+            Self::Shell => format!("kafka-{name}.sh --bootstrap-server $BOOTSTRAP"),
+            Self::Plain => format!("kafka-{name}.sh"),
+        }
+    }
+
+    fn reassign(self, topic: &str, partition: u32, replicas: &str) -> String {
+        let replicas =
+            format!(r#"{{"topic":"{topic}","partition":{partition},"replicas":[{replicas}]}}"#);
+        let plan = format!(r#"'{{"version":1,"partitions":[{replicas}]}}'"#);
+        let command =
+            self.tool("reassign-partitions") + " --execute --additional --reassignment-json-file";
+        match self {
+            Self::Shell => format!("echo {plan} > undo.json && {command} undo.json"),
+            Self::Plain => format!("{command} {plan}"),
+        }
+    }
+}
 
 /// A broker or client as commands name it.
 pub(super) fn host(peer: Peer, config: &Config) -> String {
@@ -165,7 +191,12 @@ fn entity_parts(
 }
 
 /// The operator's command that gives a property its `healthy` value, if there is one.
-pub(super) fn undo(property: &Property, healthy: &Value, config: &Config) -> Option<String> {
+pub(super) fn undo(
+    property: &Property,
+    healthy: &Value,
+    form: Form,
+    config: &Config,
+) -> Option<String> {
     let name = match property.part() {
         Part::Host(it) => host(it, config),
         Part::Topic(it) => names::topic(config, it).to_owned(),
@@ -178,12 +209,10 @@ pub(super) fn undo(property: &Property, healthy: &Value, config: &Config) -> Opt
         } else {
             format!("{key}={value}")
         };
+        let tool = form.tool("configs");
         match healthy {
-            Value::Unset => format!("kafka-configs.sh --alter {entity} --delete-config {key}"),
-            _ => format!(
-                "kafka-configs.sh --alter {entity} --add-config {}",
-                word(&setting)
-            ),
+            Value::Unset => format!("{tool} --alter {entity} --delete-config {key}"),
+            _ => format!("{tool} --alter {entity} --add-config {}", word(&setting)),
         }
     };
     let is_set = *healthy != Value::Unset;
@@ -213,7 +242,9 @@ pub(super) fn undo(property: &Property, healthy: &Value, config: &Config) -> Opt
             };
             alter(&entity_parts(entity, option).join(" "), key)
         }
-        Property::Acl(acl) => acl_command(acl, if is_set { "--add" } else { "--remove --force" }),
+        Property::Acl(acl) => {
+            form.tool("acls") + &acl_options(acl, if is_set { "--add" } else { "--remove --force" })
+        }
         Property::Credential(Credential::Sasl(Some(it))) => {
             format!("credentials renew {}", quote(it))
         }
@@ -221,16 +252,13 @@ pub(super) fn undo(property: &Property, healthy: &Value, config: &Config) -> Opt
             format!("certificate renew {}", quote(it))
         }
         Property::Credential(_) => format!("certificate renew {name}"),
-        Property::Partitions(_) if !is_set => format!("kafka-topics.sh --delete --topic {name}"),
-        Property::Replicas(it) if is_set => {
-            let plan = format!(
-                r#"{{"topic":"{name}","partition":{},"replicas":[{value}]}}"#,
-                it.number
-            );
-            format!(r#"{REASSIGN} '{{"version":1,"partitions":[{plan}]}}'"#)
+        Property::Partitions(_) if !is_set => {
+            format!("{} --delete --topic {name}", form.tool("topics"))
         }
+        Property::Replicas(it) if is_set => form.reassign(&name, it.number, &value),
         Property::Hanging(it, offset) => format!(
-            "{ABORT} --topic {name} --partition {} --start-offset {offset}",
+            "{} abort --topic {name} --partition {} --start-offset {offset}",
+            form.tool("transactions"),
             it.number
         ),
         Property::Heap(_) if is_set => format!("broker heap {name} {value}B"),
@@ -248,7 +276,7 @@ fn word(setting: &str) -> String {
     }
 }
 
-fn acl_command(acl: &Acl, action: &str) -> String {
+fn acl_options(acl: &Acl, action: &str) -> String {
     let name = quote(&acl.pattern.name);
     let permission = acl.permission.to_string().to_lowercase();
     let resource = match acl.pattern.resource {
@@ -262,7 +290,7 @@ fn acl_command(acl: &Acl, action: &str) -> String {
         PatternType::Prefixed => " --resource-pattern-type prefixed",
     };
     format!(
-        "kafka-acls.sh {action} --{permission}-principal {} --operation {:?} {resource}{pattern}",
+        " {action} --{permission}-principal {} --operation {:?} {resource}{pattern}",
         quote(&acl.principal),
         acl.operation
     )
@@ -300,7 +328,7 @@ pub(super) fn repair(
         (&Property::Setting(Part::Host(it @ Peer::Producer(_)), _), _, Value::Rate(_)) => {
             format!("rate {} {}", name(it), argument(healthy, config))
         }
-        _ => return undo(property, healthy, config),
+        _ => return undo(property, healthy, Form::Plain, config),
     })
 }
 
@@ -339,7 +367,8 @@ pub(super) fn rewind(group: GroupIndex, simulation: &Simulation) -> Vec<String> 
             config.topic_name(topic)
         );
         commands.push(format!(
-            "kafka-consumer-groups.sh --reset-offsets {scope} --to-offset {offset} --execute"
+            "{} --reset-offsets {scope} --to-offset {offset} --execute",
+            Form::Shell.tool("consumer-groups")
         ));
     }
     commands.push(format!("consumer restart {name}"));

@@ -6,7 +6,7 @@ use super::timeline::pointed_at;
 use super::{World, environment};
 use crate::command::{self, CommandProblem, Names, Parsed};
 use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
-use crate::rehearsal::subject::{Directory, Subject};
+use crate::rehearsal::subject::{Directory, EXAMPLES, Subject};
 use crate::rehearsal::{inspection, operator, script};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -227,9 +227,12 @@ fn subjects(world: &mut World<'_>, nodes: &[Node], names: &Names, config: &Confi
         aliases: &[],
     };
     let parse = |text: &str| {
-        let words: Vec<&str> = text.split_whitespace().collect();
-        let missing = || CommandProblem::new("expected a host, client or principal", 0..text.len());
-        directory.subject(&words, text)?.ok_or_else(missing)
+        let problem = match &directory.subjects(&[text])[..] {
+            [only] => return Ok(only.clone()),
+            [] => format!("unknown host, client or principal `{text}`"),
+            _ => format!("`{text}` is not one subject"),
+        };
+        Err(CommandProblem::on_line(problem, text).hint(EXAMPLES))
     };
     let subject = |node: &Node| reported(world, node, node.as_text()?, parse);
     nodes.iter().filter_map(subject).collect()

@@ -6,7 +6,7 @@ use crate::rehearsal::handover::{Impact, Property, Survey};
 use crate::rehearsal::log::{Entry, Kind, Request};
 use crate::rehearsal::operator::{self, ESCALATION, TEAMS};
 use crate::rehearsal::playbook::Escalation;
-use crate::rehearsal::subject::{Directory, Subject};
+use crate::rehearsal::subject::{Directory, EXAMPLES, Subject};
 use crate::session::Session;
 use crate::sim::command::operation::meaning::{Meaning, Target};
 use crate::sim::command::operation::{Operation, Verb};
@@ -74,17 +74,20 @@ impl Session {
         let team = operator::team(team, typed)?;
         let mut line = format!("escalate {team}");
         self.check_called(&line)?;
-        let subject = self.subject(team, words, typed).inspect_err(|problem| {
-            let why = self.secrets().mask_error(&problem.message, typed);
-            self.remember(&crate::secrets::masked(typed), Kind::Refused(why));
-        })?;
+        let named = self.directory().subjects(words).into_iter().next();
+        // Only a variant requires a subject.
+        let subject = named.clone().filter(|_| self.playbook().variant > 0);
+        if named.is_none() && self.playbook().variant > 0 {
+            let question = format!("the {team} team asks: which host, client or principal?");
+            self.remember(
+                &crate::secrets::masked(typed),
+                Kind::Refused(question.clone()),
+            );
+            return Err(CommandProblem::on_line(question, typed).hint(EXAMPLES));
+        }
         let about = subject.as_ref().map(|it| format!(" {}", it.name));
         let about = about.unwrap_or_default();
         line.push_str(&about);
-        // Outside a variant a subject is optional, and any other text is a remark.
-        let named = subject
-            .clone()
-            .or_else(|| self.directory().subject(words, typed).ok()?);
         let survey = self.survey();
         let written = self
             .playbook()
@@ -237,25 +240,6 @@ impl Session {
             environment: self.simulation.environment(),
             aliases: &self.spec.scenario.shell.hosts,
         }
-    }
-
-    /// The subject of a request, which a variant requires. `None` outside a variant.
-    fn subject(
-        &self,
-        team: &str,
-        words: &[&str],
-        typed: &str,
-    ) -> Result<Option<Subject>, CommandProblem> {
-        if self.playbook().variant == 0 {
-            return Ok(None);
-        }
-
-        let question = || {
-            let text = format!("the {team} team asks: which host, client or principal?");
-            CommandProblem::on_line(&text, typed).hint(format!("usage: escalate {team} SUBJECT"))
-        };
-        let subject = self.directory().subject(words, typed)?;
-        subject.ok_or_else(question).map(Some)
     }
 }
 

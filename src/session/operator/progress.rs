@@ -7,16 +7,17 @@ use crate::rehearsal::playbook::Predicate;
 use crate::session::Session;
 
 impl Session {
-    /// Why the incident is not over although no page is open.
+    /// Why the incident is not over although its first alert has resolved.
     pub(crate) fn outstanding(&self) -> Option<String> {
         let rehearsal = self.rehearsal.as_ref()?;
         let pages = rehearsal.pages();
-        let is_quiet = !pages.is_empty() && pages.iter().all(|it| it.resolved.is_some());
+        let first = pages.first()?.alert;
+        let firing = || pages.iter().filter(|it| it.resolved.is_none());
         let goals = &self.playbook().victory;
-        if !is_quiet
+        if firing().any(|it| it.alert == first)
             || !self.is_on_call()
             || goals.is_empty()
-            || rehearsal.recovery().is_some()
+            || rehearsal.recovery().is_some_and(|it| !it.is_undone)
             || self.verdict() != Verdict::UnderWay
         {
             return None;
@@ -31,8 +32,11 @@ impl Session {
         if kinds.is_empty() {
             kinds.push("the recovery has to last a little longer");
         }
+        let alerts = firing()
+            .next()
+            .map_or("The alerts are quiet", |_| "The first alert has resolved");
         Some(format!(
-            "The alerts are quiet, but the incident is not over: {}.",
+            "{alerts}, but the incident is not over: {}.",
             kinds.join("; ")
         ))
     }

@@ -133,7 +133,7 @@ impl Consumer {
                 let partition = front.partition;
                 let to = front.to;
                 ctx.coverage
-                    .read(self.group, partition.name(), front.from..to);
+                    .read(self.group, partition.name(), front.from..to, true);
                 self.buffered.pop_front();
                 self.advance_position(partition, to);
                 continue;
@@ -156,7 +156,7 @@ impl Consumer {
             }
             self.advance_position(partition, from + taken);
             ctx.coverage
-                .read(self.group, partition.name(), from..from + taken);
+                .read(self.group, partition.name(), from..from + taken, false);
             let lag = high_watermark.saturating_sub(from + taken);
             self.metrics.consumed(taken, bytes, lag, ctx.now);
             self.totals.records += taken;

@@ -13,6 +13,8 @@ pub(crate) struct Backlog {
     pub(crate) waiting: u64,
     /// Offsets that were passed over or deleted before the group read them.
     pub(crate) skipped: u64,
+    /// Records that the group has consumed again, and offsets that it is going to.
+    pub(crate) repeated: u64,
     /// The running member that has a position in the partition.
     pub(crate) reader: Option<ConsumerIndex>,
 }
@@ -30,10 +32,14 @@ impl Simulation {
             let next = coverage.get(&name).map_or(0, |it| it.next);
             let log_start = self.cluster.partition(view.partition).log.start_offset();
             let resumes_at = view.position.or(view.committed).unwrap_or(0);
-            let resumes_at = resumes_at.max(log_start).max(next);
+            let rewound = resumes_at.max(log_start)..next;
+            let resumes_at = rewound.start.max(next);
             let backlog = backlogs.entry(name).or_default();
             backlog.waiting = view.high_watermark.saturating_sub(resumes_at);
             backlog.skipped += resumes_at - next;
+            backlog.repeated = coverage
+                .get(&name)
+                .map_or(0, |it| it.repeated + it.consumed_of(&rewound));
             backlog.reader = view
                 .owner
                 .filter(|it| view.position.is_some() && self.consumers[it.index()].is_running());

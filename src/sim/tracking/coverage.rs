@@ -23,6 +23,20 @@ pub(crate) struct Covered {
     pub(crate) skipped: u64,
     /// The latest skipped ranges.
     pub(crate) gaps: Vec<Range<u64>>,
+    /// Records that `poll()` has returned again.
+    pub(crate) repeated: u64,
+}
+
+impl Covered {
+    /// How many of these offsets have been consumed.
+    pub(crate) fn consumed_of(&self, offsets: &Range<u64>) -> u64 {
+        let overlap = |it: &Range<u64>| {
+            it.end
+                .min(offsets.end)
+                .saturating_sub(it.start.max(offsets.start))
+        };
+        overlap(&(self.first..self.next)).saturating_sub(self.gaps.iter().map(overlap).sum())
+    }
 }
 
 /// The offsets of one partition that one group has passed over.
@@ -71,13 +85,22 @@ impl Coverage {
         self.0[group.index()].entry(partition).or_insert_with(first);
     }
 
-    /// `poll()` returned these offsets, or passed them because no application may see them.
-    pub(crate) fn read(&mut self, group: GroupIndex, partition: TopicPartition, read: Range<u64>) {
+    /// `poll()` returned these offsets, or passed them because they are hidden from applications.
+    pub(crate) fn read(
+        &mut self,
+        group: GroupIndex,
+        partition: TopicPartition,
+        read: Range<u64>,
+        is_hidden: bool,
+    ) {
         let covered = self.0[group.index()].entry(partition).or_default();
         if covered.next < read.start {
             covered.skipped += read.start - covered.next;
             covered.gaps.push(covered.next..read.start);
         } else if read.start < covered.next {
+            if !is_hidden {
+                covered.repeated += covered.consumed_of(&read);
+            }
             covered.first = covered.first.min(read.start);
             for gap in std::mem::take(&mut covered.gaps) {
                 let [from, to] = [read.start, read.end].map(|it| it.clamp(gap.start, gap.end));

@@ -27,6 +27,8 @@ const SHRINK_FACTOR: f64 = 3.0;
 pub(crate) enum Part {
     /// The order of a table with this many rows.
     Order(Pane, usize),
+    Severities(Pane, usize),
+    Lags,
     /// The main scale of a pane, for the producer that it shows.
     Scale(Pane, Option<ProducerIndex>),
     /// The scale of the trend chart at this column and row.

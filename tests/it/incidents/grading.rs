@@ -55,24 +55,27 @@ fn escalations(scenario: &Loaded) -> Vec<String> {
     all
 }
 
-fn failures(incident: &str, variant: u64) -> Vec<String> {
-    let scenario = if variant == 0 {
-        open(incident, None)
-    } else {
-        let sandbox = Sandbox::empty();
-        // Not every incident applies to every cluster.
-        let show = |it| {
-            sandbox
-                .command(&format!("show {incident} --variant {it} --twist none"))
-                .output()
-                .expect("kdrill runs")
-        };
-        let game = (variant..variant + 5)
-            .map(show)
-            .find(|it| it.status.success());
-        sandbox.write("game.toml", game.expect("a variant that applies").stdout);
-        sandbox.open("game.toml", &[])
+/// An incident as written, or the first game from this variant on that applies to its cluster.
+pub(super) fn game(incident: &str, variant: u64) -> Loaded {
+    if variant == 0 {
+        return open(incident, None);
+    }
+    let sandbox = Sandbox::empty();
+    let show = |it| {
+        sandbox
+            .command(&format!("show {incident} --variant {it} --twist none"))
+            .output()
+            .expect("kdrill runs")
     };
+    let game = (variant..variant + 5)
+        .map(show)
+        .find(|it| it.status.success());
+    sandbox.write("game.toml", game.expect("a variant that applies").stdout);
+    sandbox.open("game.toml", &[])
+}
+
+fn failures(incident: &str, variant: u64) -> Vec<String> {
+    let scenario = game(incident, variant);
     let mut paged = Session::open(scenario.clone(), Memory::ForwardsOnly);
     paged.set_mode(Mode::Operator);
     assert!(paged.skip_to_page());

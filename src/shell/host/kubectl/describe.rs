@@ -106,7 +106,7 @@ impl Machine<'_> {
                 1 => "  <none>\n".to_owned(),
                 _ => unlines(table(&events).lines().map(|it| format!("  {it}"))),
             };
-            let variables = environment(&self.variables(pods[0]));
+            let variables = environment(&self.usual_variables(&pods));
             parts.push(format!("{fields}{variables}Events:\n{events}"));
         }
         self.print(&parts.join("\n"))
@@ -164,7 +164,7 @@ impl Machine<'_> {
     fn manifest(&self, is_workload: bool, name: &str, pods: &[Process]) -> Value {
         let app = self.service_name(pods[0]);
         let (image, release) = self.image(pods);
-        let variables = self.variables(pods[0]).into_iter();
+        let variables = self.usual_variables(pods).into_iter();
         let env: Value = variables
             .map(|it| json!({"name": it.0, "value": it.1}))
             .collect();

@@ -167,6 +167,17 @@ impl Machine<'_> {
         }
     }
 
+    /// The environment that most of these pods have.
+    pub(super) fn usual_variables(&self, pods: &[Process]) -> Variables {
+        let all: Vec<_> = pods.iter().map(|&it| self.variables(it)).collect();
+        let count = |own: &&Variables| all.iter().filter(|it| it == own).count();
+        all.iter()
+            .rev()
+            .max_by_key(count)
+            .cloned()
+            .unwrap_or_default()
+    }
+
     /// The `env` output for the process on the current host.
     pub(in crate::shell) fn host_variables(&mut self) -> String {
         self.backend.settle();
@@ -240,7 +251,7 @@ impl Machine<'_> {
         if settings.is_empty() && options.has("list") {
             self.inspected_pods(options, &processes);
             for (name, pods) in self.workloads(&processes) {
-                let lines = filters::unlines(self.variables(pods[0]).iter().map(assignment));
+                let lines = filters::unlines(self.usual_variables(&pods).iter().map(assignment));
                 self.print(&format!(
                     "# {} {name}\n{lines}",
                     super::workload_kind(pods[0])

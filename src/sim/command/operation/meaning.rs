@@ -202,6 +202,29 @@ impl Meaning {
         self.effect != Effect::Read
     }
 
+    /// Whether it replaces its processes with new ones.
+    pub(crate) const fn starts_anew(&self) -> bool {
+        self.scales_to.is_none() && matches!(self.leaves_running(), Some(true))
+    }
+
+    /// Whether its processes run afterwards; `None` if it neither starts nor stops them.
+    pub(crate) const fn leaves_running(&self) -> Option<bool> {
+        match (self.verb, self.scales_to) {
+            (Verb::StopBroker | Verb::StopClient, _) | (_, Some(0)) => Some(false),
+            (Verb::StartBroker | Verb::RestartBroker | Verb::RestartClient | Verb::Deploy, _) => {
+                Some(true)
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether both do the same to their subjects. Starting and stopping are parts of a restart.
+    pub(crate) fn is_same_action(&self, other: &Self) -> bool {
+        let is_control = |it: &Self| it.leaves_running().is_some();
+        (self.verb == other.verb || (is_control(self) && is_control(other)))
+            && self.settings == other.settings
+    }
+
     pub(crate) fn subjects(&self) -> &[Subject] {
         &self.subjects
     }

@@ -1,10 +1,13 @@
 //! Ranks partitions by severity (availability, queue, replication, skew, lag), so that the
 //! dashboard lists the worst first. The steps are coarse, so rows rarely swap.
 
+use std::sync::Arc;
+
 use crate::insight::pipeline::Backlogs;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::steady::Part;
 
 /// Consumer lag below this many records affects the order only if it is an outlier.
 pub(crate) const LAG_MIN: u64 = 10_000;
@@ -85,7 +88,8 @@ pub(super) fn of_all(views: &[PartitionView], lags: &Lags, backlogs: &Backlogs) 
 }
 
 /// The lag of the slowest group, by partition index.
-pub(super) struct Lags(Vec<Lag>);
+#[derive(Clone)]
+pub(super) struct Lags(Arc<[Lag]>);
 
 #[derive(Clone, Copy, Default)]
 struct Lag {
@@ -95,6 +99,10 @@ struct Lag {
 
 impl Lags {
     pub(super) fn read(scene: &Scene<'_>) -> Self {
+        scene.per_sample(Part::Lags, || Self::of_sample(scene))
+    }
+
+    fn of_sample(scene: &Scene<'_>) -> Self {
         let mut lags = vec![Lag::default(); scene.session.simulation().partition_count()];
         for view in scene
             .session
@@ -108,7 +116,7 @@ impl Lags {
                 worst.unread = view.unread().or(view.lag()).max(worst.unread);
             }
         }
-        Self(lags)
+        Self(lags.into())
     }
 
     pub(super) fn of(&self, view: &PartitionView) -> Option<u64> {

@@ -49,6 +49,22 @@ impl Scene<'_> {
         }
     }
 
+    /// A costly value that follows the samples. A playing run reads it once for each.
+    pub(crate) fn per_sample<V: Clone + Send + 'static>(
+        &self,
+        part: Part,
+        read: impl FnOnce() -> V,
+    ) -> V {
+        let sample = self.now().as_nanos() / self.config().sample.as_nanos();
+        let known = self.remembering(part, |last: &mut Option<(u64, V)>, _| last.clone());
+        if let Some((_, value)) = known.filter(|(number, _)| *number == sample) {
+            return value;
+        }
+        let value = read();
+        self.remembering(part, |last, _| *last = Some((sample, value.clone())));
+        value
+    }
+
     /// The value of `state`, or of an earlier one that is still to be read.
     pub(crate) fn hold<K, V>(&self, part: Part, state: State<K, V>) -> V
     where
@@ -100,7 +116,9 @@ impl Scene<'_> {
         if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
         {
             let rows = order.iter().max().map_or(0, |last| last + 1);
-            let severities: Vec<_> = (0..rows).map(severity).collect();
+            let severities = self.per_sample(Part::Severities(pane, rows), || {
+                (0..rows).map(severity).collect::<Vec<_>>()
+            });
             let severities = self.settled(Part::Order(pane, rows), severities);
             order.stable_sort_by_key(|&index| Reverse(&severities[index]));
         }

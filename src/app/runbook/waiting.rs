@@ -1,0 +1,79 @@
+//! What the player of a runbook waits for. It checks no more than the runbook does.
+
+use crate::rehearsal::log::{Entry, Kind};
+use crate::session::Session;
+use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
+use crate::sim::fact::BrokerState;
+use crate::sim::time::SimSpan;
+
+/// A condition, and the longest wait for it.
+pub(super) struct Wait {
+    pub(super) until: fn(&Session) -> bool,
+    pub(super) limit: SimSpan,
+}
+
+/// Before each step. A broker has then been started, but need not have caught up.
+pub(super) const OWN_ACTIONS: Wait = Wait {
+    until: |session| session.in_progress().all(|it| it.team().is_some()),
+    limit: SimSpan::from_seconds(120),
+};
+const ALL_ACTIONS: Wait = Wait {
+    until: |session| session.in_progress().next().is_none(),
+    limit: SimSpan::from_seconds(300),
+};
+const BROKERS: Wait = Wait {
+    until: |session| have_brokers_started(session.simulation()),
+    limit: SimSpan::from_seconds(120),
+};
+const REPLICAS: Wait = Wait {
+    until: |session| {
+        have_brokers_started(session.simulation()) && have_replicas_caught_up(session.simulation())
+    },
+    limit: SimSpan::from_seconds(120),
+};
+
+/// The waits of a `watch` that has made these reads. Before any change, it only inspects.
+pub(super) fn of_watch(session: &Session, reads: &[Entry]) -> &'static [Wait] {
+    let has_acted = session
+        .command_log()
+        .entries()
+        .iter()
+        .any(|it| it.kind == Kind::Change);
+    let shows_replicas = reads.iter().flat_map(|it| &it.meanings).any(|it| {
+        matches!(
+            it.verb,
+            Verb::DescribeTopics | Verb::ListReassignments | Verb::VerifyReassignment | Verb::Query
+        )
+    });
+    match session.watch() {
+        Some(watch) if has_acted && watch.follows_from.is_none() => {
+            if shows_replicas {
+                &[ALL_ACTIONS, REPLICAS]
+            } else {
+                &[ALL_ACTIONS, BROKERS]
+            }
+        }
+        _ => &[],
+    }
+}
+
+fn have_brokers_started(simulation: &Simulation) -> bool {
+    let mut states = simulation
+        .config()
+        .broker_indices()
+        .map(|it| simulation.broker(it).state);
+    simulation.brokers_to_roll() == 0
+        && !states.any(|it| matches!(it, BrokerState::Starting | BrokerState::ShuttingDown))
+}
+
+/// Whether each replica on a running broker is in sync.
+fn have_replicas_caught_up(simulation: &Simulation) -> bool {
+    simulation.partition_views().iter().all(|partition| {
+        let mut behind = partition
+            .replicas
+            .iter()
+            .filter(|it| !partition.isr.contains(it));
+        behind.all(|&it| simulation.broker(it).state != BrokerState::Running)
+    })
+}

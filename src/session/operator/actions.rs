@@ -1,0 +1,217 @@
+//! Schedules an operator's actions, with their delays. Those on one broker or client take effect in
+//! the order in which they were typed; all others overlap.
+
+use std::sync::Arc;
+
+use crate::command::units::show_duration;
+use crate::command::{self, CommandProblem};
+use crate::rehearsal::Mode;
+use crate::rehearsal::log::{Entry, Scheduled};
+use crate::rehearsal::operator::STOP_TIMEOUT;
+use crate::session::Session;
+use crate::sim::command::operation::meaning::{Effect, Meaning};
+use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
+use crate::sim::command::property::Property;
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::config::Peer;
+use crate::sim::time::SimSpan;
+use crate::sim::view::ProcessState;
+
+impl Session {
+    /// Logs an accepted change and gives it to the engine: at once, or with an operator's delays.
+    /// Returns what to tell the operator instead of the operation's own reply.
+    pub(in crate::session) fn act(
+        &mut self,
+        mut entry: Entry,
+        operation: &Arc<Operation>,
+    ) -> Result<Option<String>, CommandProblem> {
+        let canonical = command::render_action(operation, &self.names);
+        let delay = operation.delay(self.simulation.config());
+        let delay = delay.filter(|_| self.mode() == Mode::Operator);
+        // The nominal delay; a hung broker takes longer.
+        let expected = delay.unwrap_or_default();
+        let at_once = || Scheduled {
+            at: entry.at,
+            line: entry.line.clone(),
+            operation: Arc::clone(operation),
+        };
+        entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
+            Some(scheduled) => scheduled,
+            None if expected == SimSpan::ZERO => vec![at_once()],
+            None => vec![self.after(expected, Operation::clone(operation))],
+        };
+        let is_repeated = self.is_under_way(&entry);
+        self.queue(&mut entry);
+        let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
+            entry.meanings = Vec::new();
+            entry.scheduled = Vec::new();
+            self.record(entry);
+            let why = if is_repeated {
+                "already in progress"
+            } else {
+                "nothing to do"
+            };
+            return Ok(Some(format!("{why}: {canonical}")));
+        };
+        for meaning in &mut entry.meanings {
+            meaning.is_disruptive |= self.interrupts(meaning);
+        }
+        self.add_impact(&mut entry, operation);
+        let is_delayed = entry.at < done;
+        entry.completion = (is_delayed && self.rehearsal.is_some())
+            .then(|| (done, format!("finished: {canonical}")));
+        let is_queued = entry.awaits.is_some();
+        self.submit(entry)?;
+        Ok(if is_queued {
+            Some(format!("{canonical}: queued"))
+        } else if expected > SimSpan::ZERO {
+            Some(format!(
+                "{canonical}: takes about {}",
+                show_duration(expected)
+            ))
+        } else {
+            is_delayed.then(|| format!("{canonical}: waiting for the process to exit"))
+        })
+    }
+
+    /// The brokers and clients that an action starts, stops or changes. Kafka's tools act at once,
+    /// and have none.
+    fn targets(&self, entry: &Entry) -> Vec<Peer> {
+        let is_ordered = |it: &&Meaning| {
+            it.leaves_running().is_some() || it.effect != Effect::Change(SimSpan::ZERO)
+        };
+        let ordered = entry.meanings.iter().filter(is_ordered);
+        let mut hosts: Vec<_> = ordered.flat_map(Meaning::hosts).collect();
+        for step in entry.operation.iter().flat_map(|it| &it.steps) {
+            if let Step::Credential(it, _) = step {
+                hosts.extend(Property::Credential(it.clone()).hosts(&self.simulation));
+            }
+        }
+        hosts
+    }
+
+    /// The latest of the operator's actions in progress on a host.
+    fn last_action_on(&self, host: Peer) -> Option<&Entry> {
+        let overlaps = |other: &Peer| host.includes(*other) || other.includes(host);
+        self.in_progress()
+            .filter(|it| self.targets(it).iter().any(overlaps))
+            .last()
+    }
+
+    /// Whether the actions in progress leave a process running; `None` unless one starts or stops
+    /// it.
+    pub(in crate::session) fn pending_run_state(&self, host: Peer) -> Option<bool> {
+        self.in_progress()
+            .filter_map(|it| it.meaning_for(host)?.leaves_running())
+            .last()
+    }
+
+    /// Whether the latest action on each target does the same already. As in Kubernetes, a restart
+    /// during a rollout replaces the process only once.
+    fn is_under_way(&self, entry: &Entry) -> bool {
+        let only_starts = entry
+            .meanings
+            .iter()
+            .all(|it| it.starts_anew() && it.verb != Verb::Deploy);
+        let is_covered = |&host: &Peer| {
+            self.last_action_on(host).is_some_and(|last| {
+                last.line == entry.line
+                    || (only_starts && last.meaning_for(host).is_some_and(Meaning::starts_anew))
+            })
+        };
+        match &self.targets(entry)[..] {
+            [] => self.in_progress().any(|it| it.line == entry.line),
+            targets => targets.iter().all(is_covered),
+        }
+    }
+
+    /// Postpones an action, so that it takes effect after the earlier ones on its targets.
+    fn queue(&self, entry: &mut Entry) {
+        let earlier = self
+            .targets(entry)
+            .into_iter()
+            .filter_map(|it| self.last_action_on(it));
+        let first = entry.scheduled.iter().map(|it| it.at).min();
+        if let Some(last) = earlier.max_by_key(|it| it.done_at())
+            && let Some((first, done)) = first.zip(last.done_at())
+            && first < done
+        {
+            for scheduled in &mut entry.scheduled {
+                scheduled.at += done.since(first);
+            }
+            entry.awaits = Some(format!(
+                "`{}` finishes at {}",
+                last.line,
+                self.clock().time(done)
+            ));
+        }
+    }
+
+    /// The operations that a service manager performs for `broker stop`, `start` and `restart`;
+    /// `None` for any other operation.
+    fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
+        let mut scheduled = Vec::new();
+        for step in &operation.steps {
+            let (broker, stops, starts) = match *step {
+                Step::Command(Command::Broker(it, BrokerFault::Stop)) => (it, true, false),
+                Step::Command(Command::Broker(it, BrokerFault::Start)) => (it, false, true),
+                Step::Restart(it) => (it, true, true),
+                _ => return None,
+            };
+            let mut stopped = SimSpan::ZERO;
+            let pending = self.pending_run_state(Peer::Broker(broker));
+            if pending.unwrap_or(!self.simulation.is_stopping_or_down(broker)) {
+                if !stops && pending.is_none() {
+                    continue;
+                }
+                let mut fault = BrokerFault::Stop;
+                if pending.is_some() || !self.simulation.is_serving(broker) {
+                    let lose_tail_records = 0;
+                    // A broker that is only starting has no leadership to hand over.
+                    stopped = pending.map_or(STOP_TIMEOUT, |_| SimSpan::ZERO);
+                    fault = BrokerFault::Kill { lose_tail_records };
+                }
+                scheduled.push(self.after(stopped, Command::Broker(broker, fault).into()));
+            }
+            if starts {
+                // A restart also waits for a shutdown that is still in progress.
+                let restart = Operation {
+                    line: format!("broker restart {}", self.names.broker_name(broker)),
+                    steps: vec![Step::Restart(broker)],
+                    duration: None,
+                };
+                scheduled.push(self.after(stopped + BROKER_START, restart));
+            }
+        }
+        Some(scheduled)
+    }
+
+    /// Whether a command stops a process that is running now, and that can work without a restart.
+    fn interrupts(&self, meaning: &Meaning) -> bool {
+        let simulation = &self.simulation;
+        let runs = |state| !matches!(state, ProcessState::Exited | ProcessState::NotStarted);
+        let member_runs = |it| runs(simulation.consumer(it).state);
+        let is_running = |host| match host {
+            Peer::Broker(it) => !simulation.is_stopping_or_down(it),
+            Peer::Producer(it) => {
+                runs(simulation.producer(it).state) && !simulation.is_client_unusable(it)
+            }
+            Peer::Group(it) => simulation
+                .members_of(it)
+                .skip(meaning.scales_to.unwrap_or(0).into())
+                .any(member_runs),
+            Peer::Member(group, number) => simulation.members_of(group).any(|it| {
+                simulation.config().consumers[it.index()].number == number && member_runs(it)
+            }),
+            Peer::Controller | Peer::Any => false,
+        };
+        matches!(
+            meaning.verb,
+            Verb::StopBroker
+                | Verb::RestartBroker
+                | Verb::StopClient
+                | Verb::RestartClient
+                | Verb::Deploy
+        ) && meaning.hosts().any(is_running)
+    }
+}
