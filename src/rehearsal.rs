@@ -160,7 +160,7 @@ pub enum Loss {
 pub struct GoalState {
     /// When its condition began to hold; `None` if it does not hold now.
     pub since: Option<SimTime>,
-    /// Whether it has held for long enough.
+    /// Whether it has held for long enough, now or for the win.
     pub is_reached: bool,
     /// The last metric value, or the number of events.
     pub seen: Option<f64>,
@@ -433,7 +433,8 @@ impl Rehearsal {
         let goal = self.playbook.victory.get(index)?;
         Some(GoalState {
             since: watch.since(),
-            is_reached: watch.holds(goal.check.hold, self.now),
+            is_reached: matches!(self.verdict, Verdict::Won { .. })
+                || watch.holds(goal.check.hold, self.now),
             seen: watch.seen(),
         })
     }

@@ -409,7 +409,8 @@ impl Session {
         bootstrap: command::Bootstrap,
         line: &str,
     ) -> Result<Reply, CommandProblem> {
-        let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
+        let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation)
+            .filter(|_| !self.undoes_pending_deploy(&operation));
         let reply = reply.unwrap_or_else(|| match operation.command() {
             Some(command) => self.reply(command, line).map(Reply::from),
             None => Ok(line.to_owned().into()),

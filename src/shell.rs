@@ -183,7 +183,7 @@ impl State {
         // Do not charge this input for earlier work, such as reading a runbook.
         self.secrets.take_cost();
         self.secrets.set_public(&backend.names().all());
-        Machine::new(self, backend, text).run(None)
+        Machine::new(self, backend, &input::as_prose(text)).run(None)
     }
 
     /// Runs the watched command again.

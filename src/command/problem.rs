@@ -67,8 +67,10 @@ pub(crate) struct Problem {
 }
 
 /// What a command would need in order to run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
+    /// The value of this variable or placeholder.
+    Value(Box<str>),
     /// A current host.
     Host,
     /// A topic, group, client or broker that the scenario does not have.
@@ -111,7 +113,7 @@ impl Problem {
     }
 
     #[must_use]
-    pub(crate) const fn lacking(mut self, missing: Missing) -> Self {
+    pub(crate) fn lacking(mut self, missing: Missing) -> Self {
         self.missing = Some(missing);
         self
     }

@@ -166,6 +166,11 @@ impl Row {
         {
             other.undo.clear();
         }
+        if self.standing.points() == 0
+            && matches!(other.standing, Standing::Mitigation | Standing::Untested)
+        {
+            self.standing = Standing::Untested;
+        }
         for command in other.undo {
             push_new(&mut self.undo, command);
         }

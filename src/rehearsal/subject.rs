@@ -57,7 +57,7 @@ impl Directory<'_> {
                 kind if kind != "broker" && word.parse::<u32>().is_ok() => {
                     numbered.extend(self.find(word));
                 }
-                _ => named.extend(self.find(word)),
+                _ => named.extend(self.find(word).or_else(|| self.find(&word.to_lowercase()))),
             }
             previous = word.to_lowercase();
         }

@@ -8,12 +8,15 @@ use super::log::{Entry, Kind};
 use super::{Loss, Mode, Rehearsal, Verdict};
 use crate::insight::Insight;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// After the recovery, an operator has this long to undo changes, and to repair or hand over faults.
 const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(60);
 /// A change after the recovery is watched for this long, because it may end the recovery.
 const OBSERVATION: SimSpan = SimSpan::from_seconds(20);
+/// The same for a change of the fix itself, because a fault can take minutes to page again.
+const RELAPSE: SimSpan = SimSpan::from_seconds(300);
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Recovery {
@@ -21,8 +24,8 @@ pub(crate) struct Recovery {
     pub(crate) since: SimTime,
     pub(crate) at: SimTime,
     /// Whether something is left to repair, hand over or undo.
-    is_partial: bool,
-    /// Whether a goal has stopped holding after a later change.
+    pub(crate) is_partial: bool,
+    /// Whether a goal has stopped holding, or the first alert has paged again, since a change.
     pub(crate) is_undone: bool,
 }
 
@@ -65,6 +68,26 @@ impl Rehearsal {
         Some((self.recovery?.at, self.reminder.as_deref()?))
     }
 
+    /// When the operator last changed the settings of something that they had fixed in that way.
+    fn fix_revised_at(&self, entries: &[Entry]) -> Option<SimTime> {
+        let mut fixes = Vec::new();
+        let mut revised = None;
+        for entry in entries {
+            let settings = entry
+                .meanings
+                .iter()
+                .filter(|it| matches!(it.verb, Verb::Deploy | Verb::AlterConfigs));
+            for meaning in settings {
+                if fixes.contains(&meaning.subjects()) {
+                    revised = revised.max(entry.done_at());
+                } else if self.playbook.calls_for(meaning) {
+                    fixes.push(meaning.subjects());
+                }
+            }
+        }
+        revised
+    }
+
     /// Follows the operator's commands after the recovery, and returns whether the verdict waits.
     fn is_tidying(
         &mut self,
@@ -84,18 +107,28 @@ impl Rehearsal {
                 self.reminder = left;
             }
         }
-        let later = attempt
-            .log
-            .entries()
+        let given = attempt.log.entries();
+        let given = &given[..given.partition_point(|it| it.at < now)];
+        let later = given
             .iter()
-            .filter(|it| (recovery.at..now).contains(&it.at) && it.team().is_none());
+            .filter(|it| recovery.at <= it.at && it.team().is_none());
         let changed = later.filter_map(Entry::done_at).max();
-        recovery.is_undone = changed.is_some() && self.goals.iter().any(|it| it.since().is_none());
+        let revised = self.fix_revised_at(given).filter(|&it| recovery.since < it);
+        let has_relapsed = revised.is_some()
+            && changed.max(revised)
+                < self
+                    .pages
+                    .iter()
+                    .rfind(|it| it.alert == self.pages[0].alert)
+                    .map(|it| it.fired);
+        let is_unmet = self.goals.iter().any(|it| it.since().is_none());
+        recovery.is_undone = has_relapsed || (changed.or(revised).is_some() && is_unmet);
         self.recovery = Some(recovery);
         now < self.deadline()
             && (recovery.is_undone
                 || (recovery.is_partial && now < recovery.at + HANDOVER_TIME)
                 || changed.is_some_and(|it| now < it + OBSERVATION)
+                || revised.is_some_and(|it| now < it + RELAPSE)
                 || now <= attempt.script_end)
     }
 

@@ -69,6 +69,7 @@ pub(crate) fn is_portable(incident: &Source) -> bool {
 }
 
 /// An incident with its roles.
+#[derive(Clone)]
 pub(crate) struct Incident {
     loaded: Loaded,
     document: Table,

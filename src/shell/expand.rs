@@ -19,6 +19,7 @@ use regex::Regex;
 use super::filters::printf;
 use super::machine::{Machine, Stop, invalid, needs_value, unsupported};
 use super::{TEXT_BYTES_MAX, input, work};
+use crate::command::Missing;
 use crate::text::pattern::{compiled, pattern};
 
 /// Private-use characters around the name of an unset variable, or of a `<placeholder>`.
@@ -54,14 +55,17 @@ pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), Stop> {
         return Ok(());
     };
     let name = &found[2];
-    Err(needs_value(&if found[1].starts_with(UNSET) {
-        format!(
-            "{name} is not set\nset it with `export {name}=VALUE`, in `[shell] variables`, \
+    Err(needs_value(
+        Missing::Value(name.into()),
+        &if found[1].starts_with(UNSET) {
+            format!(
+                "{name} is not set\nset it with `export {name}=VALUE`, in `[shell] variables`, \
              or with a runbook's `--var {name}=VALUE`"
-        )
-    } else {
-        format!("`<{name}>` is a placeholder\nreplace it with a value")
-    }))
+            )
+        } else {
+            format!("`<{name}>` is a placeholder\nreplace it with a value")
+        },
+    ))
 }
 
 /// The text with its markers restored to `$NAME` and `<name>`.
@@ -359,9 +363,10 @@ impl Machine<'_> {
             (Expr::UseAlternativeValue { .. }, Some(_)) => self.word(word),
             (_, Some(value)) => Ok(value),
             (Expr::Parameter { .. }, None) => Ok(format!("{UNSET}{name}{MARKER_END}")),
-            (Expr::IndicateErrorIfNullOrUnset { .. }, None) => {
-                Err(needs_value(&format!("{name} is not set")))
-            }
+            (Expr::IndicateErrorIfNullOrUnset { .. }, None) => Err(needs_value(
+                Missing::Value(name.as_str().into()),
+                &format!("{name} is not set"),
+            )),
             (_, None) => {
                 let value = self.word(word)?;
                 self.state.secrets.learn_variable(&name, &value)?;

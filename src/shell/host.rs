@@ -13,7 +13,7 @@ mod scale;
 mod sysctl;
 mod systemd;
 
-use super::machine::{Machine, Status, Stop, problem, unsupported};
+use super::machine::{Machine, Status, Stop, needs_value, problem, unsupported};
 use super::{clock, expand, tool};
 use crate::command::{Kind, Missing};
 use crate::logs::processes::{Exit, Life};
@@ -320,12 +320,14 @@ impl Machine<'_> {
     fn no_host(&self) -> Stop {
         let example = self.brokers().first().map(|it| self.host_name(*it));
         let example = example.unwrap_or_default();
-        let problem = problem(&format!(
-            "this command needs a current host\n\
+        needs_value(
+            Missing::Host,
+            &format!(
+                "this command needs a current host\n\
              start on one with `--set shell.host={example}`, choose one with `ssh {example}`, \
              or write `ssh {example} COMMAND`"
-        ));
-        Stop::Refused(problem.of_kind(Kind::NeedsValue).lacking(Missing::Host))
+            ),
+        )
     }
 
     pub(super) fn current_host(&self) -> Result<Vec<Process>, Stop> {
@@ -482,7 +484,7 @@ impl Machine<'_> {
         // The state that counts is the one after the actions in progress.
         let is_queued = will_run == Some(seen.life.is_down);
         match (process, control, seen.phase) {
-            (_, Start | Restart, _) if is_queued => &["restart"],
+            (_, Start | Restart, _) if is_queued || will_run == Some(false) => &["restart"],
             (Process::Broker(_), Stop | Kill, _) if is_queued && seen.life.is_down => &["stop"],
             (_, Stop | Kill, _) if is_queued && seen.life.is_down => &["crash"],
             _ if is_pending => &[],

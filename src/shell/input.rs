@@ -1,6 +1,7 @@
 //! Splits the simulated shell's input into complete commands, parses them within size limits, and
 //! recognizes plain kdrill commands that need no shell syntax.
 
+use std::borrow::Cow;
 use std::mem;
 use std::sync::LazyLock;
 
@@ -280,7 +281,19 @@ fn is_verb(command: &str) -> bool {
 /// Whether more lines must follow: a continuation, quote, pipe, here-document or block is open.
 /// That holds past the limits too, so that the rest of a long block is refused with it.
 pub(crate) fn is_incomplete(text: &str) -> bool {
-    split(text).open.is_some()
+    split(&as_prose(text)).open.is_some()
+}
+
+/// Blanks the quotes and parentheses of an escalation without other shell syntax, which are those
+/// of a sentence. Spans stay the same.
+pub(super) fn as_prose(text: &str) -> Cow<'_, str> {
+    let is_request = text.trim_start().starts_with("escalate ")
+        && !text.trim().contains(|c| "\n;|&$`<>=".contains(c));
+    if is_request {
+        text.replace(['\'', '"', '(', ')'], " ").into()
+    } else {
+        text.into()
+    }
 }
 
 /// Whether a shell operator stands as a word of its own.

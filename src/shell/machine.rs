@@ -6,7 +6,7 @@ mod script;
 use std::ops::Range;
 
 use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, work};
-use crate::command::{CommandProblem, Kind, Problem};
+use crate::command::{CommandProblem, Kind, Missing, Problem};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::TooMany;
@@ -72,8 +72,8 @@ pub(super) fn invalid(text: impl AsRef<str>) -> Stop {
 }
 
 /// Refuses a command for lack of a value that only the user has.
-pub(super) fn needs_value(text: &str) -> Stop {
-    Stop::Refused(problem(text).of_kind(Kind::NeedsValue))
+pub(super) fn needs_value(missing: Missing, text: &str) -> Stop {
+    Stop::Refused(problem(text).of_kind(Kind::NeedsValue).lacking(missing))
 }
 
 /// Builds an error from a message, with an optional hint after a line break.

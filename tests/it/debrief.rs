@@ -90,7 +90,7 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
     let text = NIGHT.replace("[rehearsal]", "[rehearsal]\nvariant = 2");
     let text = text.replace("delay =", "about = [\"broker 3\"]\ndelay =");
     let mut session = begin(&loaded(&text), None).unwrap();
-    for words in ["", "about", "*", "1,3", "kafka-1 kafka-3", "nobody"] {
+    for words in ["", "about", "*", "1,3", "nobody"] {
         assert!(
             session
                 .command(&format!("escalate network {words}"))
@@ -98,7 +98,9 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
             "{words}"
         );
     }
-    let wrong = session.command("escalate network broker 1").unwrap();
+    let wrong = session
+        .command("escalate network broker 1 or kafka-3")
+        .unwrap();
     assert!(
         session
             .command("escalate network 1")
@@ -115,7 +117,9 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
             .unwrap()
             .contains("nothing wrong")
     );
-    let right = session.command("escalate network about kafka-3").unwrap();
+    let right = session
+        .command("escalate network Kafka-3's link (again)")
+        .unwrap();
     assert_eq!(wrong.replace('1', "3"), right);
     assert!(session.command("wait 15s").unwrap().contains("firewall"));
     let review = session.review().unwrap().markdown();

@@ -347,26 +347,18 @@ fn a_change_that_ends_the_recovery_loses() {
 #[test]
 fn a_rewind_counts_the_records_that_are_read_again() {
     let mut session = played("link cut web *", &["consumer close billing; sleep 2"]);
-    let read = session
-        .command(
-            "kafka-consumer-groups.sh --describe --group billing \
-             | awk '/orders/ {n += $4} END {print n}'",
-        )
-        .unwrap();
     session
         .command(
             "kafka-consumer-groups.sh --group billing --reset-offsets --all-topics \
-             --to-earliest --execute",
+             --shift-by -10 --execute",
         )
         .unwrap();
     session
         .command("consumer restart billing; sleep 40")
         .unwrap();
     let row = &review(&session)["handover"][0];
-    let text = format!(
-        "group billing reads {} records again",
-        read.lines().last().unwrap()
-    );
+    // Ten in each of three partitions.
+    let text = "group billing reads 30 records again";
     assert_eq!(
         [&row["differences"], &row["points"]],
         [&json!([text]), &json!(25)]
@@ -405,7 +397,8 @@ fn an_inherited_setting_is_restored_by_deleting_its_override() {
     let session = played(
         CUT,
         &[
-            "topic config orders retention.ms=3600000 min.insync.replicas=1",
+            "kafka-configs.sh --alter --topic orders \
+             --add-config retention.ms=3600000,min.insync.replicas=1",
             "wait 2s",
         ],
     );

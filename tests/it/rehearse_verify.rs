@@ -210,23 +210,20 @@ fn check_suggests_rehearse_verify_only_for_an_incident() {
 }
 
 #[test]
-fn notes_name_an_early_command_and_an_undeclared_cause() {
+fn notes_name_a_slow_solution_and_an_undeclared_cause() {
     let text = SOUND
         .replace("brokers = 3", "brokers = 3\ndisk-size = '1GB'")
         .replace("broker kill 2", "disk full 2")
         .replace("broker-down", "full-volume")
+        .replace("[rehearsal]", "[rehearsal]\ndeadline = '35s'")
         .replace(
             "at page+1s broker start 2",
             "at page disk resize 2 2GB\", \"at page+1s broker start 2",
         );
     let (code, printed) = kdrill(&text, "rehearse small.toml --verify --seed 1");
     assert_eq!(code, 1, "{printed}");
-    // The resize takes 30 s, and the start comes after 1 + 20 s.
-    for note in [
-        "wins in practice mode",
-        "`broker start 2` comes 9s too early",
-        "or accept `disk-full`",
-    ] {
+    // The page comes at 9 s, and the resize takes 30 s.
+    for note in ["wins in practice mode", "or accept `disk-full`"] {
         assert!(printed.contains(note), "{printed}");
     }
 }

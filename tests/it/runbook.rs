@@ -71,7 +71,7 @@ fn a_runbook_with_unfilled_placeholders_does_not_resolve_the_incident() {
         .run("runbook under-replicated.md down.toml", 1)
         .has("31 needs a value ssh kafka-<broker id> sudo systemctl start kafka")
         .has("add --var broker-id=VALUE")
-        .has("not resolved by the deadline")
+        .has("not resolved as played")
         .has("Goals not met: every replica is in sync");
     sandbox
         .run("runbook under-replicated.md down.toml --format junit", 1)
@@ -486,7 +486,12 @@ fn results_that_depend_on_an_unsupported_line_are_undecided_not_failed() {
     }
     assert!(report["incident"]["undecided"].is_string());
     let junit = sandbox.run("runbook r.md down.toml --format junit", 3);
-    assert!(!junit.has("undecided: line 2").out.contains("<failure"));
+    assert!(
+        !junit
+            .has("an unplayed line might resolve it")
+            .out
+            .contains("<failure")
+    );
     let unrelated = "```sh\n./create.sh refunds\nkafka-topics.sh --describe --topic absent\n```";
     assert_eq!(statuses(&play(unrelated, "", 1))[1], (3, "failed"));
 }

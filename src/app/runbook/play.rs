@@ -226,6 +226,17 @@ impl Player {
         Ok(lines)
     }
 
+    /// The option that supplies what a line lacks.
+    fn flag(&self, problem: &Problem) -> Option<String> {
+        match problem.missing.as_ref()? {
+            Missing::Value(name) => Some(variable_flag(name)),
+            Missing::Host => Some("--set shell.host=HOST".to_owned()),
+            Missing::Name => {
+                (!self.is_on_own_cluster).then(|| "--on YOUR-SCENARIO.toml".to_owned())
+            }
+        }
+    }
+
     fn play_one(&mut self, input: &str, line: &mut Played, earlier: &[Played]) {
         line.at_seconds = Some(self.session.now().as_seconds());
         let before = self.session.command_log().entries().len();
@@ -234,6 +245,8 @@ impl Player {
                 line.output = shortened(output);
                 let status = self.session.exit_status();
                 let caveats = self.session.input_caveats();
+                line.flags
+                    .extend(caveats.untested.as_ref().and_then(|it| self.flag(it)));
                 let status = (status != 0).then(|| format!("exit status {status}"));
                 let notes = status.into_iter().chain(caveats.unknown_host.clone());
                 let note = notes.reduce(|first, second| format!("{first}\n{second}"));
@@ -245,14 +258,7 @@ impl Player {
             Err(problem) => {
                 let output = self.session.partial_output().unwrap_or_default();
                 line.output = shortened(output.to_owned());
-                let flag = match problem.missing {
-                    Some(Missing::Host) => Some("--set shell.host=HOST"),
-                    Some(Missing::Name) if !self.is_on_own_cluster => {
-                        Some("--on YOUR-SCENARIO.toml")
-                    }
-                    _ => None,
-                };
-                line.flags.extend(flag.map(str::to_owned));
+                line.flags.extend(self.flag(&problem));
                 line.depends_on = prerequisite(&problem, input, earlier);
                 match line.depends_on {
                     Some(number) => {
@@ -272,12 +278,13 @@ impl Player {
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
     fn await_verdict(&mut self) -> Result<(), Interrupted> {
-        if self
+        self.wait_until(&waiting::OWN_ACTIONS)?;
+        let has_recovered = self
             .session
             .rehearsal()
             .and_then(Rehearsal::recovery)
-            .is_some()
-        {
+            .is_some();
+        if has_recovered || self.session.verdict() != Verdict::UnderWay {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {
                 it.rehearsal()
@@ -295,7 +302,11 @@ impl Player {
         for line in lines {
             // A later command may have shown that an earlier value is a credential.
             let texts = [&mut line.command, &mut line.output].into_iter();
-            for text in texts.chain(&mut line.message).chain(&mut line.section) {
+            for text in texts
+                .chain(&mut line.message)
+                .chain(&mut line.section)
+                .chain(&mut line.flags)
+            {
                 *text = secrets.mask(text);
             }
             let mut rows = handover.rows().iter().filter(|row| {
@@ -367,11 +378,13 @@ fn is_about_zookeeper(input: &str) -> bool {
     pattern!(r"(?im)^[^#]*\b(zookeeper|zk(cli|server)?)\d*\b").is_match(input)
 }
 
+fn variable_flag(name: &str) -> String {
+    let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
+    format!("--var {name}=VALUE")
+}
+
 fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
-    let flags = command.missing.iter().map(|name| {
-        let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
-        format!("--var {name}=VALUE")
-    });
+    let flags = command.missing.iter().map(|it| variable_flag(it));
     let flags: Vec<_> = flags.filter(|_| command.skip.is_none()).collect();
     let (status, message) = match (command.skip, flags.join(" ")) {
         (Some(why), _) => (Status::Skipped, why.to_owned()),

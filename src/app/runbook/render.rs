@@ -188,7 +188,7 @@ fn handover(handover: &Handover) -> String {
 
 fn verdict(incident: &Incident) -> String {
     let text = match &incident.undecided {
-        Some(reason) => format!("{} ({reason})", incident.text),
+        Some(_) => format!("{} (an unplayed line might resolve it)", incident.text),
         None => incident.text.clone(),
     };
     if incident.unmet_goals.is_empty() {

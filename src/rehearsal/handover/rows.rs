@@ -12,7 +12,7 @@ use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Step, Verb};
-use crate::sim::command::property::{Part, Property, Value};
+use crate::sim::command::property::{Part, Property, RATE, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
 
@@ -75,6 +75,18 @@ impl Builder<'_> {
             .filter(move |it| it.is_same_command(&entries[index]))
     }
 
+    /// Whether the playbook calls for an action. Starting a broker is no reason to restart it
+    /// while it is healthy.
+    fn is_called_for(&self, entry: &Entry, meaning: &Meaning) -> bool {
+        let playbook = self.survey.playbook();
+        let is_healthy_restart = meaning.verb == Verb::RestartBroker
+            && !meaning.hosts().any(|it| self.rule.is_culprit(it, entry))
+            && !playbook
+                .prescribed()
+                .any(|it| matches!(it, Step::Restart(_)));
+        playbook.calls_for(meaning) && !is_healthy_restart
+    }
+
     /// Whether a command replaces a process of this part that has failed, or whose restart the
     /// playbook calls for. A rollout cannot spare its siblings.
     fn replaces_faulty(&self, index: usize, part: Part) -> bool {
@@ -88,7 +100,7 @@ impl Builder<'_> {
                     };
                     self.subject(host) == self.subject(part)
                         && (entry.impact.faults.iter().any(has_failed)
-                            || self.survey.playbook().calls_for(meaning))
+                            || self.is_called_for(entry, meaning))
                 })
             })
         })
@@ -282,8 +294,10 @@ impl Builder<'_> {
                     );
                 }
                 // A harmless setting that has been undone or replaced is free.
-                let is_setting = matches!(property, Property::Setting(..) | Property::Members(_))
-                    && !after.is_fault();
+                let is_setting = match property {
+                    Property::Setting(_, key) => key != RATE,
+                    _ => matches!((property, after), (Property::Members(_), Value::Number(_))),
+                };
                 is_judged |= is_setting || !standing.is_needless();
             }
         }
@@ -342,12 +356,12 @@ impl Builder<'_> {
             .rows
             .iter()
             .any(|it| it.entries.contains(&index) && it.standing.points() > 0);
-        if is_disruptive && !is_repair && !has_harm && !survey.playbook().calls_for(meaning) {
+        if is_disruptive && !is_repair && !has_harm && !self.is_called_for(entry, meaning) {
             self.add(
                 Some(index),
                 Standing::Disruption,
                 part,
-                wording::action(meaning.verb, part, survey.config()),
+                wording::action(meaning, part, &entry.impact.out_of_sync, survey.config()),
             );
         }
     }
@@ -483,12 +497,14 @@ impl Builder<'_> {
                 self.add_difference(last_move, Standing::Remark, property);
             }
         }
-        // After the recovery, an alert only lags behind, or repeats another row.
-        let firing = survey
-            .rehearsal
-            .pages()
-            .iter()
-            .filter(|it| it.resolved.is_none() && survey.rehearsal.recovery.is_none());
+        // An alert from before the recovery only lags behind, or repeats another row.
+        let firing = survey.rehearsal.pages().iter().filter(|it| {
+            it.resolved.is_none()
+                && survey
+                    .rehearsal
+                    .recovery
+                    .is_none_or(|recovery| recovery.is_undone || recovery.since < it.fired)
+        });
         let firing = firing.map(|it| {
             format!(
                 "alert {} is firing",

@@ -209,6 +209,7 @@ impl<'a> Rule<'a> {
                     .iter()
                     .any(|it| is_relieved(it) && self.is_culprit(Peer::Broker(*it), entry));
             }
+            (_, Value::Rate(_), _) if entry.impact.changes().any(raises_rate) => false,
             (Property::Setting(_, key), ..) => {
                 key == RATE || matches!(step, Step::Deploy(it) if it.rollback.is_some())
             }
@@ -322,6 +323,10 @@ impl<'a> Rule<'a> {
             _ => is_stronger && is_affected,
         }
     }
+}
+
+fn raises_rate(effect: &Effect) -> bool {
+    matches!((&effect.before, &effect.after), (Value::Rate(old), Value::Rate(new)) if old < new)
 }
 
 /// Whether a property is a client's process, size or setting.

@@ -15,6 +15,7 @@ use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::property::{Part, Property, Value};
 use crate::sim::config::{Config, Peer};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 
 /// What a command changes, and what it found. It is taken when the command is given.
@@ -25,6 +26,8 @@ pub(crate) struct Impact {
     pub(super) exposures: Vec<Exposure>,
     /// The faults that were open.
     pub(super) faults: Vec<Property>,
+    /// The brokers that were stopping, down or missing from an ISR.
+    pub(super) out_of_sync: Vec<BrokerIndex>,
     /// The properties of which an escalation has told their owner.
     pub(crate) reported: Vec<Property>,
 }
@@ -181,7 +184,24 @@ impl<'a> Survey<'a> {
 
     /// The impact of steps that an operator or a team starts now.
     pub(crate) fn impact<'s>(&self, steps: impl IntoIterator<Item = &'s Step>) -> Impact {
+        let is_out_of_sync = |broker: &BrokerIndex| {
+            let mut partitions = self.insight.partitions().iter();
+            let restart = Step::Restart(*broker);
+            let mut pending = self
+                .entries
+                .iter()
+                .filter(|it| it.is_in_progress(self.state.at) && it.team().is_none())
+                .flat_map(|it| &it.scheduled);
+            self.simulation.is_stopping_or_down(*broker)
+                || pending.any(|it| it.operation.steps.contains(&restart))
+                || partitions.any(|it| it.replicas.contains(broker) && !it.isr.contains(broker))
+        };
         let mut impact = Impact {
+            out_of_sync: self
+                .config()
+                .broker_indices()
+                .filter(is_out_of_sync)
+                .collect(),
             faults: self.faults(),
             ..Impact::default()
         };

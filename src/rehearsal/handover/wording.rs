@@ -7,10 +7,11 @@ use crate::insight::names;
 use crate::kafka::acl::{Acl, PatternType, ResourceType};
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Address, Credential, Verb};
 use crate::sim::command::property::{CALLBACK_TIME, Part, Property, RATE, RECORD_SIZE, Value};
 use crate::sim::config::{Config, Peer};
-use crate::sim::ids::{GroupIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, GroupIndex, TopicPartition};
 use crate::text::number;
 
 /// How a command of Kafka's tools is written.
@@ -333,11 +334,29 @@ pub(super) fn repair(
 }
 
 /// What a disruptive command did, in the past tense.
-pub(super) fn action(verb: Verb, of: Part, config: &Config) -> String {
+pub(super) fn action(
+    meaning: &Meaning,
+    of: Part,
+    out_of_sync: &[BrokerIndex],
+    config: &Config,
+) -> String {
     let owner = part(of, config);
-    match verb {
-        Verb::StopBroker | Verb::StopClient => format!("{owner} was stopped"),
-        Verb::RestartBroker | Verb::RestartClient => format!("{owner} was restarted"),
+    let mut others = out_of_sync
+        .iter()
+        .map(|&it| Part::Host(Peer::Broker(it)))
+        .filter(|it| *it != of);
+    let overlap = match (of, others.next(), others.count()) {
+        (Part::Host(Peer::Broker(_)), Some(other), 0) => {
+            format!(" while {} was down or out of sync", part(other, config))
+        }
+        (Part::Host(Peer::Broker(_)), Some(_), more) => {
+            format!(" while {} other brokers were down or out of sync", more + 1)
+        }
+        _ => String::new(),
+    };
+    match meaning.verb {
+        _ if meaning.leaves_running() == Some(false) => format!("{owner} was stopped{overlap}"),
+        Verb::RestartBroker | Verb::RestartClient => format!("{owner} was restarted{overlap}"),
         Verb::Deploy => format!("{owner} was redeployed"),
         Verb::CloneProducer => format!("another instance of {owner} was started"),
         Verb::ResetOffsets => format!("the offsets of {owner} were reset"),

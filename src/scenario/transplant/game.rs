@@ -42,6 +42,8 @@ struct Rules {
     shared_alerts: Vec<String>,
     /// Alerts that only one cause can fire. A game keeps one only if it has no other.
     revealing_alerts: Vec<String>,
+    /// By alert: its `expr` in 0.5.0, which also fired for an idle connection.
+    released_exprs: Table,
 }
 
 /// A timeline with an entry this close to the end of its run describes a recurring fault.
@@ -52,6 +54,25 @@ const PERIOD: SimSpan = SimSpan::from_seconds(60);
 const HANDOVER: SimSpan = SimSpan::from_seconds(30);
 
 impl Incident {
+    /// This game with the alerts of 0.5.0, if it has one that has been corrected since.
+    pub(crate) fn as_released(&self) -> Option<Self> {
+        let mut released = self.clone();
+        let mut alerts = released
+            .document
+            .get_mut("alert")?
+            .as_array_mut()?
+            .iter_mut();
+        let (old, expr) = alerts.find_map(|alert| {
+            let old = RULES.released_exprs.get(alert.get("name")?.as_str()?)?;
+            let expr = alert.get_mut("expr")?;
+            expr.as_str()?
+                .contains("librdkafka_broker_txidle")
+                .then_some((old, expr))
+        })?;
+        expr.clone_from(old);
+        Some(released)
+    }
+
     /// This incident with the alerts and the fault time of a game.
     pub(crate) fn for_games(mut self) -> Result<Self, String> {
         if self.variant == 0 {

@@ -12,7 +12,7 @@ use crate::scenario::merged::overlay;
 
 const WEIGHTS: &str = "partition-weights";
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Kept {
     config: Table,
     /// The size of every value, in bytes.

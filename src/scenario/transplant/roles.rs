@@ -16,6 +16,7 @@ use super::needs::Need;
 use super::phrases::mentions;
 use super::{items, subjects, table, victims};
 
+#[derive(Clone)]
 pub(super) struct Roles {
     /// The incident's own cluster and clients.
     pub(super) config: Arc<Config>,

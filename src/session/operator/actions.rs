@@ -9,6 +9,7 @@ use crate::rehearsal::Mode;
 use crate::rehearsal::log::{Entry, Scheduled};
 use crate::rehearsal::operator::STOP_TIMEOUT;
 use crate::session::Session;
+use crate::sim::command::deploy::Rollback;
 use crate::sim::command::operation::meaning::{Effect, Meaning};
 use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::property::Property;
@@ -38,6 +39,10 @@ impl Session {
         entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
             Some(scheduled) => scheduled,
             None if expected == SimSpan::ZERO => vec![at_once()],
+            None if self.undoes_pending_deploy(operation) => vec![Scheduled {
+                at: entry.at + expected,
+                ..at_once()
+            }],
             None => vec![self.after(expected, Operation::clone(operation))],
         };
         let is_repeated = self.is_under_way(&entry);
@@ -88,6 +93,20 @@ impl Session {
             }
         }
         hosts
+    }
+
+    /// Whether it is a rollback whose revisions are known only once an earlier deploy has finished.
+    pub(in crate::session) fn undoes_pending_deploy(&self, operation: &Operation) -> bool {
+        let is_release = |it: &Meaning| it.verb == Verb::Deploy && it.starts_anew();
+        let is_deploying = |&host: &Peer| {
+            self.in_progress()
+                .any(|it| it.meaning_for(host).is_some_and(is_release))
+        };
+        let [Step::Deploy(deploy)] = &operation.steps[..] else {
+            return false;
+        };
+        deploy.rollback == Some(Rollback::Previous)
+            && deploy.target.hosts().iter().any(is_deploying)
     }
 
     /// The latest of the operator's actions in progress on a host.

@@ -17,7 +17,9 @@ impl Session {
         if firing().any(|it| it.alert == first)
             || !self.is_on_call()
             || goals.is_empty()
-            || rehearsal.recovery().is_some_and(|it| !it.is_undone)
+            || rehearsal
+                .recovery()
+                .is_some_and(|it| it.is_partial && !it.is_undone)
             || self.verdict() != Verdict::UnderWay
         {
             return None;
@@ -30,7 +32,10 @@ impl Session {
             }
         }
         if kinds.is_empty() {
-            kinds.push("the recovery has to last a little longer");
+            kinds.push(match rehearsal.recovery() {
+                Some(it) if it.is_undone => "the page has returned since your last change",
+                _ => "the recovery has to last a little longer",
+            });
         }
         let alerts = firing()
             .next()

@@ -53,11 +53,12 @@ fn assert_solution_wins_as_a_runbook(incident: &str, variant: u64) {
 /// The debrief of a script in operator mode.
 fn scripted(sandbox: &Sandbox, arguments: &str, script: &str) -> Value {
     sandbox.write("s.txt", script);
-    sandbox.run(
-        &format!("rehearse {arguments} --mode operator --script s.txt --debrief d.json"),
-        0,
-    );
-    serde_json::from_str(&sandbox.read("d.json")).expect("JSON")
+    sandbox
+        .run(
+            &format!("rehearse {arguments} --mode operator --script s.txt --format json"),
+            0,
+        )
+        .json()
 }
 
 /// The setting is changed shortly before the win, and restored after it.
@@ -164,6 +165,23 @@ fn a_restart_waits_for_the_fix_before_it_and_a_rollout_of_a_faulty_pod_is_free()
 }
 
 #[test]
+fn rolling_back_the_fix_loses_at_any_time() {
+    let sandbox = Sandbox::empty();
+    // During the deploy, shortly before the win, and after it.
+    for second in [7, 50, 150] {
+        sandbox.write(
+            "s.txt",
+            format!(
+                "at page+5s deploy shop enable.idempotence=true\nat page+{second}s rollback shop"
+            ),
+        );
+        sandbox
+            .run("rehearse double-orders --mode operator --script s.txt", 1)
+            .has("Lost");
+    }
+}
+
+#[test]
 fn a_runbook_waits_for_the_isr_only_if_it_says_so() {
     let sandbox = Sandbox::empty();
     let fix = "disk resize 2 750GB\nsystemctl restart kafka";
@@ -178,6 +196,8 @@ fn a_runbook_waits_for_the_isr_only_if_it_says_so() {
             .and_then(|it| it.last())
             .expect("a line");
         assert_eq!(last["output"] == "", is_safe, "{last}");
+        let handover = report["handover"].to_string();
+        assert_eq!(handover.contains("while broker 2 was down"), !is_safe);
         assert_eq!(report["assumed_host"], "kafka-2");
     }
 }
@@ -185,13 +205,13 @@ fn a_runbook_waits_for_the_isr_only_if_it_says_so() {
 #[test]
 fn a_first_run_lists_the_unplayed_lines_and_their_options() {
     let sandbox = Sandbox::empty();
-    let lines = "systemctl restart zookeeper\nkafka-topics.sh --describe --topic ours\nlogs <pod>";
+    let lines = "systemctl restart zookeeper\nkafka-topics.sh --describe --topic ours\nlogs $POD";
     sandbox.write("r.md", markdown(&[lines]));
     sandbox
         .run("runbook r.md missing-replica", 1)
         .has("Incident: not resolved as played, by the deadline of 900.000s. Goals")
         .has("Not played: line 4 (needs a value); line 2 (outdated).")
-        .has("To play lines 3, 4, add --on YOUR-SCENARIO.toml --var pod=VALUE");
+        .has("To play lines 3, 4, add --on YOUR-SCENARIO.toml --var POD=VALUE");
 }
 
 mod slow {
@@ -212,16 +232,21 @@ mod slow {
     }
 
     #[test]
+    #[ignore = "the trials of several twists"]
+    fn a_game_that_an_idle_disconnect_decided_keeps_its_twist_and_victim() {
+        // As 0.5.0 prints it.
+        Sandbox::empty()
+            .run("show fighting-replicas --variant 37 --twist any", 0)
+            .has("name = \"rotated-passwords\"")
+            .has("transactional.id as helpdesk-2");
+    }
+
+    #[test]
     #[ignore = "a game of over ten minutes"]
     fn an_idle_disconnect_does_not_page() {
-        let session = begin(&game("falling-brokers", 5310), None).expect("a page");
-        let alerts = &session
-            .scenario()
-            .plan
-            .as_ref()
-            .expect("a rehearsal")
-            .alerts;
-        let first = session.rehearsal().expect("a rehearsal").pages()[0];
-        assert_eq!(alerts[first.alert].name, "UnderReplicatedPartitions");
+        let mut session = begin(&game("falling-brokers", 5310), None).expect("a page");
+        // A connection is closed after 600 s, and the broker fails a minute later.
+        let pods = session.command("kubectl get pods").expect("a command");
+        assert!(pods.contains("Error"), "{pods}");
     }
 }

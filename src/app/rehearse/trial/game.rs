@@ -23,23 +23,54 @@ use crate::text::strings::escaped;
 const USUAL: &str = "solution without twist";
 /// A response fails if it loses, or scores less than this.
 const PASSING_SCORE: u32 = 60;
+/// Before this time, no connection can have been idle for long enough to page.
+const IDLE_PAGE_MIN: SimTime = SimTime::from_seconds(500);
 
 impl Trial<'_> {
+    /// A released game keeps its twist and victims, even if an idle connection gave its page and so
+    /// decided its trial. It keeps that page only if it fails the trial without it.
     pub(super) fn verify_game(
         &self,
+        incident: &Incident,
+        victims: Victims,
+        twist: &Twist,
+    ) -> Result<Arranged, String> {
+        let start = |incident| {
+            let game = self.game(incident, &victims, twist)?;
+            let first = until_page(&self.load(&game.source(None))?, Mode::Operator)?;
+            Ok::<_, String>(Start { game, first })
+        };
+        let corrected = start(incident)?;
+        let page = corrected.first.called_at();
+        let released = incident
+            .as_released()
+            .filter(|_| page.is_none_or(|it| IDLE_PAGE_MIN < it));
+        let mut fallback = None;
+        if let Some(released) = &released {
+            let start = start(released)?;
+            if start.first.called_at() != page {
+                fallback = Some(self.try_game(start, released, victims.clone(), twist)?);
+            }
+        }
+        self.try_game(corrected, incident, victims, twist)
+            .or_else(|why| fallback.ok_or(why))
+    }
+
+    fn game(&self, incident: &Incident, victims: &Victims, twist: &Twist) -> Result<Game, String> {
+        let variant = self.load(&incident.on(&self.host, victims))?;
+        Game::new(variant, twist, (incident, &self.host, victims))
+    }
+
+    fn try_game(
+        &self,
+        Start { mut game, first }: Start,
         incident: &Incident,
         mut victims: Victims,
         twist: &Twist,
     ) -> Result<Arranged, String> {
-        let write = |victims: &Victims| {
-            let variant = self.load(&incident.on(&self.host, victims))?;
-            Game::new(variant, twist, (incident, &self.host, victims))
-        };
-        let mut game = write(&victims)?;
-        let first = until_page(&self.load(&game.source(None))?, Mode::Operator)?;
         let page = first.called_at().ok_or("its fault fires no alert there")?;
         if follow_stable_offset(incident, &mut victims, &first) {
-            game = write(&victims)?;
+            game = self.game(incident, &victims, twist)?;
         }
         let scenario = self.load(&game.trial_source(page))?;
 
@@ -86,6 +117,12 @@ impl Trial<'_> {
             defeats_usual,
         })
     }
+}
+
+/// A game, and its run up to the first page.
+struct Start {
+    game: Game,
+    first: Session,
 }
 
 /// The finished trials of a game.

@@ -1,6 +1,5 @@
 //! What `--verify` points out about a solution, without failing it.
 
-use crate::command::units::show_duration;
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::{Mode, Verdict};
 use crate::scenario::Loaded;
@@ -24,30 +23,7 @@ pub(super) fn of_solution(scenario: &Loaded, solved: &Session) -> Result<Vec<Str
                 "it loses in operator mode, where actions take time, but wins in practice mode"
                     .to_owned(),
             );
-            notes.extend(overtaken(solved));
         }
     }
     Ok(notes)
-}
-
-/// The commands that take effect before an earlier one has.
-fn overtaken(solved: &Session) -> Vec<String> {
-    let entries = solved.command_log().entries();
-
-    let notes = entries.iter().enumerate().filter_map(|(index, entry)| {
-        let at = entry.done_at()?;
-        let earlier = entries[..index]
-            .iter()
-            .rfind(|it| it.done_at() > Some(at))?;
-        let [lead, time] =
-            [at, earlier.at].map(|from| earlier.done_at().map(|it| show_duration(it.since(from))));
-        Some(format!(
-            "`{}` comes {} too early: `{}` takes {}",
-            entry.quoted(),
-            lead?,
-            earlier.quoted(),
-            time?
-        ))
-    });
-    notes.collect()
 }

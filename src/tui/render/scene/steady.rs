@@ -9,6 +9,7 @@ use super::Scene;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::pipeline::Backlogs;
 use crate::insight::statement::Statement;
+use crate::sim::time::SimSpan;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::pane::Pane;
@@ -49,13 +50,19 @@ impl Scene<'_> {
         }
     }
 
-    /// A costly value that follows the samples. A playing run reads it once for each.
+    /// A costly value that follows the samples. A playing run reads it once for each, and at least
+    /// four times in a simulated second.
     pub(crate) fn per_sample<V: Clone + Send + 'static>(
         &self,
         part: Part,
         read: impl FnOnce() -> V,
     ) -> V {
-        let sample = self.now().as_nanos() / self.config().sample.as_nanos();
+        let sample = self.now().as_nanos()
+            / self
+                .config()
+                .sample
+                .min(SimSpan::from_millis(250))
+                .as_nanos();
         let known = self.remembering(part, |last: &mut Option<(u64, V)>, _| last.clone());
         if let Some((_, value)) = known.filter(|(number, _)| *number == sample) {
             return value;
