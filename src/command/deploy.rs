@@ -51,7 +51,7 @@ pub(super) struct DeployArgs {
     pub(super) application: String,
     /// Client settings, or the application's `rate`, `record-size`, `compresses-to`,
     /// `callback-time`, `records-per-client`, `members` or `replicas`; `KEY=` removes a setting
-    #[arg(value_name = "KEY=VALUE", required = true)]
+    #[arg(value_name = "KEY=VALUE")]
     pub(super) changes: Vec<String>,
 }
 

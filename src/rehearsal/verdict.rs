@@ -11,7 +11,7 @@ use crate::sim::Simulation;
 use crate::sim::command::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// After the recovery, an operator has this long to undo changes, and to repair or hand over faults.
+/// After the recovery, an operator has this long to undo changes and to hand over faults.
 const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(60);
 /// A change after the recovery is watched for this long, because it may end the recovery.
 const OBSERVATION: SimSpan = SimSpan::from_seconds(20);
@@ -88,6 +88,20 @@ impl Rehearsal {
         revised
     }
 
+    /// Whether the first alert has paged again since a change, and a goal has lapsed over a minute
+    /// after that change, which the change's own disruption does not explain.
+    fn has_relapsed_since(&self, change: SimTime) -> bool {
+        let last = self
+            .pages
+            .iter()
+            .rfind(|it| it.alert == self.pages[0].alert);
+        last.is_some_and(|it| change < it.fired)
+            && self
+                .goals
+                .iter()
+                .any(|it| it.since() > Some(change + HANDOVER_TIME))
+    }
+
     /// Follows the operator's commands after the recovery, and returns whether the verdict waits.
     fn is_tidying(
         &mut self,
@@ -114,13 +128,9 @@ impl Rehearsal {
             .filter(|it| recovery.at <= it.at && it.team().is_none());
         let changed = later.filter_map(Entry::done_at).max();
         let revised = self.fix_revised_at(given).filter(|&it| recovery.since < it);
-        let has_relapsed = revised.is_some()
-            && changed.max(revised)
-                < self
-                    .pages
-                    .iter()
-                    .rfind(|it| it.alert == self.pages[0].alert)
-                    .map(|it| it.fired);
+        let has_relapsed = revised
+            .and(changed.max(revised))
+            .is_some_and(|it| self.has_relapsed_since(it));
         let is_unmet = self.goals.iter().any(|it| it.since().is_none());
         recovery.is_undone = has_relapsed || (changed.or(revised).is_some() && is_unmet);
         self.recovery = Some(recovery);

@@ -1,13 +1,13 @@
 //! Builds the rows of a handover from a survey of the cluster.
 
+mod restarts;
+
 use super::effects::{Effect, THROTTLED};
 use super::harm::{Harm, Risk};
 use super::rule::Rule;
-use super::state::whole;
 use super::wording::Form;
 use super::{Handover, Row, Standing, Survey, wording};
-use crate::compact::{SortedSet, push_new};
-use crate::insight::names;
+use crate::compact::push_new;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
@@ -51,91 +51,6 @@ impl Survey<'_> {
 }
 
 impl Builder<'_> {
-    /// The deployment, group, broker or topic by which costs are counted once.
-    fn subject(&self, part: Part) -> Part {
-        match part {
-            Part::Host(Peer::Producer(it)) => {
-                let config = self.survey.config();
-                let deployment = |producer| names::service(names::producer(config, producer));
-                let first = config
-                    .producer_indices()
-                    .find(|&other| deployment(other) == deployment(it));
-                Part::Host(Peer::Producer(first.unwrap_or(it)))
-            }
-            Part::Host(it) => Part::Host(whole(it)),
-            _ => part,
-        }
-    }
-
-    /// All entries of the command that has this one.
-    fn command(&self, index: usize) -> impl Iterator<Item = &Entry> {
-        let entries = self.survey.entries;
-        entries
-            .iter()
-            .filter(move |it| it.is_same_command(&entries[index]))
-    }
-
-    /// Whether the playbook calls for an action. Starting a broker is no reason to restart it
-    /// while it is healthy.
-    fn is_called_for(&self, entry: &Entry, meaning: &Meaning) -> bool {
-        let playbook = self.survey.playbook();
-        let is_healthy_restart = meaning.verb == Verb::RestartBroker
-            && !meaning.hosts().any(|it| self.rule.is_culprit(it, entry))
-            && !playbook
-                .prescribed()
-                .any(|it| matches!(it, Step::Restart(_)));
-        playbook.calls_for(meaning) && !is_healthy_restart
-    }
-
-    /// Whether a command replaces a process of this part that has failed, or whose restart the
-    /// playbook calls for. A rollout cannot spare its siblings.
-    fn replaces_faulty(&self, index: usize, part: Part) -> bool {
-        self.command(index).any(|entry| {
-            entry.meanings.iter().any(|meaning| {
-                let mut hosts = meaning.hosts().map(|it| Part::Host(whole(it)));
-                hosts.any(|host| {
-                    let has_failed = |it: &Property| {
-                        matches!(it, Property::Process(_) | Property::Members(_))
-                            && it.part() == host
-                    };
-                    self.subject(host) == self.subject(part)
-                        && (entry.impact.faults.iter().any(has_failed)
-                            || self.is_called_for(entry, meaning))
-                })
-            })
-        })
-    }
-
-    /// Whether a restart follows a change that a real process may notice only when it starts.
-    fn applies_change(&self, index: usize, meaning: &Meaning) -> bool {
-        let survey = self.survey;
-        let faults = &survey.entries[index].impact.faults;
-        let typed = survey.entries[..index]
-            .iter()
-            .flat_map(|it| it.impact.changes())
-            .map(|it| &it.property);
-        let repaired = survey
-            .struck
-            .iter()
-            .filter(|it| matches!(it, Property::Credential(_)) && !faults.contains(it));
-        let mut changed = typed.chain(repaired).filter(|it| {
-            matches!(
-                it,
-                Property::Credential(_)
-                    | Property::Acl(_)
-                    | Property::Heap(_)
-                    | Property::DiskSize(_)
-                    | Property::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _)
-            )
-        });
-        matches!(meaning.verb, Verb::RestartClient | Verb::RestartBroker)
-            && changed.any(|it| {
-                meaning
-                    .hosts()
-                    .all(|host| it.hosts(survey.simulation).contains(&whole(host)))
-            })
-    }
-
     /// Adds a difference to the row of its command, or else of its subject.
     fn add(
         &mut self,
@@ -153,17 +68,7 @@ impl Builder<'_> {
             Some(_) => Standing::Untested,
             None => standing,
         };
-        let hosts = entry
-            .iter()
-            .flat_map(|&it| self.command(it))
-            .flat_map(|it| &it.meanings)
-            .filter(|it| it.leaves_running().is_some() && it.verb != Verb::Deploy)
-            .flat_map(Meaning::hosts);
-        let is_blanket = hosts
-            .map(|it| self.subject(Part::Host(it)))
-            .collect::<SortedSet<_>>()
-            .len()
-            > 1;
+        let is_blanket = entry.is_some_and(|it| self.is_blanket(it));
         let subject = if is_blanket {
             Part::Cluster
         } else {

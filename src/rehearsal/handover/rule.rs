@@ -114,7 +114,15 @@ impl<'a> Rule<'a> {
         let is_called_for = self
             .prescribed(property)
             .any(|it| it.is_fault() == value.is_fault());
-        if self.is_containment(property, value, step, entry) {
+        // More load is no part of a fix, unless the service has recovered with it.
+        if entry
+            .impact
+            .changes()
+            .any(|it| it.property == *property && adds_load(it))
+            && self.survey.rehearsal.recovery.is_none_or(|it| it.is_undone)
+        {
+            Standing::Unrelated
+        } else if self.is_containment(property, value, step, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {
             Standing::Fix
@@ -209,7 +217,7 @@ impl<'a> Rule<'a> {
                     .iter()
                     .any(|it| is_relieved(it) && self.is_culprit(Peer::Broker(*it), entry));
             }
-            (_, Value::Rate(_), _) if entry.impact.changes().any(raises_rate) => false,
+
             (Property::Setting(_, key), ..) => {
                 key == RATE || matches!(step, Step::Deploy(it) if it.rollback.is_some())
             }
@@ -325,8 +333,11 @@ impl<'a> Rule<'a> {
     }
 }
 
-fn raises_rate(effect: &Effect) -> bool {
-    matches!((&effect.before, &effect.after), (Value::Rate(old), Value::Rate(new)) if old < new)
+fn adds_load(effect: &Effect) -> bool {
+    match (effect.property.part(), &effect.before, &effect.after) {
+        (Part::Host(Peer::Producer(_)), Value::Rate(old), Value::Rate(new)) => old < new,
+        _ => false,
+    }
 }
 
 /// Whether a property is a client's process, size or setting.

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use super::effects::{self, Effect};
 use super::harm::{Exposure, Risk};
-use super::state::State;
+use super::state::{State, whole};
 use super::{safety, wording};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::Insight;
@@ -50,6 +50,19 @@ impl Impact {
             |a, b| matches!((a, b), (Property::Setting(_, a), Property::Setting(_, b)) if a == b),
         );
         changed.len() <= 1
+    }
+
+    /// Whether it changes the settings, access or resources of a broker or client.
+    pub(crate) fn reconfigures(&self, host: Peer, simulation: &Simulation) -> bool {
+        self.changes().any(|it| match it.property {
+            Property::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _)
+            | Property::Credential(_)
+            | Property::Acl(_)
+            | Property::Quota(..)
+            | Property::Heap(_)
+            | Property::DiskSize(_) => it.property.hosts(simulation).contains(&whole(host)),
+            _ => false,
+        })
     }
 
     /// Whether it makes all the changes of `other`.

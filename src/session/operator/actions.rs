@@ -13,7 +13,7 @@ use crate::sim::command::deploy::Rollback;
 use crate::sim::command::operation::meaning::{Effect, Meaning};
 use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::property::Property;
-use crate::sim::command::{BrokerFault, Command};
+use crate::sim::command::{BrokerFault, Command, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
@@ -43,7 +43,13 @@ impl Session {
                 at: entry.at + expected,
                 ..at_once()
             }],
-            None => vec![self.after(expected, Operation::clone(operation))],
+            None => {
+                let graceful = self.graceful_restart(&entry, operation);
+                vec![self.after(
+                    expected,
+                    graceful.unwrap_or_else(|| Operation::clone(operation)),
+                )]
+            }
         };
         let is_repeated = self.is_under_way(&entry);
         self.queue(&mut entry);
@@ -63,8 +69,7 @@ impl Session {
         }
         self.add_impact(&mut entry, operation);
         let is_delayed = entry.at < done;
-        entry.completion = (is_delayed && self.rehearsal.is_some())
-            .then(|| (done, format!("finished: {canonical}")));
+        entry.completion = is_delayed.then(|| (done, format!("finished: {canonical}")));
         let is_queued = entry.awaits.is_some();
         self.submit(entry)?;
         Ok(if is_queued {
@@ -164,6 +169,29 @@ impl Session {
                 self.clock().time(done)
             ));
         }
+    }
+
+    /// The deploy that stands for a restart after a fix or the recovery. Such a producer works, and
+    /// so can flush its records. A playbook's own restart is played as its author has tested it.
+    fn graceful_restart(&self, entry: &Entry, operation: &Operation) -> Option<Operation> {
+        let &Command::Producer(producer, ProducerFault::Restart) = operation.command()? else {
+            return None;
+        };
+        let host = Peer::Producer(producer);
+        let simulation = &self.simulation;
+        let mut earlier = self.command_log().until(entry.at).iter();
+        let is_fixed = self.rehearsal()?.recovery().is_some()
+            || earlier.any(|it| it.impact.reconfigures(host, simulation));
+        let can_flush = simulation.producer(producer).state == ProcessState::Running
+            && !simulation.is_client_unusable(producer);
+        if !is_fixed || !can_flush || self.playbook().calls_for(entry.meanings.first()?) {
+            return None;
+        }
+        command::parse_action(
+            &shell_words::join(["deploy", &self.names.peer_name(host)]),
+            &self.names,
+        )
+        .ok()
     }
 
     /// The operations that a service manager performs for `broker stop`, `start` and `restart`;

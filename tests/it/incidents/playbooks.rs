@@ -154,13 +154,17 @@ fn a_restart_waits_for_the_fix_before_it_and_a_rollout_of_a_faulty_pod_is_free()
         ),
         ("frozen-settlement", "true", "deploy/fares"),
     ] {
-        let script = format!("at page+15s {fix}\nat page+20s kubectl rollout restart {restart}");
-        let debrief = scripted(&Sandbox::empty(), incident, &script);
-        let rows = debrief["handover"].as_array().expect("rows");
-        assert!(
-            rows.iter().all(|it| it["points"] == 0),
-            "{incident}: {rows:?}"
-        );
+        // While the fix is in progress, and after it.
+        for second in [20, 47] {
+            let script =
+                format!("at page+15s {fix}\nat page+{second}s kubectl rollout restart {restart}");
+            let debrief = scripted(&Sandbox::empty(), incident, &script);
+            let rows = debrief["handover"].as_array().expect("rows");
+            assert!(
+                rows.iter().all(|it| it["points"] == 0),
+                "{incident}: {rows:?}"
+            );
+        }
     }
 }
 

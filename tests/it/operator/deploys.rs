@@ -67,7 +67,7 @@ fn settings_are_validated_together_and_against_earlier_changes() {
 fn invalid_deploy_commands_are_rejected_with_the_reason() {
     let mut desk = shop(BILLING);
     for (line, part) in [
-        ("deploy shop", "is missing"),
+        ("deploy", "is missing"),
         ("deploy shops acks=1", "unknown producer or consumer group"),
         ("deploy shop acks", "not KEY=VALUE"),
         ("deploy shop lingr.ms=1", "unknown setting"),

@@ -97,11 +97,14 @@ fn a_timeline_can_roll_back_and_a_rewind_forgets_later_revisions() {
 }
 
 #[test]
-fn a_delayed_rollback_restores_the_revision_that_was_previous_when_it_was_typed() {
-    let mut desk = Desk::shop("");
-    desk.types("deploy shop rate=20").waits(1.0);
-    desk.0.set_mode(Mode::Operator);
-    desk.types("deploy shop rate=50").waits(1.0);
-    desk.sees("rollback shop", "takes about 30s");
-    assert_rate(desk.waits(30.0).sent_in_four_seconds(), 100);
+fn a_delayed_rollback_undoes_the_last_deploy_before_it_was_typed() {
+    let later = "[[timeline]]\nat = '10s'\ndo = 'deploy shop rate=50'\n";
+    for (timeline, typed, rate) in [(later, "true", 100), ("", "deploy shop rate=50", 20)] {
+        let mut desk = Desk(open_text(&format!("{SHOP}{timeline}"), Memory::Snapshots));
+        desk.types("deploy shop rate=20").waits(1.0);
+        desk.0.set_mode(Mode::Operator);
+        desk.types(typed).waits(1.0);
+        desk.sees("rollback shop", "takes about 30s");
+        assert_rate(desk.waits(30.0).sent_in_four_seconds(), rate);
+    }
 }

@@ -147,7 +147,8 @@ fn row_count(
     if matches!(pane, Pane::Warnings | Pane::Events) || scene.pane_view(pane) == View::Log {
         return None;
     }
-    if rows.is_empty() && 0 < extent.scroll_max() {
+    // The tables of an operator on call have their count in their heading.
+    if rows.is_empty() && !scene.model.is_on_call() && 0 < extent.scroll_max() {
         return Some(
             scene
                 .theme()
