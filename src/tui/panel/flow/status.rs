@@ -134,7 +134,11 @@ fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
             .kill_at
             .map(|at| number::seconds(at.since(now).as_seconds()));
         let amount = left.map_or_else(String::new, |it| format!("{it} left"));
-        return stall(Kind::Closing, amount, String::new());
+        return stall(
+            Kind::Closing,
+            amount,
+            restart_text(scene.session.simulation(), view)?,
+        );
     }
     if let Some((on, since)) = longest_wait(view).filter(|it| LONG_WAIT <= now.since(it.1)) {
         let text = match on {
@@ -195,19 +199,18 @@ pub(super) fn lines(
     height: u16,
 ) -> Vec<Line<'static>> {
     let theme = scene.theme();
-    let cause = bottleneck(scene, pipeline);
-    let symptom = stall(scene, pipeline).map(|it| it.text);
-    let restart = restart_text(scene.session.simulation(), &pipeline.view);
+    let stall = stall(scene, pipeline);
+    let is_closing = stall
+        .as_ref()
+        .is_some_and(|it| matches!(it.kind, Kind::Closing));
+    let cause = bottleneck(scene, pipeline).filter(|_| !is_closing);
     let style = theme.styles.tone.warn;
     let wrap = |message: &str| text::marked((theme.glyphs.alert, style), message, style, width);
-    let lines = match (restart, symptom, cause) {
-        (None, Some(symptom), Some(cause)) => Some(wrap(&format!("{symptom}: {cause}")))
+    let lines = match (stall.map(|it| it.text), cause) {
+        (Some(symptom), Some(cause)) => Some(wrap(&format!("{symptom}: {cause}")))
             .filter(|lines| lines.len() <= height.into())
             .unwrap_or_else(|| wrap(&cause)),
-        (restart, symptom, cause) => {
-            let message = restart.or(cause).or(symptom);
-            message.as_deref().map_or_else(Vec::new, wrap)
-        }
+        (symptom, cause) => cause.or(symptom).as_deref().map_or_else(Vec::new, wrap),
     };
     let mut lines = events::truncated(theme, lines, height.into(), width);
     if scene.hold_flag(
