@@ -139,7 +139,7 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
     let skipped = consumer::skipped_text(group, simulation);
     let subject = Subject::Group(group.index);
     let notes = [
-        timeout.map(Note::problem),
+        timeout.map(|text| Note::warning(Kind::PollIntervalExceeded, subject, text)),
         absent.map(Note::problem),
         skipped.map(|text| Note::warning(Kind::OffsetsSkipped, subject, text)),
         reordered.map(Note::problem),
