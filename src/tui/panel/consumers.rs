@@ -141,13 +141,16 @@ fn unread(scene: &Scene<'_>, group: &GroupView) -> u64 {
 
 /// Moves the members that own an outlying partition to the front.
 fn lagging_first(scene: &Scene<'_>, group: &GroupView, members: &mut [RowKey]) {
-    let mean = unread(scene, group) / group.partitions.len().max(1) as u64;
-    let lagging: Vec<_> = group
-        .partitions
-        .iter()
-        .filter(|it| is_lag_outlier(it.unread().unwrap_or(0), mean))
-        .filter_map(|it| Some(RowKey::Consumer(group.index, it.owner?)))
-        .collect();
+    let lagging = scene.per_sample(Part::Lagging(group.index), || {
+        let mean = unread(scene, group) / group.partitions.len().max(1) as u64;
+        let outliers = group
+            .partitions
+            .iter()
+            .filter(|it| is_lag_outlier(it.unread().unwrap_or(0), mean));
+        outliers
+            .filter_map(|it| Some(RowKey::Consumer(group.index, it.owner?)))
+            .collect::<Vec<_>>()
+    });
     let lagging = scene.settled(Part::Members(group.index), lagging);
     members.stable_sort_by_key(|member| !lagging.contains(member));
 }

@@ -41,6 +41,8 @@ pub(crate) enum Part {
     Outlook(ProducerIndex),
     Route(ProducerIndex, Option<BrokerIndex>),
     Link(ProducerIndex, BrokerIndex),
+    /// The members that lag now, and those that are listed first.
+    Lagging(GroupIndex),
     Members(GroupIndex),
     Note(PartitionIndex),
     /// The partition that a topic's note is about.
