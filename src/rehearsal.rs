@@ -351,7 +351,6 @@ impl Rehearsal {
         self.deleted = harms.iter().map(Harm::deleted).sum();
         let losses = Losses {
             harms: &harms,
-            deleted: self.deleted,
             may_skip: self
                 .config
                 .group_indices()

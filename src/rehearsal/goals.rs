@@ -43,8 +43,6 @@ impl Playbook {
 
 pub(super) struct Losses<'a> {
     pub(super) harms: &'a [Harm],
-    /// Acknowledged records that the operator has deleted.
-    pub(super) deleted: u64,
     /// By group: whether the incident allows it to skip records.
     pub(super) may_skip: Vec<bool>,
 }
@@ -97,7 +95,7 @@ impl Exemptions {
                 if is_limit && is_lag(metric) {
                     Some(value.max(unconsumed(metric, &backlogs, simulation.config()) as f64))
                 } else if metric.subject == Subject::Ledger && metric.definition().name == LOST {
-                    Some(value + losses.deleted as f64)
+                    Some(value + losses.harms.iter().map(Harm::deleted).sum::<u64>() as f64)
                 } else if let Subject::Partition(partition) = metric.subject
                     && metric.definition().name == LOG_START
                     && losses

@@ -103,7 +103,7 @@ impl Rehearsal {
     }
 
     /// Follows the operator's commands after the recovery, and returns whether the verdict waits.
-    fn is_tidying(
+    fn follow_recovery(
         &mut self,
         entries: &[Entry],
         attempt: &Attempt,
@@ -164,7 +164,7 @@ impl Rehearsal {
             .filter(|_| can_be_won)
             .map(|since| Recovery::new(since, now));
         self.recovery = self.recovery.or(reached);
-        let is_tidying = self.is_tidying(entries, attempt, simulation, insight);
+        let is_tidying = self.follow_recovery(entries, attempt, simulation, insight);
         let lost = Verdict::Lost {
             at: now,
             how: Loss::TooLate,

@@ -98,7 +98,19 @@ fn is_large(amounts: [Option<f64>; 2]) -> bool {
 
 /// All differences between two runs so far.
 pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<Effect> {
-    let mut changes = brief_changes(&runs[0].summary(), &runs[1].summary());
+    of_changes(
+        brief_changes(&runs[0].summary(), &runs[1].summary()),
+        runs,
+        aim,
+    )
+}
+
+/// [`between`] for a caller that has the [`brief_changes`] of the runs.
+pub(crate) fn of_changes(
+    mut changes: Vec<Change>,
+    runs: [&Session; 2],
+    aim: Aim<'_>,
+) -> Vec<Effect> {
     let mut lead = of_lesson(runs, aim.promised, &mut changes);
     let mut take_gain = |is_wanted: &dyn Fn(&Effect) -> bool| {
         let index = changes

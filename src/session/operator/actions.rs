@@ -51,7 +51,7 @@ impl Session {
                 )]
             }
         };
-        let is_repeated = self.is_under_way(&entry);
+        let is_repeated = self.is_pending(&entry);
         self.queue(&mut entry);
         let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
             entry.meanings = Vec::new();
@@ -132,7 +132,7 @@ impl Session {
 
     /// Whether the latest action on each target does the same already. As in Kubernetes, a restart
     /// during a rollout replaces the process only once.
-    fn is_under_way(&self, entry: &Entry) -> bool {
+    fn is_pending(&self, entry: &Entry) -> bool {
         let only_starts = entry
             .meanings
             .iter()

@@ -65,12 +65,12 @@ pub struct Difference<'a> {
 impl<'a> Difference<'a> {
     /// The current differences; `None` if the run is not forked.
     pub fn read(scene: &'a Scene<'a>) -> Option<Self> {
-        let [a, b] = of_both(scene, |scene| scene.session.summary())?;
-        let changes = brief_changes(&a, &b);
+        let runs = of_both(scene, |it| it.session)?;
+        let changes = brief_changes(&runs[0].summary(), &runs[1].summary());
         Some(Self {
             theme: scene.theme(),
             focus: scene.branch?,
-            effects: effects::between(of_both(scene, |it| it.session)?, Aim::default()),
+            effects: effects::of_changes(changes.clone(), runs, Aim::default()),
             is_over: scene.session.is_over(),
             changes,
         })

@@ -42,9 +42,8 @@ impl Trial<'_> {
         };
         let corrected = start(incident)?;
         let page = corrected.first.called_at();
-        let released = incident
-            .as_released()
-            .filter(|_| page.is_none_or(|it| IDLE_PAGE_MIN < it));
+        let is_late = page.is_none_or(|it| IDLE_PAGE_MIN < it);
+        let released = is_late.then(|| incident.as_released()).flatten();
         let mut fallback = None;
         if let Some(released) = &released {
             let start = start(released)?;
