@@ -248,6 +248,15 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         &[("scenarios/rolling-acks-1-java", "acknowledged but lost")],
     ),
     (
+        "With `max.in.flight=1`, cycling keys and an exact round trip, librdkafka's simulated \
+         partition rotation repeats itself and starves some partitions. With 205 ms in place of \
+         200 ms, it agrees.",
+        &[(
+            "scenarios/rotation-rdkafka",
+            "app: p99 latency by record, ms",
+        )],
+    ),
+    (
         "These values vary between the real runs. The simulated one lies within or near their range, \
          but no single run agrees as a whole.",
         &[

@@ -18,7 +18,7 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 9] = [
+const SETS: [(&str, &str); 10] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
@@ -28,6 +28,7 @@ const SETS: [(&str, &str); 9] = [
     ("operators", "a fault and an operator's action"),
     ("moves", "completion of a reassignment, by release"),
     ("stalls", "latency by record in a stall"),
+    ("batches", "when a batch is sent"),
 ];
 
 const GAP: &str = "longest gap between acknowledgements, s";

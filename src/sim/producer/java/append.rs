@@ -201,6 +201,7 @@ impl Client {
             .settings
             .batch_size
             .max(upper_bound_estimate(call.payload));
+        let mut has_left_batch = false;
         loop {
             let queue = self.choose(ctx, call, count);
             if self.moves_on(call, queue) {
@@ -217,6 +218,7 @@ impl Client {
                 return self.appended(queue);
             }
             if self.asks_again(call) {
+                has_left_batch |= !self.accumulator.queues[queue as usize].deque.is_empty();
                 continue;
             }
             if call.memory.is_none() {
@@ -249,6 +251,10 @@ impl Client {
                 .open_batch(queue, size, call.payload, ctx.now);
             self.counts.sent += 1;
             self.note_stickiness(call, queue, bytes);
+            if has_left_batch {
+                // The batch that the record did not fit into is full, so the sender has work.
+                self.sleep.wake_by(ctx.now);
+            }
             self.wake_for_new_batch(queue, ctx.now);
             return self.appended(queue);
         }
