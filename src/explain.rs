@@ -20,14 +20,14 @@ mod values;
 pub(crate) use diagnosis::{Basis, Diagnosis, Suspect, Verdict};
 pub(crate) use evidence::{Revealed, Settings};
 pub(crate) use platform::{ClientLibrary, unread_client};
-use scan::{Finding, findings};
+use scan::{Detection, detections};
 pub(crate) use search::{Symptom, has_words, symptoms};
 
 /// The errors and symptoms in a text.
 pub(crate) struct Recognized {
     /// What to diagnose, the most specific first.
-    pub(crate) findings: Vec<Finding>,
-    /// The id of the best symptom, if it is the first finding.
+    pub(crate) detections: Vec<Detection>,
+    /// The id of the best symptom, if it is the first detection.
     pub(crate) symptom: Option<&'static str>,
     /// The remaining symptoms: weaker matches, or all if the text may not be about Kafka.
     pub(crate) others: Vec<Symptom>,
@@ -35,7 +35,7 @@ pub(crate) struct Recognized {
 
 /// Finds the errors in `text`, or else up to `symptoms_max` of the symptoms that it describes.
 pub(crate) fn recognize(text: &str, symptoms_max: usize) -> Recognized {
-    let mut found = findings(text);
+    let mut found = detections(text);
     let mut others = if found.is_empty() {
         symptoms(text)
     } else {
@@ -44,12 +44,12 @@ pub(crate) fn recognize(text: &str, symptoms_max: usize) -> Recognized {
     let is_kafka = !others.is_empty() && search::is_about_kafka(text, &others);
     let count = others.len().min(if is_kafka { symptoms_max } else { 0 });
     let symptom = others[..count].first().map(|it| it.id);
-    found.extend(others.drain(..count).map(|it| it.finding(text)));
+    found.extend(others.drain(..count).map(|it| it.detection(text)));
     if found.is_empty() && others.is_empty() && symptoms_max > 0 {
-        found.extend(class::finding(text));
+        found.extend(class::detection(text));
     }
     Recognized {
-        findings: found,
+        detections: found,
         symptom,
         others,
     }
@@ -80,7 +80,7 @@ pub(crate) fn overrides_of(run: &str) -> Vec<String> {
 
 /// The phrase that identifies the root error in `text`.
 pub(crate) fn gist(text: &str) -> Option<String> {
-    findings(text).into_iter().next().map(|it| it.matched)
+    detections(text).into_iter().next().map(|it| it.matched)
 }
 
 /// The scenario name in an argument string from [`runs`].

@@ -91,11 +91,11 @@ impl ExplainOptions {
         let scan = move || explain::recognize(&text, symptoms_max);
         let mut found =
             loading("the log", &AtomicBool::new(false), scan).ok_or(Exit::Interrupted)?;
-        for finding in &mut found.findings {
+        for finding in &mut found.detections {
             finding.add_platforms_of(&file);
         }
         let is_read = self.properties.is_none() || !settings.is_empty();
-        let mut errors = Diagnosis::all(&found.findings, is_read.then_some(&settings));
+        let mut errors = Diagnosis::all(&found.detections, is_read.then_some(&settings));
         for error in &mut errors {
             (error.file, error.line) = input.locate(error.line);
         }

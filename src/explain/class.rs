@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 
 use super::catalog::{self, Error, Rank};
-use super::scan::{self, Finding};
+use super::scan::{self, Detection};
 use super::search;
 use crate::text::pattern::pattern;
 
 /// The entry with the most different keywords in `text`, if that is short and about Kafka. Of two
 /// with as many, a wrapper loses, and then the later one.
-pub(super) fn finding(text: &str) -> Option<Finding> {
+pub(super) fn detection(text: &str) -> Option<Detection> {
     let is_about_kafka = scan::is_kafka_line(text) || search::is_about_kafka(text, &[]);
     (is_about_kafka && scan::is_excerpt(text)).then_some(())?;
     // Routine log lines and settings describe no problem.
@@ -23,9 +23,9 @@ pub(super) fn finding(text: &str) -> Option<Finding> {
         .chain(symptoms.map(|it| (it, it.keywords_in(&prose))));
     let order = |it: &(&Error, Vec<_>)| (Reverse(it.1.len()), it.0.rank == Rank::Wrapper);
     let (entry, found) = all.filter(|it| !it.1.is_empty()).min_by_key(order)?;
-    Some(Finding {
+    Some(Detection {
         is_by_class: true,
         assumes_kafka: !scan::names_kafka(text) || search::Pattern::Handler.is_in(text),
-        ..Finding::of_symptom(entry, found.join(", "), text)
+        ..Detection::of_symptom(entry, found.join(", "), text)
     })
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::catalog::{self, Case, Client, Link, Number, Rank, Rule, Stored};
 use super::evidence::{Evidence, Revealed, Settings, default};
 use super::platform::{Spelled, Stack};
-use super::scan::Finding;
+use super::scan::Detection;
 use super::values::Known;
 use crate::compact::Sort;
 use crate::kafka::config::catalog::Component;
@@ -17,16 +17,9 @@ use crate::text::pattern::{compiled, pattern};
 
 /// The explanation of one error. Its fields are those of `--format json`.
 #[derive(Serialize)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "two are released JSON fields"
-)]
 pub(crate) struct Diagnosis {
     pub(crate) id: &'static str,
     pub(crate) basis: Basis,
-    /// Whether it can be a consequence of the first error.
-    #[serde(skip)]
-    pub(crate) may_follow: bool,
     pub(crate) title: &'static str,
     /// The phrase in the input that identifies the error.
     pub(crate) matched: String,
@@ -110,9 +103,9 @@ struct Lead {
 }
 
 impl Basis {
-    fn of(finding: &Finding, causes: &[Suspect]) -> Self {
+    fn of(detection: &Detection, causes: &[Suspect]) -> Self {
         match causes.iter().filter(|it| it.shown_by.is_some()).count() {
-            _ if finding.entry.is_none() => Self::Symptom,
+            _ if detection.entry.is_none() => Self::Symptom,
             1 => Self::Message,
             _ => Self::UsualOrder,
         }
@@ -122,41 +115,32 @@ impl Basis {
 impl Diagnosis {
     /// `files` has at most one producer's and one consumer's settings. It is `None` for a file that
     /// cannot be read.
-    pub(crate) fn all(findings: &[Finding], files: Option<&[Settings]>) -> Vec<Self> {
-        let diagnose = |finding: &Finding, leads: &[Lead]| Self::new(finding, leads, files);
-        let is_symptom = |it: &Finding| matches!(it.error.rank, Rank::Failure | Rank::Wrapper);
-        let lead = |it: &Finding| {
+    pub(crate) fn all(detections: &[Detection], files: Option<&[Settings]>) -> Vec<Self> {
+        let diagnose = |detection: &Detection, leads: &[Lead]| Self::new(detection, leads, files);
+        let is_symptom = |it: &Detection| matches!(it.error.rank, Rank::Failure | Rank::Wrapper);
+        let lead = |it: &Detection| {
             let first = diagnose(it, &[]).causes.into_iter().next()?;
             // A vaguer report of the same event adds nothing, unless it has evidence of its own.
-            let refines = |other: &Finding| other.error.refines.contains(&it.error.id);
-            let is_vaguer = it.error.rank == Rank::Notice && findings.iter().any(refines);
+            let refines = |other: &Detection| other.error.refines.contains(&it.error.id);
+            let is_vaguer = it.error.rank == Rank::Notice && detections.iter().any(refines);
             (!is_vaguer || first.verdict == Verdict::Likely).then_some(Lead {
                 cause: first.id,
                 error: &it.error.title,
             })
         };
-        let others = findings.iter().filter(|it| !is_symptom(it));
+        let others = detections.iter().filter(|it| !is_symptom(it));
         let leads: Vec<_> = others.filter_map(lead).collect();
         let each = |it| diagnose(it, if is_symptom(it) { &leads } else { &[] });
-        let mut all: Vec<_> = findings.iter().map(each).collect();
-        let first = all.first().and_then(|it| it.causes.first()).map(|it| it.id);
-        for (other, finding) in all.iter_mut().zip(findings) {
-            let topics = topic(&findings[0].context).zip(topic(&finding.context));
-            let shares_cause = other.causes.iter().any(|it| Some(it.id) == first);
-            other.may_follow = other.basis == Basis::UsualOrder
-                && (other.may_follow || shares_cause)
-                && topics.is_none_or(|(first, own)| first == own);
-        }
-        all
+        detections.iter().map(each).collect()
     }
 
-    fn new(finding: &Finding, leads: &[Lead], files: Option<&[Settings]>) -> Self {
-        let settings = files.and_then(|it| settings_of(finding, it));
-        let error = finding.error;
-        let mut evidence = Evidence::new(finding, settings);
+    fn new(detection: &Detection, leads: &[Lead], files: Option<&[Settings]>) -> Self {
+        let settings = files.and_then(|it| settings_of(detection, it));
+        let error = detection.error;
+        let mut evidence = Evidence::new(detection, settings);
         let holds = |it: &'static Case| Some((it, evidence.test(&it.condition)?));
         let cases: Vec<_> = error.cases.iter().filter_map(holds).collect();
-        let revealed = revealed(finding, settings);
+        let revealed = revealed(detection, settings);
         let disputed = revealed.iter().filter(|it| it.conflicts_with.is_some());
         evidence.overridden.extend(disputed.map(|it| it.name));
         let mut conflicts = Vec::new();
@@ -196,24 +180,24 @@ impl Diagnosis {
             .or(error.stored.as_ref());
         Self {
             id: &error.id,
-            basis: Basis::of(finding, &causes),
-            may_follow: error.rank != Rank::Root,
+            basis: Basis::of(detection, &causes),
             title: cases
                 .iter()
                 .find_map(|it| it.0.title.as_ref())
                 .unwrap_or(&error.title),
-            matched: finding.matched.clone(),
-            by_class: finding.is_by_class,
-            assumes_kafka: finding.assumes_kafka,
-            line: finding.line,
-            count: finding.lines,
+            matched: detection.matched.clone(),
+            by_class: detection.is_by_class,
+            assumes_kafka: detection.assumes_kafka,
+            line: detection.line,
+            count: detection.lines,
             file: None,
             meaning: cases
                 .iter()
                 .find_map(|it| it.0.meaning.as_ref())
                 .unwrap_or(&error.meaning),
             // A guess at the error must not tell the user that a resend is safe.
-            stored: stored.filter(|_| !finding.is_by_class && finding.client() != Client::Consumer),
+            stored: stored
+                .filter(|_| !detection.is_by_class && detection.client() != Client::Consumer),
             settings: revealed,
             platforms: evidence.stack,
             conflicts,
@@ -224,11 +208,11 @@ impl Diagnosis {
 }
 
 /// Of several patterns that match the same number, the first decides.
-fn revealed(finding: &Finding, settings: Option<&Settings>) -> Vec<Revealed> {
+fn revealed(detection: &Detection, settings: Option<&Settings>) -> Vec<Revealed> {
     let mut places = Vec::new();
     let read = |number: &'static Number| {
         let digits = compiled(&number.pattern)
-            .captures(&finding.context)?
+            .captures(&detection.context)?
             .get(1)?;
         if places.contains(&digits.start()) {
             return None;
@@ -246,7 +230,7 @@ fn revealed(finding: &Finding, settings: Option<&Settings>) -> Vec<Revealed> {
         };
         let fits = |value: &u64| shown.abs_diff(*value) <= slack(*value);
         let parsed = |text: Option<&str>| text?.parse::<u64>().ok();
-        let component = finding.client().component();
+        let component = detection.client().component();
         let default = parsed(default(component, KafkaVersion::DEFAULT, &number.setting));
         let configured = parsed(settings.and_then(|it| it.get(&number.setting)));
         let rounded = [10_000, 1_000, 100].map(|unit| shown.saturating_add(unit / 2) / unit * unit);
@@ -266,7 +250,7 @@ fn revealed(finding: &Finding, settings: Option<&Settings>) -> Vec<Revealed> {
             note: number.note.as_deref(),
         })
     };
-    finding.error.numbers.iter().filter_map(read).collect()
+    detection.error.numbers.iter().filter_map(read).collect()
 }
 
 impl Suspect {
@@ -281,15 +265,15 @@ impl Suspect {
         let cause = catalog::cause(&link.id);
         let stack = &evidence.stack;
         // An error's wording reveals its client, but a symptom can be of any.
-        let is_symptom = evidence.finding.error.is_symptom();
+        let is_symptom = evidence.detection.error.is_symptom();
         let is_any_client = is_symptom && !stack.has_client();
         let applies = cause.only.is_empty() || stack.has_any(&cause.only);
         (applies || is_any_client).then_some(())?;
         let (client, is_shared) = if is_symptom && stack.consumes() {
             (Client::Consumer, true)
         } else {
-            let finding = evidence.finding;
-            (finding.client(), finding.error.client == Client::Either)
+            let detection = evidence.detection;
+            (detection.client(), detection.error.client == Client::Either)
         };
         (!is_shared || cause.client.is_none_or(|it| it == client)).then_some(())?;
         let applied = |rule: &Rule| {
@@ -321,7 +305,7 @@ impl Suspect {
         if is_shared && client == Client::Consumer {
             set.retain(|it| Component::Consumer.accepts(it.name));
         }
-        let topic = topic(&evidence.finding.context).unwrap_or("TOPIC");
+        let topic = topic(&evidence.detection.context).unwrap_or("TOPIC");
         Some(Self {
             id: &link.id,
             title: &cause.title,
@@ -348,8 +332,8 @@ impl Suspect {
 }
 
 /// The settings of the client with the error, or else of the file's other client.
-fn settings_of<'a>(finding: &Finding, files: &'a [Settings]) -> Option<&'a Settings> {
-    let is_consumer = finding.client() == Client::Consumer;
+fn settings_of<'a>(detection: &Detection, files: &'a [Settings]) -> Option<&'a Settings> {
+    let is_consumer = detection.client() == Client::Consumer;
     let fits = |it: &&Settings| (it.component == Component::Consumer) == is_consumer;
     files.iter().find(fits).or(files.first())
 }

@@ -5,7 +5,7 @@ use regex::Regex;
 use super::catalog::{Address, Cause, Condition};
 use super::client::Library;
 use super::platform::{self, Stack};
-use super::scan::Finding;
+use super::scan::Detection;
 use super::search;
 use crate::kafka::config::DefaultValue;
 use crate::kafka::config::catalog::Component;
@@ -61,9 +61,9 @@ pub(crate) struct Revealed {
     pub(crate) note: Option<&'static str>,
 }
 
-/// What is known about one finding.
+/// What is known about one detection.
 pub(super) struct Evidence<'a> {
-    pub(super) finding: &'a Finding,
+    pub(super) detection: &'a Detection,
     pub(super) stack: Stack,
     settings: Option<&'a Settings>,
     /// Settings of the file that the message contradicts. No condition on them holds.
@@ -71,8 +71,8 @@ pub(super) struct Evidence<'a> {
 }
 
 impl<'a> Evidence<'a> {
-    pub(super) fn new(finding: &'a Finding, settings: Option<&'a Settings>) -> Self {
-        let mut candidates = finding.platforms.clone();
+    pub(super) fn new(detection: &'a Detection, settings: Option<&'a Settings>) -> Self {
+        let mut candidates = detection.platforms.clone();
         if settings.is_some_and(|it| it.component == Component::Librdkafka) {
             candidates.extend(platform::by_id("librdkafka"));
         }
@@ -80,7 +80,7 @@ impl<'a> Evidence<'a> {
             candidates.extend(platform::by_id(python.id()));
         }
         Self {
-            finding,
+            detection,
             stack: Stack::of(&candidates),
             settings,
             overridden: Vec::new(),
@@ -92,9 +92,9 @@ impl<'a> Evidence<'a> {
         (condition.using.is_empty() || self.stack.has_any(&condition.using)).then_some(())?;
         condition
             .client
-            .is_none_or(|it| it == self.finding.client())
+            .is_none_or(|it| it == self.detection.client())
             .then_some(())?;
-        (!condition.prose || self.finding.error.is_symptom()).then_some(())?;
+        (!condition.prose || self.detection.error.is_symptom()).then_some(())?;
         let mut values = Vec::new();
         for (name, pattern) in &condition.settings {
             let value = self.setting(name)?;
@@ -103,22 +103,25 @@ impl<'a> Evidence<'a> {
         }
         if let Some(wanted) = condition.address {
             let servers = self.setting("bootstrap.servers")?;
-            (address(&self.finding.context, servers)? == wanted).then_some(())?;
+            (address(&self.detection.context, servers)? == wanted).then_some(())?;
             values.push(format!("bootstrap.servers={servers}"));
         }
         let holds =
             |pattern: Option<&str>, text: &str| pattern.is_none_or(|it| regex(it).is_match(text));
-        (holds(condition.text.as_deref(), &self.finding.context)
-            && holds(condition.nearby.as_deref(), &self.finding.nearby))
+        (holds(condition.text.as_deref(), &self.detection.context)
+            && holds(condition.nearby.as_deref(), &self.detection.nearby))
         .then_some(values)
     }
 
     /// The words of the message that show this cause, if it has any.
     pub(super) fn proof(&self, cause: &Cause) -> Option<&'a str> {
-        let finding = self.finding;
-        let entry = finding.entry.as_ref().filter(|_| !finding.assumes_kafka)?;
-        if finding.error.decisive {
-            return Some(&finding.matched);
+        let detection = self.detection;
+        let entry = detection
+            .entry
+            .as_ref()
+            .filter(|_| !detection.assumes_kafka)?;
+        if detection.error.decisive {
+            return Some(&detection.matched);
         }
         Some(regex(cause.proof.as_ref()?).find(entry)?.as_str())
     }

@@ -26,7 +26,7 @@ const NEIGHBORS: usize = 8;
 
 /// All occurrences of one error in a text.
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-pub(crate) struct Finding {
+pub(crate) struct Detection {
     pub(super) error: &'static Error,
     /// The first matching line, counted from 1.
     pub(super) line: usize,
@@ -51,7 +51,7 @@ pub(crate) struct Finding {
     pub(super) platforms: Vec<&'static Platform>,
 }
 
-impl Finding {
+impl Detection {
     /// A symptom that the user's `text` describes. `matched` is shown, so it must hold no secret.
     pub(super) fn of_symptom(symptom: &'static Error, matched: String, text: &str) -> Self {
         let (platforms, shows_consumer) = clients_in(text);
@@ -100,7 +100,7 @@ struct Hit {
 }
 
 /// The errors in a text, the root error first.
-pub(crate) fn findings(text: &str) -> Vec<Finding> {
+pub(crate) fn detections(text: &str) -> Vec<Detection> {
     // Colour codes, raw or escaped; other escapes of JSON and syslog; stack frames.
     let noise = pattern!(
         r"(?x) (?:\x1b|\\u001[bB]|\\x1[bB]|\\e|\\033|\#033|\^\[) \[ [0-9;]* [mK] | \[ [0-9;]+ m(?-u:\b)
@@ -126,43 +126,43 @@ pub(crate) fn findings(text: &str) -> Vec<Finding> {
             hits.retain(|it| !it.is_of_another_logger(&text));
         }
     }
-    // Each finding, with its last line and its greatest `Caused by` depth.
-    let mut found: Vec<(Finding, usize, usize)> = Vec::new();
+    // Each detection, with its last line and its greatest `Caused by` depth.
+    let mut found: Vec<(Detection, usize, usize)> = Vec::new();
     for (index, hit) in hits.iter().enumerate() {
         let near = &hits[index.saturating_sub(NEIGHBORS)..hits.len().min(index + NEIGHBORS)];
         if near.iter().any(|it| it.refines(hit)) {
             continue;
         }
         match found.iter_mut().find(|it| it.0.error.id == hit.error.id) {
-            Some((finding, line, depth)) => {
+            Some((detection, line, depth)) => {
                 // A report's title names the error, and a later line quotes it with its details.
                 if is_report && *line == 1 && hit.line > 1 && !is_log_entry(&text) {
-                    let both = format!("{}\n{}", hit.context(&text), finding.context);
-                    finding.context = one_line(&both);
+                    let both = format!("{}\n{}", hit.context(&text), detection.context);
+                    detection.context = one_line(&both);
                 }
-                finding.lines += usize::from(*line != hit.line);
+                detection.lines += usize::from(*line != hit.line);
                 *line = hit.line;
                 *depth = hit.depth.max(*depth);
             }
-            None => found.push((hit.finding(&text), hit.line, hit.depth)),
+            None => found.push((hit.detection(&text), hit.line, hit.depth)),
         }
     }
     if found.iter().any(|it| it.0.error.rank < Rank::Wrapper) {
         found.retain(|it| it.0.error.rank != Rank::Wrapper);
     }
-    found.stable_sort_by_key(|(Finding { error, .. }, _, depth)| {
+    found.stable_sort_by_key(|(Detection { error, .. }, _, depth)| {
         (error.rank, error.causes.is_empty(), Reverse(*depth))
     });
     // Stack frames name the framework, so this search needs the text with them.
     let mut whole = None;
     let is_foreign = || !names_kafka(original) || is_report && search::names_other_system(original);
     let assumes_kafka = !hits.is_empty() && hits.iter().all(|it| it.is_generic) && is_foreign();
-    for (finding, ..) in &mut found {
+    for (detection, ..) in &mut found {
         let (platforms, is_consumer) = whole.get_or_insert_with(|| clients_in(original));
-        finding.platforms.extend(platforms.iter());
-        finding.shows_consumer |= *is_consumer;
+        detection.platforms.extend(platforms.iter());
+        detection.shows_consumer |= *is_consumer;
 
-        finding.assumes_kafka |= assumes_kafka || is_guess;
+        detection.assumes_kafka |= assumes_kafka || is_guess;
     }
     found.into_iter().map(|it| it.0).collect()
 }
@@ -314,14 +314,14 @@ impl Hit {
         String::from_utf8_lossy(&bytes[from..to])
     }
 
-    fn finding(&self, text: &str) -> Finding {
+    fn detection(&self, text: &str) -> Detection {
         let bytes = text.as_bytes();
         let Range { start, end } = self.bytes.clone();
         let around = start.saturating_sub(NEARBY_BYTES)..bytes.len().min(end + NEARBY_BYTES);
         let matched = String::from_utf8_lossy(&bytes[start..end]);
         let context = one_line(&self.context(text));
         let (platforms, shows_consumer) = clients_in(&context);
-        Finding {
+        Detection {
             error: self.error,
             line: self.line,
             lines: 1,

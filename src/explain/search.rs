@@ -13,7 +13,7 @@ use rust_stemmers::{Algorithm, Stemmer};
 use serde::{Deserialize, Serialize};
 
 use super::catalog::{self, Error};
-use super::scan::Finding;
+use super::scan::Detection;
 use crate::compact::{Sort, SortedMap};
 use crate::text::pattern::{compiled, is_in, pattern};
 
@@ -265,11 +265,11 @@ pub(crate) struct Symptom {
 }
 
 impl Symptom {
-    pub(super) fn finding(self, text: &str) -> Finding {
-        Finding {
+    pub(super) fn detection(self, text: &str) -> Detection {
+        Detection {
             // The words of an unknown error message or of a later sentence only suggest a symptom.
             is_by_class: self.is_in_error || self.is_in_passing,
-            ..Finding::of_symptom(self.entry, self.matched, head(text))
+            ..Detection::of_symptom(self.entry, self.matched, head(text))
         }
     }
 }

@@ -55,7 +55,7 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
         diagnosis(error, is_guess, &mut text);
         if !error.causes.is_empty() {
             text.push('\n');
-            labelled(&mut text, "", 0..COLUMNS, heading(error, index > 0));
+            labelled(&mut text, "", 0..COLUMNS, heading(error));
         }
         causes(error, (!is_complete).then_some(depth), &mut text);
         if is_complete || !explanation.notes.is_empty() {
@@ -77,52 +77,37 @@ pub(super) fn explanation(explanation: &Explanation, is_complete: bool) -> Strin
 
 /// One line for each further error of the input.
 fn others(errors: &[Diagnosis], text: &mut String) {
-    for (may_follow, heading) in [
-        (true, "Also found, and can follow from it:\n"),
-        (
-            false,
-            "Also found, and may have another cause; --all explains them:\n",
-        ),
-    ] {
-        let group: Vec<_> = errors
-            .iter()
-            .filter(|it| it.may_follow == may_follow)
-            .collect();
-        if group.is_empty() {
-            continue;
-        }
-        text.push_str(heading);
-        for error in group.iter().take(OTHERS_MAX) {
-            let stored = error
-                .stored
-                .map(|it| format!("; stored? {}", it.answer).to_lowercase());
-            let item = format!(
-                "{} ({}{})",
-                error.title,
-                count(error.count as u64, "line"),
-                stored.unwrap_or_default()
-            );
-            labelled(text, "-", 3..COLUMNS, &item);
-        }
-        if group.len() > OTHERS_MAX {
-            append(
-                text,
-                format_args!("-  and {} more\n", group.len() - OTHERS_MAX),
-            );
-        }
-        text.push('\n');
+    if errors.is_empty() {
+        return;
     }
+    text.push_str("Also found; --all explains them:\n");
+    for error in errors.iter().take(OTHERS_MAX) {
+        let stored = error
+            .stored
+            .map(|it| format!("; stored? {}", it.answer).to_lowercase());
+        let item = format!(
+            "{} ({}{})",
+            error.title,
+            count(error.count as u64, "line"),
+            stored.unwrap_or_default()
+        );
+        labelled(text, "-", 3..COLUMNS, &item);
+    }
+    if errors.len() > OTHERS_MAX {
+        append(
+            text,
+            format_args!("-  and {} more\n", errors.len() - OTHERS_MAX),
+        );
+    }
+    text.push('\n');
 }
 
 /// What the list of causes rests on.
-const fn heading(error: &Diagnosis, is_further: bool) -> &'static str {
+const fn heading(error: &Diagnosis) -> &'static str {
     match error.basis {
         Basis::Message => "The message shows the cause.",
-        Basis::UsualOrder if error.causes.len() == 1 && !is_further => {
+        Basis::UsualOrder if error.causes.len() == 1 => {
             "The message does not prove the cause, but this is the usual one."
-        }
-        Basis::UsualOrder if is_further && error.may_follow => {
-            "If it remains after the first error is fixed, check these in order."
         }
         Basis::UsualOrder => {
             "The message does not show the cause. Check these in order. It is the usual order for \

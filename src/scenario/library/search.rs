@@ -71,7 +71,7 @@ impl Query {
         }
         let is_name = term.contains('-') && entries.iter().any(|it| it.name.starts_with(term));
         let found = explain::recognize(term, usize::from(!is_name));
-        let diagnoses = Diagnosis::all(&found.findings, Some(&[]));
+        let diagnoses = Diagnosis::all(&found.detections, Some(&[]));
         query.runs = explain::runs(&diagnoses);
         query.symptom = found.symptom;
         (query, diagnoses)

@@ -281,13 +281,26 @@ mod slow {
 }
 
 #[test]
-fn an_error_does_not_follow_from_one_about_another_topic() {
-    for (topic, follows) in [("orders", true), ("audit", false)] {
+fn a_further_error_is_listed_without_a_link_to_the_first() {
+    let log = "02:10 RecordTooLargeException: The message is 1200345 bytes when serialized which is \
+               larger than 1048576, which is the value of the max.request.size configuration.\n\
+               11:14 TimeoutException: Expiring 14 record(s) for parcels-2:120001 ms has passed \
+               since batch creation";
+    let (_, output) = kdrill(&["explain", log], b"");
+    assert!(
+        output.contains("Also found; --all explains them:\n-  A batch expired"),
+        "{output}"
+    );
+}
+
+#[test]
+fn only_an_unknown_server_proves_that_the_broker_has_no_principal() {
+    for (unknown, is_proved) in [("Server", true), ("Client", false)] {
         let log = format!(
-            "Error while fetching metadata : {{{topic}=UNKNOWN_TOPIC_OR_PARTITION}}\n\
-             [10:00] Topic orders not present in metadata after 60000 ms."
+            "KafkaException: Failed to construct kafka producer\n\
+             Caused by: LoginException: {unknown} not found in Kerberos database"
         );
-        let (_, output) = kdrill(&["explain", &log], b"");
-        assert_eq!(output.contains("can follow from it"), follows, "{output}");
+        let cause = &first(&log)["causes"][0]["id"];
+        assert_eq!(cause == "kerberos-service", is_proved, "{unknown}: {cause}");
     }
 }
