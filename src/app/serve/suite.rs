@@ -7,7 +7,7 @@ mod account;
 mod aim;
 mod baseline;
 mod copies;
-mod finding;
+mod defect;
 mod follow;
 mod healthy;
 mod input;

@@ -2,12 +2,12 @@
 //! committed input without an output.
 
 use super::baseline::Baseline;
-use super::finding::{Basis, Cause, Finding, Kind};
+use super::defect::{Basis, Cause, Defect, Kind};
 use super::follow::Absence;
 use super::letters::Letters;
 use super::pace::{FixedTime, ends_stalled, fixed_time};
 use super::trial::{Ending, Observed, ending};
-use super::worker::Skipped;
+use super::worker::{Skipped, Worker};
 use crate::text::number::count;
 use crate::text::strings::escaped;
 
@@ -16,7 +16,7 @@ const COUNT_ADVICE: &str = "To decide that, print `kdrill: delivered N`";
 
 #[derive(Default)]
 pub(super) struct Account {
-    pub(super) findings: Vec<Finding>,
+    pub(super) findings: Vec<Defect>,
     /// How the application reported a failure.
     pub(super) report: Option<String>,
     /// Why the records prove too little.
@@ -38,6 +38,7 @@ impl Account {
         if run.contents.repeated.gap.is_some() || matches!(run.ending, Ending::Hung(_)) {
             return account;
         }
+        let worker = Worker::of(baseline);
         let letters = Letters::of(run, baseline);
         let absence = Absence::of(run, baseline, &letters);
         if has_stopped(run, baseline) {
@@ -47,21 +48,21 @@ impl Account {
             };
             account.report = Some(format!("reported: {}; {records}", ending(run.ending)));
         } else {
-            account.weigh(absence, &letters, run, baseline);
+            account.weigh(absence, &worker, &letters, run, baseline);
         }
-        if account.report.is_some() && baseline.worker.has_unlinked_output() {
+        if account.report.is_some() && worker.has_unlinked_output() {
             account
                 .caveats
                 .push("its commits are not fully checked".to_owned());
         }
-        if let Some(skipped) = baseline.worker.skipped(run, baseline, &letters) {
+        if let Some(skipped) = worker.skipped(run, baseline, &letters) {
             account.add_skipped(&skipped, &letters, run);
         }
         account
     }
 
     fn add_skipped(&mut self, skipped: &Skipped<'_>, letters: &Letters<'_>, run: &Observed) {
-        let finding = Finding::new(Kind::SkippedInput, skipped.records, &[skipped.input], run);
+        let finding = Defect::new(Kind::SkippedInput, skipped.records, &[skipped.input], run);
         let summary = &finding.summary;
         if let Some(other) = letters.candidate(skipped.records).filter(|it| it.is_new) {
             self.doubt = Some(format!(
@@ -81,15 +82,14 @@ impl Account {
     fn weigh(
         &mut self,
         mut absence: Absence<'_>,
+        worker: &Worker<'_>,
         letters: &Letters<'_>,
         run: &Observed,
         baseline: &Baseline<'_>,
     ) {
-        let is_diverted = |it: &mut Finding| {
+        let is_diverted = |it: &mut Defect| {
             it.basis != Some(Basis::Statement)
-                && baseline
-                    .worker
-                    .has_diverted(&it.topics[0], run, baseline, letters)
+                && worker.has_diverted(&it.topics[0], run, baseline, letters)
         };
         let diverted: u64 = absence
             .findings

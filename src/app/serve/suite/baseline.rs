@@ -4,7 +4,6 @@
 use super::aim::is_streams_internal;
 use super::output::Statements;
 use super::trial::Observed;
-use super::worker::Worker;
 use crate::compact::SortedMap;
 use crate::insight::real_clients::{ContentId, repeats};
 
@@ -16,7 +15,6 @@ pub(super) struct Baseline<'a> {
     pub(super) topics: SortedMap<&'a str, Topic<'a>>,
     /// Whether the application aborts transactions when nothing is wrong.
     pub(super) aborts: bool,
-    pub(super) worker: Worker<'a>,
 }
 
 pub(super) struct Topic<'a> {
@@ -102,17 +100,14 @@ impl<'a> Baseline<'a> {
             (name.as_str(), topic)
         };
         let names = runs.iter().flat_map(|run| run.traffic.topics.keys());
-        let mut baseline = Self {
+        Self {
             runs,
-            worker: Worker::default(),
             topics: names
                 .filter(|name| !is_streams_internal(name))
                 .map(topic)
                 .collect(),
             aborts: runs.iter().any(|run| run.contents.aborted.found > 0),
-        };
-        baseline.worker = Worker::of(&baseline);
-        baseline
+        }
     }
 
     pub(super) const fn healthy(&self) -> &'a Observed {

@@ -2,7 +2,7 @@
 //! also into a dead-letter topic. Totals add only those that never arrived.
 
 use super::baseline::{Baseline, Identity, covers};
-use super::finding::{Basis, Finding, Kind};
+use super::defect::{Basis, Defect, Kind};
 use super::letters::Letters;
 use super::trial::{Observed, in_topic};
 use crate::compact::{SortedMap, SortedSet};
@@ -12,7 +12,7 @@ use crate::insight::real_clients::ContentId;
 #[derive(Debug, Default)]
 pub(super) struct Absence<'a> {
     /// The records that were never acknowledged, and that nothing accounts for.
-    pub(super) findings: Vec<Finding>,
+    pub(super) findings: Vec<Defect>,
     /// By dead-letter topic, the records that were found there.
     pub(super) dead_letters: SortedMap<&'a str, u64>,
     /// The absent records that a stated count leaves out.
@@ -45,16 +45,15 @@ impl<'a> Absence<'a> {
                     let claimed = finding.records.min(*left);
                     *left -= claimed;
                     absence.admitted += finding.records - claimed;
-                    finding = Finding::new(finding.kind, claimed, &[name], run)
-                        .based_on(Basis::Statement);
+                    finding =
+                        Defect::new(finding.kind, claimed, &[name], run).based_on(Basis::Statement);
                 }
                 absence.findings.push(finding);
             }
         }
         for (topic, count) in denied {
             absence.findings.push(
-                Finding::new(Kind::Missing, count, topic.as_slice(), run)
-                    .based_on(Basis::Statement),
+                Defect::new(Kind::Missing, count, topic.as_slice(), run).based_on(Basis::Statement),
             );
         }
         absence.findings.retain(|it| it.records > 0);
@@ -72,7 +71,7 @@ impl<'a> Absence<'a> {
         run: &Observed,
         baseline: &Baseline<'_>,
         letters: &Letters<'a>,
-    ) -> Vec<Finding> {
+    ) -> Vec<Defect> {
         let topic = &baseline.topics[name];
         let records = &run.contents.records;
         let stored = baseline.stored(run, Some(name)) + lost(run, Some(name));
@@ -114,11 +113,11 @@ impl<'a> Absence<'a> {
                 }
             }
             findings.push(
-                Finding::new(Kind::Records(outcome), absent, &[name], run).based_on(Basis::Brokers),
+                Defect::new(Kind::Records(outcome), absent, &[name], run).based_on(Basis::Brokers),
             );
         }
         findings.extend(shortfall.map(|count| {
-            Finding::new(Kind::Missing, count, &[name], run).based_on(Basis::HealthyRuns)
+            Defect::new(Kind::Missing, count, &[name], run).based_on(Basis::HealthyRuns)
         }));
         findings
     }

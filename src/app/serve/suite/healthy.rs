@@ -4,6 +4,7 @@ use super::aim::{self, TOPICS_MAX};
 use super::baseline::{Baseline, Identity};
 use super::trial::{Ending, Observed, Topic, ending};
 use super::verdict::{self, Allowed, Judgement, Verdict};
+use super::worker::Worker;
 use crate::text::number::{self, count, plural};
 use crate::text::strings::{abridged, escaped};
 
@@ -155,7 +156,7 @@ pub(super) fn notes(baseline: &Baseline<'_>, only: Option<&str>) -> Vec<String> 
             abridged(&weak)
         ));
     }
-    notes.extend(baseline.worker.unchecked());
+    notes.extend(Worker::of(baseline).unchecked());
     notes.extend(only.is_none().then(|| aim_note(healthy)).flatten());
     notes
 }

@@ -7,7 +7,7 @@ mod workers;
 use std::time::Duration;
 
 use super::baseline::Baseline;
-use super::finding::{Cause, Kind, Stop};
+use super::defect::{Cause, Kind, Stop};
 use super::trial::{Ending, Observed, Topic};
 use super::verdict::{Allowed, Judgement, Rules, Verdict, judge};
 use super::{aim, fault, healthy};

@@ -10,7 +10,7 @@ use super::account::{Account, has_stopped};
 use super::aim;
 use super::baseline::Baseline;
 use super::copies::possible_copies;
-use super::finding::{Finding, Kind, Stop, cause_of};
+use super::defect::{Defect, Kind, Stop, cause_of};
 use super::trial::{Ending, Observed, ending, in_topic};
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
@@ -65,7 +65,7 @@ pub(super) struct Judgement {
     pub(super) verdict: Verdict,
     pub(super) summary: String,
     /// Unless the verdict is [`Verdict::Failed`], at most that the application stopped.
-    pub(super) findings: Vec<Finding>,
+    pub(super) findings: Vec<Defect>,
 }
 
 impl Judgement {
@@ -93,9 +93,9 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
         .partition(|finding| !is_allowed(finding.kind, rules.allowed));
     let account = Account::of(run, baseline);
     findings.extend(account.findings);
-    let of_ending = |kind| Finding {
+    let of_ending = |kind| Defect {
         summary: ending(run.ending),
-        ..Finding::new(kind, 0, &[], run)
+        ..Defect::new(kind, 0, &[], run)
     };
     if let Ending::Hung(_) = run.ending {
         let mut hang = of_ending(Kind::Hang);
@@ -103,14 +103,14 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
         findings.push(hang);
     }
     let failed = run.expectations.iter().filter(|it| it.held == Some(false));
-    findings.extend(failed.map(|expected| Finding {
+    findings.extend(failed.map(|expected| Defect {
         summary: format!("not as expected: {}", escaped(&expected.name)),
         explanation: format!("Observed: {}", escaped(&expected.observed)),
-        ..Finding::new(Kind::Expectation, 0, &[], run)
+        ..Defect::new(Kind::Expectation, 0, &[], run)
     }));
     let stop = has_stopped(run, baseline).then(|| stop_of(run, rules));
     let has_failed = !findings.is_empty() || stop.is_some_and(|it| it != Stop::Tolerated);
-    findings.extend(stop.map(|it| Finding {
+    findings.extend(stop.map(|it| Defect {
         summary: format!("stopped: {}", ending(run.ending)),
         ..of_ending(Kind::Stopped(it))
     }));
@@ -244,7 +244,7 @@ fn is_allowed(kind: Kind, allowed: &[Allowed]) -> bool {
 }
 
 /// The harm that an application cannot know of. Each finding has the topics with the same cause.
-fn unknowable(run: &Observed, baseline: &Baseline<'_>) -> Vec<Finding> {
+fn unknowable(run: &Observed, baseline: &Baseline<'_>) -> Vec<Defect> {
     let copies = baseline
         .topics
         .iter()
@@ -283,7 +283,7 @@ fn unknowable(run: &Observed, baseline: &Baseline<'_>) -> Vec<Finding> {
             topics.push(topic);
         }
         let finding =
-            |(records, topics): &(u64, Vec<&str>)| Finding::new(*kind, *records, topics, run);
+            |(records, topics): &(u64, Vec<&str>)| Defect::new(*kind, *records, topics, run);
         findings.extend(by_cause.values().map(finding));
     }
     findings

@@ -172,7 +172,6 @@ fn count_of(counts: &Counts, key: Option<u64>) -> u64 {
 }
 
 /// How an application's outputs depend on its inputs. It is empty for a mere producer.
-#[derive(Default)]
 pub(super) struct Worker<'a> {
     links: Vec<Link<'a>>,
     /// The outputs that are in no link.

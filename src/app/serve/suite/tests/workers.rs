@@ -1,6 +1,7 @@
 //! Tests of the verdicts on applications that consume and produce.
 
 use super::*;
+use crate::app::serve::suite::worker::Worker;
 
 /// A worker whose output has the key of its input, and a value that is greater by 100.
 fn worker(committed: u64, stored: u64, code: u8) -> Observed {
@@ -125,6 +126,6 @@ fn an_audit_topic_does_not_answer_for_routed_or_filtered_outputs() {
         (Kind::SkippedInput, 3, Cause::CommittedEarly)
     );
     let filtering = [(); 2].map(|()| audited(20, 225..230, 0));
-    let note = Baseline::of(&filtering).worker.unchecked().unwrap();
+    let note = Worker::of(&Baseline::of(&filtering)).unchecked().unwrap();
     assert!(note.contains("in orders, refunds,"), "{note}");
 }

@@ -86,7 +86,7 @@ pub(super) enum Cause {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Finding {
+pub(super) struct Defect {
     pub(super) kind: Kind,
     pub(super) records: u64,
     /// What was found, such as "6 acknowledged records lost".
@@ -112,7 +112,7 @@ struct Advice {
     remedies: &'static [Remedy],
 }
 
-impl Finding {
+impl Defect {
     /// The cause is that of the first of `topics`, or else of the topic that the fault aimed at.
     pub(super) fn new(kind: Kind, records: u64, topics: &[&str], run: &Observed) -> Self {
         let aimed_at = run
