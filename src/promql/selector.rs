@@ -59,6 +59,17 @@ impl Selector {
             && self.on_labels.iter().all(|(_, it)| accepts(it, labels))
     }
 
+    /// The labels whose condition rejects all of `series`, each with its value if it must have one.
+    pub(crate) fn unmet_labels(
+        &self,
+        series: &[&Labels],
+    ) -> impl Iterator<Item = (&str, Option<&str>)> {
+        let matchers = self.on_labels.iter().map(|(_, it)| it);
+        let unmet = matchers
+            .filter(|it| !series.is_empty() && !series.iter().any(|labels| accepts(it, labels)));
+        unmet.map(|it| (&*it.name, (it.op == MatchOp::Equal).then_some(&*it.value)))
+    }
+
     /// The number of conditions besides an exact metric name.
     pub(super) fn matchers(&self) -> usize {
         self.on_name.len() + self.on_labels.len()

@@ -153,7 +153,8 @@ fn alerts_reports_pages_noise_and_unusable_rules() {
         .run("alerts rules.yml stop.toml", 1)
         .has("Watchdog: in stop")
         .has("NoContainer: unknown series")
-        .has("OtherJob: no series matches");
+        .has("OtherJob: no series matches")
+        .has("add --label job=");
     let junit = sandbox.run("alerts rules.yml stop.toml --format junit", 1);
     junit.has("fires without a fault").has("<skipped");
     sandbox.run("alerts stop.toml stop.toml", 2);
@@ -303,4 +304,17 @@ fn a_trace_has_each_rule_event_once_and_in_order() {
         assert!(last["kind"] == "alert-firing" && last["rule"] == "Down");
         assert!(earlier.iter().all(|it| it["kind"] != "alert-firing"));
     }
+}
+
+#[test]
+fn a_rule_for_a_filling_disk_catches_the_full_one_and_is_otherwise_quiet() {
+    let sandbox = Sandbox::empty();
+    let expr = "1 - node_filesystem_avail_bytes / node_filesystem_size_bytes > 0.7";
+    sandbox.write(
+        "r.yml",
+        format!("groups: [{{ name: g, rules: [{{ alert: Disk, expr: {expr} }}] }}]"),
+    );
+    sandbox
+        .run("alerts r.yml missing-replica", 0)
+        .has("Caught 1 of 1");
 }

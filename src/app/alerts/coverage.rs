@@ -48,6 +48,9 @@ pub(super) struct Incident {
     pub(super) pending: SortedSet<String>,
     /// If no rule caught the incident: the rules that might have, each with the reason.
     pub(super) undecided: Vec<String>,
+    /// Why the incident tested no rule at all, if so.
+    #[serde(skip)]
+    pub(super) untested: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -69,6 +72,14 @@ pub(super) struct RuleResult {
     /// Whether the rule reads a series that nothing exports or records.
     #[serde(skip)]
     pub(super) lacks_series: bool,
+    #[serde(skip)]
+    pub(super) is_alert: bool,
+    /// Why its silence in an incident is no evidence.
+    #[serde(skip)]
+    pub(super) incident_doubt: Option<String>,
+    /// The values of `--label` that a rule without data needs.
+    #[serde(skip)]
+    pub(super) labels: Vec<String>,
     pub(super) caught: Vec<String>,
     /// The scenarios in whose healthy run the rule fires.
     pub(super) fires_when_healthy: Vec<String>,
@@ -119,10 +130,15 @@ impl Coverage {
                 records_failed: failed(&run.ledger),
                 pending: pending.map(|it| it.0.to_owned()).collect(),
                 undecided: if pages.is_empty() {
-                    might_have_paged(run, &rules)
+                    might_have_paged(run, &mut rules)
                 } else {
                     Vec::new()
                 },
+                untested: run
+                    .caveats
+                    .first()
+                    .filter(|_| run.is_untested)
+                    .map(|it| it.summary.clone()),
                 alerts: pages.into_iter().map(|it| it.1).collect(),
             });
         }
@@ -225,7 +241,10 @@ fn firing_doubt(run: &Outcome, id: RuleId) -> Option<String> {
 }
 
 /// The alerts whose result in this run is not evidence, each with the reason.
-fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>) -> Vec<String> {
+fn might_have_paged<'a>(
+    run: &'a Outcome,
+    rules: &mut SortedMap<Key<'a>, RuleResult>,
+) -> Vec<String> {
     let setup = run.monitor.setup();
     let skipped = setup.skipped.iter().filter(|rule| rule.kind == Kind::Alert);
     let skipped = skipped.map(|rule| format!("{}: {}", rule.name, rule.reason));
@@ -238,6 +257,9 @@ fn might_have_paged<'a>(run: &'a Outcome, rules: &SortedMap<Key<'a>, RuleResult>
         let doubt = firing_doubt(run, id).or_else(|| noisy?.undecided.clone());
         let doubt = doubt.filter(|_| has_fired);
         let doubt = doubt.or(run.doubts[&id].silence.clone())?;
+        if let Some(rule) = rules.get_mut(&key) {
+            rule.incident_doubt.get_or_insert_with(|| doubt.clone());
+        }
         Some(format!("{}: {doubt}", key.0))
     });
     let untested = run.caveats.first().filter(|_| run.is_untested);
@@ -270,6 +292,7 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
             result.name.clone_from(&skipped.name);
             result.problem = Some(skipped.reason.clone());
             result.lacks_series = skipped.lacks_series;
+            result.is_alert = skipped.kind == Kind::Alert;
             result.undecided = (skipped.kind == Kind::Alert).then(|| skipped.reason.clone());
         }
         for (id, rule) in setup.rules() {
@@ -277,14 +300,24 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
             let result = rules.entry(key).or_default();
             result.name.clone_from(&rule.name);
             result.is_evaluated = true;
+            result.is_alert = rule.kind == Kind::Alert;
             match (monitor.error(id), monitor.unmatched(id)) {
                 (Some(error), _) => {
                     matched.insert(key);
                     result.problem = Some(format!("fails in {}: {error}", run.name));
                 }
-                (None, None) if matched.insert(key) => result.problem = None,
+                (None, None) if matched.insert(key) => {
+                    result.problem = None;
+                    result.labels.clear();
+                }
                 (None, Some(selector)) if !matched.contains(&key) => {
                     result.problem = Some(format!("no series matches {selector}"));
+                    result.labels.extend(
+                        run.doubts
+                            .get(&id)
+                            .into_iter()
+                            .flat_map(|it| it.labels.clone()),
+                    );
                 }
                 _ => {}
             }

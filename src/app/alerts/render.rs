@@ -3,13 +3,14 @@
 use quick_junit::{TestCaseStatus, TestSuite};
 
 use super::coverage::{Coverage, Incident, Page, RuleResult};
-use crate::insight::monitor::and_more;
+use crate::compact::SortedSet;
 use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::number::count;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
 const COLUMNS: usize = 80;
+const LABELS: &str = "If your targets have these labels, add";
 const OWN_NAMES: &str = "If your exporter has its own name for a metric, a recording rule can \
     supply it: put your name in `record` and kdrill's in `expr`, and add that file with --rules.";
 
@@ -31,7 +32,7 @@ pub(super) fn text(coverage: &Coverage) -> String {
             );
         }
         if !incident.undecided.is_empty() {
-            line(&mut text, 2, &undecided(incident));
+            line(&mut text, 2, &undecided(incident, coverage));
         } else if incident.alerts.is_empty() {
             line(&mut text, 2, &format!("NOT CAUGHT {}", missed(incident)));
         }
@@ -60,12 +61,8 @@ pub(super) fn text(coverage: &Coverage) -> String {
         line(&mut text, 0, OWN_NAMES);
     }
     section(&mut text, "Rules without data", &problems(true));
-    // The two sections above already have the other undecided rules.
-    let doubted = rules().filter(|rule| rule.undecided != rule.problem);
-    let doubted: Vec<_> = doubted
-        .filter_map(|rule| Some(format!("{}: {}", rule.name, rule.undecided.as_ref()?)))
-        .collect();
-    section(&mut text, "Rules that are undecided", &doubted);
+    section(&mut text, LABELS, &label_flags(coverage));
+    section(&mut text, "Rules that are undecided", &doubts(coverage));
     let unfit: Vec<_> = coverage
         .skipped
         .iter()
@@ -86,6 +83,20 @@ pub(super) fn text(coverage: &Coverage) -> String {
     text.trim_start().to_owned()
 }
 
+/// The undecided rules, without those that the sections on their problems list.
+fn doubts(coverage: &Coverage) -> Vec<String> {
+    let doubt = |rule: &RuleResult| {
+        let reason = rule.undecided.as_ref().or(rule.incident_doubt.as_ref())?;
+        (Some(reason) != rule.problem.as_ref()).then(|| format!("{}: {reason}", rule.name))
+    };
+    coverage.rules.iter().filter_map(doubt).collect()
+}
+
+fn label_flags(coverage: &Coverage) -> Vec<String> {
+    let labels: SortedSet<_> = coverage.rules.iter().flat_map(|it| &it.labels).collect();
+    labels.iter().map(|it| format!("--label {it}")).collect()
+}
+
 fn summary(coverage: &Coverage, noisy_rules: usize) -> String {
     let rules = || coverage.rules.iter();
     let undecided_rules = match rules().filter(|rule| rule.undecided.is_some()).count() {
@@ -94,13 +105,12 @@ fn summary(coverage: &Coverage, noisy_rules: usize) -> String {
     };
     let incidents = coverage.incidents.len();
     let caught = incidents - coverage.undecided.len() - coverage.missed.len();
-    let incidents = match coverage.undecided.len() {
-        0 => format!("Caught {caught} of {incidents} incidents"),
-        undecided => format!(
-            "Incidents: {caught} caught, {} not caught, {undecided} undecided",
-            coverage.missed.len()
-        ),
+    let rules_used = if coverage.undecided.is_empty() {
+        ""
+    } else {
+        " with the rules that could be tested"
     };
+    let incidents = format!("Caught {caught} of {incidents} incidents{rules_used}");
     let unfit = match coverage.skipped.len() {
         0 => String::new(),
         count => format!("; {count} more skipped"),
@@ -119,7 +129,7 @@ pub(super) fn junit(coverage: &Coverage) -> String {
     let mut incidents = TestSuite::new("incidents");
     incidents.add_test_cases(coverage.incidents.iter().map(|incident| {
         let status = match incident.alerts.len() {
-            0 if !incident.undecided.is_empty() => skipped(&undecided(incident)),
+            0 if !incident.undecided.is_empty() => skipped(&undecided(incident, coverage)),
             0 => failure(&format!("not caught {}", missed(incident))),
             _ => TestCaseStatus::success(),
         };
@@ -163,10 +173,14 @@ fn missed(incident: &Incident) -> String {
     )
 }
 
-fn undecided(incident: &Incident) -> String {
-    let reasons = and_more(&incident.undecided[0], incident.undecided.len());
+fn undecided(incident: &Incident, coverage: &Coverage) -> String {
+    if let Some(reason) = &incident.untested {
+        return format!("No rule was tested: {reason}");
+    }
+    let all = coverage.rules.iter().filter(|it| it.is_alert).count();
+    let tested = all.saturating_sub(incident.undecided.len());
     format!(
-        "undecided {}. Might have paged: {reasons}",
+        "No tested rule fired ({tested} of {all} tested) {}",
         missed(incident)
     )
 }

@@ -13,6 +13,8 @@ const PASSES: usize = 4;
 /// Why a rule might behave differently on a real cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Doubt {
+    /// The values of `--label` that would give the rule its series.
+    pub(crate) labels: Vec<String>,
     /// Why it might fire where it was quiet here.
     pub(crate) silence: Option<String>,
     /// Why it might be quiet where it fired here.
@@ -83,6 +85,10 @@ impl Monitor {
         let negated = query.negated(&|_, selector| lack(selector).is_none());
         let mut inputs = query.selectors().filter_map(inherited);
         Doubt {
+            labels: query
+                .selectors()
+                .flat_map(|it| self.missing_labels(it))
+                .collect(),
             silence: query
                 .selectors()
                 .find_map(gap)
@@ -91,6 +97,29 @@ impl Monitor {
                 .and_then(lack)
                 .or_else(|| inputs.find_map(|it| it.firing.clone())),
         }
+    }
+
+    /// The labels of scrape targets that a selector requires, and that none of its series has.
+    fn missing_labels(&self, selector: &Selector) -> Vec<String> {
+        const OTHER_JOBS: [&str; 5] = ["producer", "consumer", "kafka-exporter", "burrow", "node"];
+        let series: Vec<_> = self.store.candidates(selector).collect();
+        let kind = OTHER_JOBS
+            .iter()
+            .find(|&&job| series.iter().all(|it| it.get("job") == Some(job)));
+        let unmet = selector.unmet_labels(&series);
+        // Any other label that the series have, such as `topic`, tells them apart.
+        let unmet = unmet.filter(|(name, _)| {
+            ["job", "namespace", "env", "kafka_cluster"].contains(name)
+                || series.iter().all(|it| it.get(name).is_none())
+        });
+        let flag = |(name, value): (&str, Option<&str>)| {
+            let value = value.unwrap_or("VALUE");
+            match kind {
+                Some(kind) => format!("{kind}:{name}={value}"),
+                None => format!("{name}={value}"),
+            }
+        };
+        unmet.map(flag).collect()
     }
 
     /// Why a selector matches nothing, if a real cluster may differ in that.

@@ -65,11 +65,11 @@ fn a_doubtful_rule_neither_catches_nor_misses_nor_raises_a_false_alarm() {
     }
     let text = sandbox.run("alerts r.yml stop.toml", 3);
     let text = text
-        .has("0 caught, 0 not caught, 1 undecided")
-        .has("Might have paged: A0");
+        .has("Caught 0 of 1 incidents with the rules that could be tested")
+        .has("No tested rule fired (0 of");
     assert!(!text.out.contains("NOT CAUGHT"));
     let junit = sandbox.run("alerts r.yml stop.toml --format junit", 3);
-    assert!(!junit.has("undecided in").out.contains("<failure"));
+    assert!(!junit.has("No tested rule fired").out.contains("<failure"));
 }
 
 #[test]
