@@ -27,14 +27,15 @@
 pub(crate) mod caveat;
 pub(crate) mod comparison;
 mod compat;
+pub(crate) mod condition;
 pub(crate) mod delay;
 pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
-pub(crate) mod finding;
 pub mod interval;
 pub mod ledger;
 pub(crate) mod measure;
+mod message;
 pub(crate) mod metrics;
 pub(crate) mod monitor;
 pub mod names;
@@ -154,10 +155,12 @@ impl Insight {
         let mut sampler = Sampler::focused(config, focus);
         let judge = Judge::new(expectations, &mut sampler, config);
         let producers = config.producers.len();
+        let mut latency = Latency::new(producers);
+        latency.by_record.count_unmeasured(judge.latency_limited());
         Self {
             config: Arc::clone(config),
             sampler,
-            latency: Latency::new(producers),
+            latency,
             transactions: Transactions::default(),
             transaction_history: TransactionHistory::default(),
             ledger: Ledger::new(config),
@@ -300,6 +303,8 @@ impl Insight {
         self.sample_monitoring(simulation);
         self.judge.sample(&self.sampler, now);
         self.judge.find_gaps(simulation);
+        self.judge
+            .sample_latency_limits(&self.latency.by_record, simulation);
         for gauge in &mut self.gauges {
             gauge.sample(&self.sampler, now);
         }
@@ -325,11 +330,17 @@ impl Insight {
 
     /// Ends the run: reads the engine a last time and decides every pending expectation.
     pub fn finish(&mut self, simulation: &Simulation) {
-        self.finish_with(simulation, None);
+        self.finish_with(simulation, None, None);
     }
 
-    /// [`Insight::finish`], with the comparison of real clients' records.
-    pub(crate) fn finish_with(&mut self, simulation: &Simulation, contents: Option<&Contents>) {
+    /// [`Insight::finish`], with the comparison of real clients' records. `settled` has the
+    /// verdicts, if a copy of the run has reached them.
+    pub(crate) fn finish_with(
+        &mut self,
+        simulation: &Simulation,
+        contents: Option<&Contents>,
+        settled: Option<Judge>,
+    ) {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
@@ -346,7 +357,10 @@ impl Insight {
             aborted: &self.aborted,
             contents,
         };
-        self.judge.finish(records, &self.monitor);
+        match settled {
+            Some(judge) => self.judge = judge,
+            None => self.judge.finish(records, &self.monitor),
+        }
     }
 
     /// If the run ends between two samples, reads the instantaneous metrics once more.
@@ -363,6 +377,8 @@ impl Insight {
             &self.transactions,
         ));
         self.judge.read_end(&self.sampler, now);
+        self.judge
+            .sample_latency_limits(&self.latency.by_record, simulation);
         for gauge in &mut self.gauges {
             gauge.read_end(&self.sampler, now);
         }

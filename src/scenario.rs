@@ -76,7 +76,7 @@ pub(crate) use tree::quoted;
 
 use document::Document;
 use fields::ROOT;
-use problem::Findings;
+use problem::Diagnostics;
 use read::Fields;
 use shape::{Completeness, Shape};
 use sources::{Location, Sources};
@@ -225,11 +225,11 @@ fn open_with(
     source: Source,
     options: (&Overrides, Clients),
 ) -> Result<Loaded, Problems> {
-    let mut findings = Findings::default();
-    let scenario = read(source, options, &mut sources, &mut findings);
+    let mut diagnostics = Diagnostics::default();
+    let scenario = read(source, options, &mut sources, &mut diagnostics);
     let sources = Arc::new(sources);
-    let note_producers = std::mem::take(&mut findings.note_producers);
-    let notes = findings.finish(&sources)?;
+    let note_producers = std::mem::take(&mut diagnostics.note_producers);
+    let notes = diagnostics.finish(&sources)?;
     let Read {
         mut scenario,
         lowered,
@@ -253,7 +253,7 @@ fn open_with(
     let document = Document(whole.table).with(&flags);
     Ok(Loaded {
         changes: whole.ancestry.changes(&document, &lowered.setup),
-        guesses: guesses::of(&document.0, &sources),
+        guesses: guesses::of(&document.0, &sources, &overrides.set),
         routine_notes: notes.iter().map(|it| it.is_routine).collect(),
         document: Arc::new(document),
         snapshot: sources.snapshot.clone(),
@@ -288,9 +288,9 @@ fn read(
     source: Source,
     (overrides, clients): (&Overrides, Clients),
     sources: &mut Sources,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> Option<Read> {
-    check_until(overrides, findings);
+    check_until(overrides, diagnostics);
     let mut origin = Origin {
         source: source.clone(),
         overrides: overrides.clone(),
@@ -299,22 +299,22 @@ fn read(
     let main = match sources.open(source) {
         Ok(main) => main,
         Err(problem) => {
-            findings.problem(problem);
+            diagnostics.problem(problem);
             return None;
         }
     };
-    let mut whole = extend::read(sources, main, findings);
-    origin.drawn = vary::apply(&mut whole.table, overrides.vary, findings);
+    let mut whole = extend::read(sources, main, diagnostics);
+    origin.drawn = vary::apply(&mut whole.table, overrides.vary, diagnostics);
     for set in &mut origin.overrides.set {
-        *set = set::apply(&mut whole.table, set, sources, findings);
+        *set = set::apply(&mut whole.table, set, sources, diagnostics);
     }
     let place = Place::new(main, &(0..0));
     if !whole.torn.is_empty() {
-        shape_of_torn(&whole, place, sources, findings);
+        shape_of_torn(&whole, place, sources, diagnostics);
         return None;
     }
     Shape {
-        findings,
+        diagnostics,
         completeness: Completeness::Whole,
     }
     .table(&ROOT, &whole.table, place);
@@ -331,7 +331,7 @@ fn read(
         &whole.ancestry,
         (overrides, clients),
         (sources, main),
-        findings,
+        diagnostics,
     )?;
     let scenario = root.table("scenario")?;
     let scenario = Scenario {
@@ -362,23 +362,28 @@ fn read(
     })
 }
 
-fn check_until(overrides: &Overrides, findings: &mut Findings) {
+fn check_until(overrides: &Overrides, diagnostics: &mut Diagnostics) {
     if overrides
         .until
         .is_some_and(|until| until > DURATION_MAX || until == SimSpan::ZERO)
     {
         let days = DURATION_MAX.as_seconds() / 86_400.0;
-        findings.problem(Problem::new(format!(
+        diagnostics.problem(Problem::new(format!(
             "--until must be greater than 0 and at most {days} days"
         )));
     }
 }
 
 /// Checks the shape of a file with syntax errors, dropping errors on the lines already reported.
-fn shape_of_torn(whole: &extend::Whole, place: Place, sources: &Sources, findings: &mut Findings) {
-    let mut rest = Findings::default();
+fn shape_of_torn(
+    whole: &extend::Whole,
+    place: Place,
+    sources: &Sources,
+    diagnostics: &mut Diagnostics,
+) {
+    let mut rest = Diagnostics::default();
     let mut shape = Shape {
-        findings: &mut rest,
+        diagnostics: &mut rest,
         completeness: Completeness::Torn,
     };
     shape.table(&ROOT, &whole.table, place);
@@ -395,7 +400,7 @@ fn shape_of_torn(whole: &extend::Whole, place: Place, sources: &Sources, finding
             .iter()
             .any(|mark| torn.contains(&line(mark.place)));
         if !is_torn {
-            findings.problem(problem);
+            diagnostics.problem(problem);
         }
     }
 }

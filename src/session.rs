@@ -37,6 +37,7 @@ pub(crate) mod replay;
 mod rewind;
 mod save;
 mod script;
+mod settling;
 mod shell;
 mod snapshot;
 mod spec;
@@ -142,6 +143,7 @@ pub struct Session {
     /// Set once `kdrill serve` listens for real clients.
     real_clients: Option<Box<RealClients>>,
     lookahead: replay::lookahead::Lookahead,
+    settling: settling::Settling,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
 }
@@ -189,6 +191,7 @@ impl Session {
             trials: None,
             real_clients: None,
             lookahead: replay::lookahead::Lookahead::default(),
+            settling: settling::Settling::default(),
             output: EventBatch::default(),
             spec,
         };
@@ -351,11 +354,13 @@ impl Session {
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
+            let settled = self.settled_judge();
             let contents = self
                 .real_clients
                 .as_ref()
                 .and_then(|it| it.contents.as_ref());
-            self.insight.finish_with(&self.simulation, contents);
+            self.insight
+                .finish_with(&self.simulation, contents, settled);
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.conclude(self.spec.attempt.log.entries(), self.simulation.now());

@@ -5,6 +5,7 @@ mod drill;
 mod render;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueEnum};
@@ -15,6 +16,7 @@ use super::rehearse::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
+use crate::os::interrupt;
 use crate::os::progress::{bar, interrupt_flag};
 use crate::os::{Exit, open_output};
 use crate::scenario::{Loaded, Overrides, Source, library, open, select};
@@ -154,13 +156,14 @@ fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Loaded, SimS
 }
 
 /// Runs on all cores, and returns the outcomes in order; `None` if interrupted.
-fn run_all(drills: &[Drill], interrupted: &AtomicBool) -> Option<Vec<Outcome>> {
+fn run_all(drills: &[Drill], interrupted: &Arc<AtomicBool>) -> Option<Vec<Outcome>> {
     let progress = bar(Some(drills.iter().map(|it| it.end.as_millis()).sum()));
     let pool = Pool {
         jobs: pool::jobs(None),
         stop: interrupted,
     };
     let run = |(index, drill): (usize, &Drill)| {
+        let _settling = interrupt::stop_at(interrupted);
         let outcome = drill.run(&mut |gained| {
             progress.inc(gained.as_millis());
             !pool.is_stopped()

@@ -14,7 +14,8 @@ use clap::Args;
 use super::rehearse::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::insight::comparison::changes;
-use crate::os::progress::{ProgressLine, interrupt_flag};
+use crate::os::interrupt;
+use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
 use crate::report::Report;
 use crate::scenario::select;
@@ -89,8 +90,10 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         .until
         .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
     let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
+    let _settling = supervise(&pair.a.scenario().name, Some(interrupted.clone()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
     pair.finish();
+    interrupt::check()?;
     let comparison = compare(&pair, request);
     let changes = changes(&pair.a.summary(), &pair.b.summary());
     let caveats = [&pair.a, &pair.b].map(Session::caveats);

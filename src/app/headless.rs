@@ -202,6 +202,7 @@ fn one(
     if let Some(folder) = &options.logs {
         outputs.begin_logs(folder, &session, &inputs)?;
     }
+    let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     finish(&mut session, request, outputs, interrupted)?;
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
     let budget = if is_printed {
@@ -209,7 +210,6 @@ fn one(
     } else {
         Budget::NONE
     };
-    let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     let collected = collect(&session, request.format, budget);
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
     Ok(collected)
@@ -254,6 +254,7 @@ fn finish(
         let is_there = advance.progress != Progress::BudgetSpent && target <= advance.reached;
         if is_there || advance.progress == Progress::Ended {
             session.finish();
+            interrupt::check()?;
             outputs.end_logs()?;
             if let Some(backfill) = &mut outputs.backfill {
                 backfill.end(session);

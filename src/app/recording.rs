@@ -14,12 +14,11 @@ mod findings;
 pub(crate) mod fix;
 mod header;
 mod journal;
+mod request;
 pub(crate) mod saved;
 mod screen;
 mod script;
 mod transcribe;
-
-use std::path::PathBuf;
 
 use crate::app::rehearse::ClusterOptions;
 use crate::app::screenshot::Background;
@@ -29,15 +28,15 @@ use crate::os::interrupt::Interrupted;
 use crate::os::output::has_extension;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
-use crate::scenario::{Loaded, Overrides, select};
+use crate::scenario::{Loaded, select};
 use crate::session::{Memory, Session};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
-use crate::tui::state::pace::Speed;
-use crate::tui::state::settings::Settings;
 
 pub use cast::Asciicast;
 pub use compat::{run, run_with};
+pub(crate) use request::FPS;
+pub use request::Request;
 pub use script::{Script, ScriptProblem};
 
 use animation::Animation;
@@ -45,40 +44,7 @@ use attempt::Replay;
 use cast::Cast;
 use director::Director;
 use journal::Journal;
-
-/// The default frame rate.
-pub(crate) const FPS: u32 = 15;
-/// How long the last frame is shown.
-const TAIL_MICROS: u64 = 2_000_000;
-
-/// The run to record, and the options of the recording.
-#[derive(Clone, Debug)]
-pub struct Request {
-    /// A scenario file or library name.
-    pub scenario: PathBuf,
-    /// The seed and `--set` overrides.
-    pub overrides: Overrides,
-    /// The terminal size in columns and rows.
-    pub size: (u16, u16),
-    /// Frames per second, 5 to 60.
-    pub fps: u32,
-    /// Simulated seconds per second of the recording.
-    pub speed: Speed,
-    /// The simulated time of the first frame.
-    pub from: SimSpan,
-    /// The simulated time of the last frame; the end of the run by default.
-    pub to: Option<SimSpan>,
-    /// The dashboard's appearance settings.
-    pub settings: Settings,
-    /// The keys to press and the text to type.
-    pub script: Script,
-    /// A saved run of the scenario, whose commands are typed at their original times.
-    pub journal: Option<PathBuf>,
-    /// The asciicast version.
-    pub format: Asciicast,
-    /// The output file; `None` is standard output.
-    pub output: Option<PathBuf>,
-}
+use request::TAIL_MICROS;
 
 /// The extension point for [`Request`], which is exhaustive.
 #[derive(Clone, Debug, Default)]
@@ -101,7 +67,7 @@ pub struct Options {
 /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
 pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
     let Replay {
-        session,
+        mut session,
         journal,
         note,
     } = open(request, options).map_err(refuse)?;
@@ -111,11 +77,11 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let supervision = supervise(&session.scenario().name, Some(interrupted.clone()));
     let mut director = match &request.script.header {
         _ if options.attempt.is_some() => Director::on_call(session, journal, request),
-        Some(header) => Director::of_session(
-            header.open(session, request, &interrupted),
-            Vec::new(),
-            request,
-        ),
+        Some(header) => {
+            request.script.teach(session.secrets());
+            let run = header.open(session, &request.settings, request.speed, &interrupted);
+            Director::of_session(run, Vec::new(), request)
+        }
         None => Director::new(session, journal, request, &interrupted),
     };
     if options.is_auto {
@@ -228,9 +194,4 @@ fn render(
         }
     })?;
     Ok(cast.finish().into_bytes())
-}
-
-/// The simulated time `span` after the start of the run.
-fn moment(span: SimSpan) -> SimTime {
-    SimTime::ZERO + span
 }

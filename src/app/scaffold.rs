@@ -14,6 +14,7 @@ use crate::app::import_options::NewOptions;
 use crate::app::{refuse, rendered, unwritten};
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::import::cluster::{Cluster, Outcome};
+use crate::kafka::config::catalog::Component;
 use crate::os::input::{self, FileKind};
 use crate::os::output::{Destination, folder_of};
 use crate::os::{Exit, print_error};
@@ -181,6 +182,19 @@ impl Writer {
             "{:<39} {MARK}: {hint}",
             format!("{key} = {value}")
         ));
+    }
+
+    /// Marks a setting that keeps its default, because the inputs leave its value open. An explicit
+    /// default would override a `config-file`, and clients validate it more strictly.
+    fn guess_default(&mut self, component: Component, key: &str) {
+        // Where the brokers are, and what a client or broker is called, decides no result.
+        const NAMES: [&str; 4] = ["bootstrap.servers", "client.id", "node.id", "broker.id"];
+        if component.simulates(key) && !NAMES.contains(&key) {
+            self.line(format_args!(
+                "{MARK}: config.{}; no input gives a usable value",
+                escaped(key)
+            ));
+        }
     }
 
     fn set_or_guess(&mut self, key: &str, value: impl Display, is_known: bool, hint: &str) {

@@ -103,8 +103,8 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let interrupted = interrupt_flag();
     let destination = open_output(request.output.as_deref(), scenario.files())?;
     let mut run = start(scenario, request);
+    let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
     if options.is_at_key || request.at.is_none() {
-        let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
         run.session.play_unchanged_lesson()?;
     }
     if options.is_at_key {

@@ -15,6 +15,7 @@ mod subject;
 
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, ValueEnum};
@@ -259,7 +260,7 @@ pub fn show(
     let mut sweep = Started::new(options, settings)?;
     let runner = &sweep.runner;
     let journal = sweep.journal.as_mut();
-    let stop = AtomicBool::new(false);
+    let stop = Arc::new(AtomicBool::new(false));
     let pool = Pool {
         jobs: pool::jobs(options.jobs),
         stop: &stop,

@@ -46,6 +46,8 @@ pub(crate) struct Cluster {
     pub(crate) uses_zookeeper: bool,
     pub(crate) topics: Vec<Topic>,
     pub(crate) groups: SortedMap<String, Group>,
+    /// The broker settings whose value is a placeholder without a default.
+    pub(crate) unknown: SortedSet<String>,
     /// How the scenario will differ from the description.
     pub(crate) notes: Vec<String>,
     /// The resources that belong to the cluster, from a first reading of all files.

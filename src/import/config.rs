@@ -106,6 +106,10 @@ pub(crate) struct Imported {
     pub(crate) tolerance: Option<Tolerance>,
     /// The names of all clients that the file configures.
     pub(crate) sections: Vec<String>,
+    /// The settings whose value the file leaves open, as with `${ACKS}`.
+    pub(crate) unknown: Vec<String>,
+    /// Whether `version` is inferred, and not stated.
+    pub(crate) is_version_assumed: bool,
     pub(crate) notes: Vec<String>,
     /// How many of the first notes report a mistake in the file.
     pub(crate) warnings: usize,
@@ -161,6 +165,8 @@ pub(crate) fn read(
             .or(section.map(|it| client_of(it, syntax, selection.role)))
             .unwrap_or(selection.role),
         version: None,
+        is_version_assumed: false,
+        unknown: Vec::new(),
         python,
         settings: Vec::new(),
         topic: None,

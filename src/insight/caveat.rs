@@ -31,7 +31,6 @@ pub(crate) enum CaveatKind {
     ExpectationLeftOut,
     FaultRefitted,
     LatencyByBatch,
-    LatencyBeforeSend,
     LessonChanged,
 }
 
@@ -46,13 +45,6 @@ impl Caveat {
 
     pub(crate) fn text(&self) -> String {
         format!("{}: {}", self.summary, self.detail)
-    }
-
-    pub(crate) const fn is_about_latency(&self) -> bool {
-        matches!(
-            self.kind,
-            CaveatKind::LatencyByBatch | CaveatKind::LatencyBeforeSend
-        )
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {

@@ -2,8 +2,6 @@
 
 use std::cmp::Reverse;
 
-use super::caveat::{Caveat, CaveatKind};
-use super::events::message::count;
 use super::metrics::latency::by_record::{Late, RecordLatencies};
 use super::metrics::latency::windowed::Period;
 use super::names;
@@ -70,28 +68,4 @@ pub(crate) fn by_service(
         )
     });
     services
-}
-
-/// The caveat for a limit on these producers' latency, if more than 1% of their records were held
-/// up before `send()`. That is enough to change a p99.
-pub(super) fn held_back(
-    expectation: &str,
-    producers: &[ProducerIndex],
-    simulation: &Simulation,
-    latencies: &RecordLatencies,
-) -> Option<Caveat> {
-    let latency = latencies.read(simulation, producers.iter().copied(), Period::Run);
-    let skipped: u64 = producers
-        .iter()
-        .map(|&it| simulation.records_unsent(it).skipped)
-        .sum();
-    let records = latency.backlog.records + skipped;
-    (records > latency.records() / 100).then(|| {
-        let summary = format!(
-            "\"{expectation}\" leaves out {} held up before send()",
-            count(records, "record")
-        );
-        let detail = "latency starts at send(), so also limit the maximum of ledger.records-unsent";
-        Caveat::new(CaveatKind::LatencyBeforeSend, &summary, detail)
-    })
 }

@@ -8,7 +8,7 @@ mod text;
 use std::cmp::Reverse;
 use std::mem::discriminant;
 
-use super::finding;
+use super::condition;
 use crate::compact::Sort;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::quota::{Quota, quota_of};
@@ -23,7 +23,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::queues::PartitionQueue;
 use crate::sim::view::{
-    ConnectionState, ConnectionView, PartitionView, ProducerView, RdkafkaFigure, ThreadState,
+    ConnectionState, ConnectionView, PartitionView, ProducerView, RdkafkaFigure,
 };
 
 /// A queue is backed up when its oldest record has waited this much longer than `linger.ms`.
@@ -48,7 +48,7 @@ pub(crate) const DISK_BOUND: SimSpan = SimSpan::from_seconds(1);
 /// Why a producer's records are delayed. `Broker` and later variants are obstacles at a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Obstacle {
-    /// A finding about the producer, such as a failed login or slow callbacks.
+    /// A condition about the producer, such as a failed login or slow callbacks.
     Client,
     /// librdkafka's queue holds mostly delivery reports.
     Unpolled,
@@ -71,7 +71,7 @@ pub(crate) enum Obstacle {
     /// The broker's request handlers.
     Handlers,
     Disk,
-    /// A finding about the broker, such as a full heap or a saturated network interface.
+    /// A condition about the broker, such as a full heap or a saturated network interface.
     Overloaded,
     Disconnected,
     Retries,
@@ -269,11 +269,11 @@ pub(super) fn ranked(
 /// The obstacle that delays all partitions of a producer.
 fn of_client(view: &ProducerView, simulation: &Simulation) -> Option<Bottleneck> {
     let at_client = |obstacle| Bottleneck::new(obstacle, None, Awaited::Produce);
-    if finding::holding_up(view.index, simulation).is_some() {
+    if condition::holding_up(view.index, simulation).is_some() {
         return Some(at_client(Obstacle::Client));
     }
     let queue = view.queue.unwrap_or_default();
-    let wait = longest_wait(view);
+    let wait = view.longest_wait();
     let overdue = overdue(view.index, simulation);
     let is_old = has_record_before(overdue, view, simulation);
     let (bottleneck, is_flagged) = match wait {
@@ -472,7 +472,7 @@ pub(super) fn slow_broker(broker: BrokerIndex, simulation: &Simulation) -> Optio
     }
     is_disk_behind
         .then_some(Obstacle::Disk)
-        .or_else(|| finding::overloading(broker, simulation).map(|_| Obstacle::Overloaded))
+        .or_else(|| condition::overloading(broker, simulation).map(|_| Obstacle::Overloaded))
 }
 
 /// Whether a command has changed the disk's configured rate.
@@ -586,15 +586,6 @@ pub(crate) fn with_client_id_of(
     simulation
         .exact_producers()
         .filter(move |&it| id(it) == id(producer))
-}
-
-/// The cause and start time of the longest wait among the application's threads.
-pub(crate) fn longest_wait(view: &ProducerView) -> Option<(BlockedOn, SimTime)> {
-    let waits = view.threads.iter().filter_map(|thread| match thread.state {
-        ThreadState::Blocked { on, since } => Some((on, since)),
-        _ => None,
-    });
-    waits.min_by_key(|(_, since)| *since)
 }
 
 pub(crate) fn connection(view: &ProducerView, broker: BrokerIndex) -> Option<&ConnectionView> {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::caveat::Caveat;
 use super::ledger::Account;
 use super::metrics::latency::by_record::Distribution;
 use super::metrics::latency::windowed::Period;
@@ -10,7 +9,7 @@ use super::metrics::metric::{Metric, OwnFigure};
 use super::metrics::series::Series;
 use super::{
     Aborted, Audit, Diary, EventLog, Insight, Judgement, Latency, Ledger, MetricId, Monitor,
-    Overview, Reading, Sampler, TransactionHistory, Warnings, delay, record_trace, why,
+    Overview, Reading, Sampler, TransactionHistory, Warnings, record_trace, why,
 };
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
@@ -107,21 +106,8 @@ impl Insight {
         latency.is_some_and(|it| it.last_late.is_some())
     }
 
-    /// The expectations on latency that hold, but leave out a delay.
-    pub(crate) fn expectation_caveats(&self, simulation: &Simulation) -> Vec<Caveat> {
-        let mut caveats: Vec<_> = self.judge.caveats().collect();
-        for (name, producers) in self.judge.latency_limits(super::Outcome::Held) {
-            let delayed = producers
-                .into_iter()
-                .filter(|&it| self.has_been_late(it) || simulation.records_unsent(it).skipped > 0);
-            caveats.extend(delay::held_back(
-                name,
-                &delayed.collect::<Vec<_>>(),
-                simulation,
-                &self.latency.by_record,
-            ));
-        }
-        caveats
+    pub(crate) const fn judge(&self) -> &super::Judge {
+        &self.judge
     }
 
     /// The ledger of record outcomes.

@@ -31,12 +31,12 @@ mod waiting;
 use strum::VariantArray;
 
 use crate::compact::SortedMap;
+use crate::insight::message::Message;
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
-use crate::text::pattern::pattern;
 
 use super::ledger::Ledger;
 use super::metrics::reading::of_topic;
@@ -107,16 +107,6 @@ impl Warning {
         }
     }
 
-    /// The message without the evidence and advice that follow its first colon or semicolon.
-    pub(crate) fn headline(&self) -> &str {
-        // A message that begins with a connection, as in `app to broker 1: …`, has more to say.
-        let start = pattern!(r"^\S+ to [^:]{1,24}: ")
-            .find(&self.text)
-            .map_or(0, |it| it.end());
-        let end = pattern!("[:;] |, because ").find_at(&self.text, start);
-        &self.text[..end.map_or(self.text.len(), |it| it.start())]
-    }
-
     /// `None` only for a warning that a caller constructed with another name.
     pub(crate) fn kind(&self) -> Option<WarningKind> {
         self.name.parse().ok()
@@ -149,6 +139,19 @@ pub enum Verdict {
     Raised(String),
 }
 
+/// What a check returns unless nothing is wrong.
+enum Checked {
+    /// There is too little data, so the previous result stands.
+    Unsure,
+    Raised(Message),
+}
+
+impl Checked {
+    const fn raised(headline: String) -> Self {
+        Self::Raised(Message::new(headline))
+    }
+}
+
 /// The inputs of all warning checks.
 pub struct Checkup<'a> {
     pub(super) simulation: &'a Simulation,
@@ -176,14 +179,14 @@ impl<'a> Checkup<'a> {
 
     /// Runs the costly check of a lasting condition: in each of the first ten seconds, in every
     /// tenth after that, and at the end.
-    fn occasionally(&self, check: impl FnOnce() -> Option<String>) -> Option<Verdict> {
+    fn occasionally(&self, check: impl FnOnce() -> Option<Message>) -> Option<Checked> {
         const SECONDS: u64 = 10;
         let second = self.now().as_nanos() / NANOS_PER_SECOND;
         if SECONDS < second && !second.is_multiple_of(SECONDS) && self.now() < self.simulation.end()
         {
-            return Some(Verdict::Unsure);
+            return Some(Checked::Unsure);
         }
-        check().map(Verdict::Raised)
+        check().map(Checked::Raised)
     }
 
     fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = &'a PartitionView> {
@@ -230,6 +233,11 @@ impl Warnings {
         &self.histories[index]
     }
 
+    /// The latest text of the warning at `index`, without its evidence.
+    pub(crate) fn headline(&self, index: usize) -> &str {
+        &self.raised[index].text[..self.histories[index].headline_bytes]
+    }
+
     /// The warnings that hold now.
     pub fn active(&self) -> impl Iterator<Item = &Warning> {
         self.raised
@@ -260,9 +268,9 @@ impl Warnings {
             let raised = raised.filter(|(_, it)| it.name == kind.name());
             let known: SortedMap<_, _> = raised.map(|(index, it)| (it.subject, index)).collect();
             for subject in subjects(kind.scope(), checkup.simulation) {
-                let verdict = kind.check(subject, checkup);
+                let checked = kind.check(subject, checkup);
                 let index = known.get(&subject).copied();
-                self.take(kind, (subject, index), verdict, checkup.now());
+                self.take(kind, (subject, index), checked, checkup.now());
             }
         }
     }
@@ -272,38 +280,40 @@ impl Warnings {
         &mut self,
         kind: WarningKind,
         (subject, index): (Subject, Option<usize>),
-        verdict: Verdict,
+        checked: Option<Checked>,
         now: SimTime,
     ) {
         let has_capacity = self.raised.len() < WARNINGS_MAX;
         let known = index.map(|index| (&mut self.raised[index], &mut self.histories[index]));
-        match (known, verdict) {
-            (Some((warning, history)), Verdict::Raised(text)) => {
+        match (known, checked) {
+            (Some((warning, history)), Some(Checked::Raised(message))) => {
                 match warning.standing {
                     Standing::Active => history.extend(now),
-                    Standing::Past => history.begin(now, &text),
+                    Standing::Past => history.begin(now, &message.text),
                 }
-                warning.text = text;
+                history.headline_bytes = message.headline_bytes;
+                warning.text = message.text;
                 warning.last = now;
                 warning.standing = Standing::Active;
             }
-            (Some((warning, _)), Verdict::Quiet) => warning.standing = Standing::Past,
-            (None, Verdict::Raised(text)) if has_capacity => {
+            (Some((warning, _)), None) => warning.standing = Standing::Past,
+            (None, Some(Checked::Raised(message))) if has_capacity => {
                 let mut history = History::default();
-                history.begin(now, &text);
+                history.begin(now, &message.text);
+                history.headline_bytes = message.headline_bytes;
                 self.histories.push(history);
                 self.raised.push(Warning {
                     name: kind.name(),
                     summary: kind.definition().summary,
                     subject,
-                    text,
+                    text: message.text,
                     first: now,
                     last: now,
                     standing: Standing::Active,
                 });
             }
-            (None, Verdict::Raised(_)) => self.unlisted += 1,
-            (_, Verdict::Quiet | Verdict::Unsure) => {}
+            (None, Some(Checked::Raised(_))) => self.unlisted += 1,
+            (_, None | Some(Checked::Unsure)) => {}
         }
     }
 }

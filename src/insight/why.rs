@@ -9,6 +9,7 @@
 mod aborts;
 mod actions;
 mod cluster;
+mod conditions;
 mod consumers;
 mod delays;
 mod delivery;
@@ -17,7 +18,6 @@ mod diagnosis;
 mod error_family;
 mod evidence;
 mod explanation;
-mod findings;
 mod groups;
 mod harm;
 mod history;
@@ -186,7 +186,7 @@ enum Effect {
     /// An application process is stopped, or gone.
     ProcessStopped(ProducerIndex),
     /// A problem with a socket, host, address, login, thread, disk or heap.
-    Finding(WarningKind, Subject),
+    Condition(WarningKind, Subject),
     /// An active warning.
     Warned(WarningKind, Subject),
 }
@@ -402,7 +402,7 @@ impl<'a> Context<'a> {
         let is_setting = matches!(
             explained.last(),
             Some(
-                Effect::Finding(..)
+                Effect::Condition(..)
                     | Effect::Warned(..)
                     | Effect::Throttled(_)
                     | Effect::SlowRequests(_)
@@ -475,7 +475,7 @@ impl<'a> Context<'a> {
             Effect::MarkerSkipped(partition) => self.marker_skipped(partition),
             Effect::SharedId(producer) => self.shared_id(producer),
             Effect::ProcessStopped(producer) => self.process_stopped(producer),
-            Effect::Finding(finding, subject) => self.finding(finding, subject),
+            Effect::Condition(finding, subject) => self.condition(finding, subject),
             Effect::Warned(kind, subject) => self.warned(kind, subject),
         }
     }

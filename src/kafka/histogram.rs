@@ -118,6 +118,11 @@ impl<'a> Union<'a> {
         self.count
     }
 
+    /// The number of values in the bucket of `least` and above it.
+    pub(crate) fn count_from(&self, least: u64) -> u64 {
+        self.count_in(&(bucket_of(least)..Self::BUCKETS.end))
+    }
+
     /// The nearest-rank quantile, rounded up by less than 1/128.
     pub(crate) fn quantile(&self, quantile: f64) -> Option<u64> {
         self.quantile_with(quantile, 0, &|_| 0)

@@ -6,6 +6,8 @@
 
 use std::cell::RefCell;
 use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::sim::time::SimTime;
 
@@ -73,6 +75,16 @@ pub(crate) fn supervise(
         callback: Box::new(callback),
         outcome: Ok(()),
     })))
+}
+
+/// Stops this thread's work when `flag` is set, and shows no progress.
+pub(crate) fn stop_at(flag: &Arc<AtomicBool>) -> Supervision {
+    let flag = Arc::clone(flag);
+    supervise(move |_| {
+        (!flag.load(Ordering::Relaxed))
+            .then_some(())
+            .ok_or(Interrupted)
+    })
 }
 
 /// Reports progress. Call it every few milliseconds. After one failure, every later call fails.

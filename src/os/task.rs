@@ -1,6 +1,6 @@
 //! Long work on another thread, which stops when its result is no longer wanted.
 
-use std::sync::mpsc::{Receiver, TrySendError, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -14,6 +14,8 @@ const RELAY_INTERVAL: Duration = Duration::from_millis(10);
 /// Work in progress. Dropping the task interrupts the work at its next checkpoint.
 pub(crate) struct Task<T> {
     statuses: Receiver<Status>,
+    /// The progress as of the last call of [`Task::outlasts`].
+    pub(crate) status: Option<Status>,
     /// Disconnects when the work ends.
     ended: Receiver<()>,
     /// Without a thread, the work is already done.
@@ -39,9 +41,27 @@ impl<T: Send + 'static> Task<T> {
         });
         Self {
             statuses,
+            status: None,
             ended,
             thread: thread.map_err(|_refused| run_here()),
         }
+    }
+
+    /// Waits as [`Task::wait`] does, but returns `true` if the work continues when it `is_late`.
+    pub(crate) fn outlasts(&mut self, is_late: &dyn Fn() -> bool) -> bool {
+        while self.ended.recv_timeout(RELAY_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            self.status = self.statuses.try_recv().ok().or(self.status);
+            if is_late() {
+                return true;
+            }
+            if self
+                .status
+                .is_some_and(|it| interrupt::checkpoint(it).is_err())
+            {
+                break;
+            }
+        }
+        false
     }
 
     /// Waits for the result, and reports the work's progress as that of this thread.

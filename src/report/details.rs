@@ -44,7 +44,7 @@ pub(crate) struct Details {
     /// Acknowledged records that are not known to be lost, but may be.
     pub(super) records_at_risk: u64,
     /// The ledger does not count the records of a deleted topic as lost.
-    pub(super) topics_deleted: usize,
+    pub(super) records_deleted: u64,
     /// Offsets that consumer groups passed over without reading them.
     pub(super) offsets_skipped: u64,
     /// Those with late records first.
@@ -152,10 +152,7 @@ impl Details {
                 .chain(session.lesson_caveat())
                 .collect(),
             own_waiting: own_waiting(session),
-            topics_deleted: config
-                .topic_indices()
-                .filter(|&it| simulation.deletions_of(it) > 0)
-                .count(),
+            records_deleted: simulation.records_deleted(),
             is_known: true,
             is_skipped: false,
             conclusion: session

@@ -105,7 +105,6 @@ fn is_conclusive(report: &Report, details: &Details) -> bool {
         && untested(details).next().is_none()
         && details.real_clients.is_none()
         && details.records_at_risk == 0
-        && details.topics_deleted == 0
         && details.findings.intended().is_none()
         && details.conclusion.is_none()
 }
@@ -138,7 +137,9 @@ fn untested(details: &Details) -> impl Iterator<Item = String> {
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
-    let on_latency: Vec<_> = caveats().filter(|it| it.is_about_latency()).collect();
+    let on_latency: Vec<_> = caveats()
+        .filter(|it| it.kind == CaveatKind::LatencyByBatch)
+        .collect();
     let on_latency = on_latency
         .first()
         .map(|first| and_more(&first.summary, on_latency.len()));
@@ -209,6 +210,12 @@ fn harms(details: &Details) -> Vec<String> {
             }
             _ => {}
         }
+    }
+    if details.records_deleted > 0 {
+        harms.push(format!(
+            "{} deleted with a topic",
+            number::count(details.records_deleted)
+        ));
     }
     if details.offsets_skipped > 0 {
         harms.push(format!(

@@ -5,7 +5,7 @@ use std::fmt;
 
 use super::fields::Merge;
 use super::merged::plain;
-use super::problem::Findings;
+use super::problem::Diagnostics;
 use super::secrets::redact_override;
 use super::set;
 use super::shape::written;
@@ -99,7 +99,7 @@ impl Document {
                 &mut self.0,
                 value,
                 &mut Sources::default(),
-                &mut Findings::default(),
+                &mut Diagnostics::default(),
             );
         }
         self

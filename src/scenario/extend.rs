@@ -8,7 +8,7 @@ use super::changes::{Ancestry, LessonFile};
 use super::document::Document;
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::parse::{Parsed, parse};
-use super::problem::{Findings, Problem};
+use super::problem::{Diagnostics, Problem};
 use super::relocate::Relocation;
 use super::secrets;
 use super::sources::{Location, Sources};
@@ -36,16 +36,16 @@ struct Link {
 }
 
 /// Reads a file and those that it extends, and merges them.
-pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findings) -> Whole {
+pub(crate) fn read(sources: &mut Sources, first: SourceId, diagnostics: &mut Diagnostics) -> Whole {
     let mut chain: Vec<Link> = Vec::new();
     let mut torn = Vec::new();
     let mut next = Some(first);
     while let Some(source) = next.take() {
-        let parsed: Parsed = parse(sources, source, &ROOT, findings);
+        let parsed: Parsed = parse(sources, source, &ROOT, diagnostics);
         hide_secrets(sources, source, &parsed);
         torn.extend(parsed.torn);
         let mut table = parsed.table;
-        duplicates(&table, findings);
+        duplicates(&table, diagnostics);
         let mut sets = take_sets(&mut table);
         // Overrides resolve paths from the first file, which may be in another folder.
         if let Location::File(path) = sources.location(source)
@@ -57,7 +57,7 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
             };
             sets = sets.iter().map(|set| relocation.set(set)).collect();
         }
-        let extends = take_extends(&mut table, findings);
+        let extends = take_extends(&mut table, diagnostics);
         chain.push(Link {
             source,
             table,
@@ -69,12 +69,12 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
                 Ok(parent) => next = Some(parent),
                 Err(problem) => {
                     torn.push(entry.node.place);
-                    findings.problem(problem.at(entry.node.place, ""));
+                    diagnostics.problem(problem.at(entry.node.place, ""));
                 }
             }
         }
     }
-    let (table, ancestry) = merge_chain(chain, sources, findings);
+    let (table, ancestry) = merge_chain(chain, sources, diagnostics);
     Whole {
         table,
         torn,
@@ -86,7 +86,7 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
 fn merge_chain(
     chain: Vec<Link>,
     sources: &mut Sources,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> (Table, Ancestry) {
     let mut merged = Table::default();
     let mut ancestry = Ancestry::default();
@@ -100,7 +100,7 @@ fn merge_chain(
         }
         merge(&ROOT, &mut merged, link.table);
         for set in &link.sets {
-            super::set::apply(&mut merged, set, sources, findings);
+            super::set::apply(&mut merged, set, sources, diagnostics);
         }
         if is_base {
             ancestry.base = Document(merged.clone());
@@ -161,7 +161,7 @@ fn parent(
 }
 
 /// Takes `extends` out of a tree: from its top, or from `[scenario]`.
-fn take_extends(table: &mut Table, findings: &mut Findings) -> Option<Entry> {
+fn take_extends(table: &mut Table, diagnostics: &mut Diagnostics) -> Option<Entry> {
     let is_text = |entry: &Entry| entry.node.as_text().is_some();
     let take = |table: &mut Table| {
         table
@@ -176,7 +176,7 @@ fn take_extends(table: &mut Table, findings: &mut Findings) -> Option<Entry> {
         _ => None,
     };
     if let (Some(top), Some(inner)) = (&top, &inner) {
-        findings.problem(
+        diagnostics.problem(
             Problem::new("`extends` is set twice")
                 .at(inner.key_place, "remove one of them")
                 .at(top.key_place, "also set here"),
@@ -281,7 +281,7 @@ fn identity(item: &Node, key: &str) -> Option<String> {
 }
 
 /// Reports array items of one file that have the same identity.
-fn duplicates(table: &Table, findings: &mut Findings) {
+fn duplicates(table: &Table, diagnostics: &mut Diagnostics) {
     for field in ROOT.fields {
         let Kind::Tables(_, Merge::By(key)) = field.kind else {
             continue;
@@ -299,7 +299,7 @@ fn duplicates(table: &Table, findings: &mut Findings) {
                 continue;
             };
             match seen.get(&identity) {
-                Some(first) => findings.problem(
+                Some(first) => diagnostics.problem(
                     Problem::new(format!("duplicate [[{}]] `{identity}`", field.name))
                         .at(node.place, "duplicate")
                         .at(*first, "first defined here"),

@@ -16,8 +16,8 @@ struct Guess<'a> {
     value: Option<String>,
 }
 
-/// Each guessed key once, such as `partitions=12`.
-pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
+/// Each guessed key once, such as `partitions=12`. `sets` are the overrides, with full paths.
+pub(super) fn of(document: &Table, sources: &Sources, sets: &[String]) -> Vec<String> {
     if !sources.texts().any(|text| text.contains(MARK)) {
         return Vec::new();
     }
@@ -33,7 +33,8 @@ pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
         lines.filter_map(|it| it.strip_prefix(MARK)?.strip_prefix(": ")?.split(';').next())
     {
         let name = redact_override(comment);
-        if !all.contains(&name) {
+        let mut paths = sets.iter().filter_map(|it| it.split('=').next());
+        if !all.contains(&name) && !paths.any(|it| it.ends_with(&name)) {
             all.push(name);
         }
     }

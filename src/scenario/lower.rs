@@ -38,7 +38,7 @@ use std::sync::Arc;
 
 use super::challenge::Challenge;
 use super::changes::Ancestry;
-use super::problem::{Findings, Problem};
+use super::problem::{Diagnostics, Problem};
 use super::read::Fields;
 use super::sources::Sources;
 use super::tree::{Place, SourceId};
@@ -93,7 +93,7 @@ pub(crate) struct Lowered {
 
 /// The state shared by all lowering steps.
 struct World<'w> {
-    findings: &'w mut Findings,
+    diagnostics: &'w mut Diagnostics,
     sources: &'w mut Sources,
     /// The file that the scenario was loaded from: the folder for `--set`'s paths.
     main: SourceId,
@@ -134,11 +134,11 @@ pub(crate) fn lower(
     ancestry: &Ancestry,
     (overrides, clients): (&Overrides, Clients),
     (sources, main): (&mut Sources, SourceId),
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
-    check_counts(root, findings)?;
-    let mut world = World::new(&scenario, ancestry, (sources, main), findings, clients);
+    check_counts(root, diagnostics)?;
+    let mut world = World::new(&scenario, ancestry, (sources, main), diagnostics, clients);
     let sample = world.times(&scenario);
     world.end = SimTime::ZERO + world.duration.max(overrides.until.unwrap_or_default());
     version::brokers(&mut world, &scenario);
@@ -151,7 +151,7 @@ pub(crate) fn lower(
     let links = cluster::links(&mut world, root, link);
     let lower_plan = |plan| producer::producers(&mut world, plan);
     let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
-    world.findings.producer = None;
+    world.diagnostics.producer = None;
     let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
     let config = Config {
         seed: overrides.seed.or(scenario.whole("seed")).unwrap_or(1),
@@ -245,10 +245,10 @@ fn lower_run(
 }
 
 /// Checked first, because lowering compares these tables with each other.
-fn check_counts(root: Fields<'_>, findings: &mut Findings) -> Option<()> {
+fn check_counts(root: Fields<'_>, diagnostics: &mut Diagnostics) -> Option<()> {
     for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
         if let Some(extra) = root.items(key).get(most) {
-            findings.problem(too_many(&format!("{key}s"), most, extra.place));
+            diagnostics.problem(too_many(&format!("{key}s"), most, extra.place));
             return None;
         }
     }
@@ -260,12 +260,12 @@ impl<'w> World<'w> {
         scenario: &Fields<'_>,
         ancestry: &'w Ancestry,
         (sources, main): (&'w mut Sources, SourceId),
-        findings: &'w mut Findings,
+        diagnostics: &'w mut Diagnostics,
         clients: Clients,
     ) -> Self {
         Self {
             clients,
-            findings,
+            diagnostics,
             sources,
             main,
             kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
@@ -293,7 +293,7 @@ impl<'w> World<'w> {
     }
 
     fn problem(&mut self, problem: Problem) {
-        self.findings.problem(problem);
+        self.diagnostics.problem(problem);
     }
 
     /// Validates the run's duration, and returns the sampling interval.
@@ -357,7 +357,7 @@ impl<'w> World<'w> {
         let note = Problem::new(format!("topic `{name}` does not exist"))
             .at(place, waits)
             .maybe(near);
-        self.findings.note(note);
+        self.diagnostics.note(note);
         self.topics.push(TopicConfig {
             name: name.to_owned(),
             existing: None,

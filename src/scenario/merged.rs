@@ -7,7 +7,7 @@ use toml::{Table, Value};
 use crate::sim::config::ClientConfig;
 use crate::sim::config::environment::{ClientIndex, FailedSend};
 
-use super::problem::{Findings, Problems};
+use super::problem::{Diagnostics, Problems};
 use super::sources::Sources;
 use super::{Loaded, Source, extend, secrets, set, tree};
 
@@ -85,13 +85,13 @@ pub(super) fn document(source: &Source) -> Table {
 /// [`document`] with values of `--set`.
 pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
     let mut sources = Sources::default();
-    let mut findings = Findings::default();
+    let mut diagnostics = Diagnostics::default();
     let Ok(main) = sources.open(source.clone()) else {
         return Table::new();
     };
-    let mut whole = extend::read(&mut sources, main, &mut findings);
+    let mut whole = extend::read(&mut sources, main, &mut diagnostics);
     for value in values {
-        set::apply(&mut whole.table, value, &mut sources, &mut findings);
+        set::apply(&mut whole.table, value, &mut sources, &mut diagnostics);
     }
     plain_table(&whole.table)
 }
@@ -100,22 +100,22 @@ pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
 /// keys and values of the right types.
 pub(crate) fn checked_document(source: &Source) -> Result<Table, Problems> {
     let mut sources = Sources::default();
-    let mut findings = Findings::default();
+    let mut diagnostics = Diagnostics::default();
     let mut table = Table::new();
     match sources.open(source.clone()) {
         Ok(main) => {
-            let whole = extend::read(&mut sources, main, &mut findings);
+            let whole = extend::read(&mut sources, main, &mut diagnostics);
             super::shape_of_torn(
                 &whole,
                 tree::Place::new(main, &(0..0)),
                 &sources,
-                &mut findings,
+                &mut diagnostics,
             );
             table = plain_table(&whole.table);
         }
-        Err(problem) => findings.problem(problem),
+        Err(problem) => diagnostics.problem(problem),
     }
-    findings.finish(&Arc::new(sources)).map(|_notes| table)
+    diagnostics.finish(&Arc::new(sources)).map(|_notes| table)
 }
 
 /// Tables are merged key by key; any other value of `upper` replaces that of `lower`.

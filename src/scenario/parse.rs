@@ -3,9 +3,10 @@
 use toml::de::DeTable;
 
 use crate::kafka::config::{MASK, is_secret};
+use crate::text::pattern::pattern;
 
 use super::fields::{Kind, TableSpec};
-use super::problem::{Findings, PROBLEMS_MAX, Problem};
+use super::problem::{Diagnostics, PROBLEMS_MAX, Problem};
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, from_toml};
 
@@ -23,7 +24,7 @@ pub(crate) fn parse(
     sources: &Sources,
     source: SourceId,
     spec: &'static TableSpec,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> Parsed {
     let text = sources.text(source);
     let (table, errors) = if text.len() > RECOVER_BYTES_MAX {
@@ -48,7 +49,7 @@ pub(crate) fn parse(
             continue; // One slip often makes several errors in its line.
         }
         torn.push(place);
-        findings.problem(syntax(error.message(), place, text));
+        diagnostics.problem(syntax(error.message(), place, text));
     }
     let mut tree = table
         .map(|table| from_toml(table.get_ref(), source))
@@ -139,13 +140,13 @@ fn flatten(prefix: &str, start: Option<Place>, table: Table, flat: &mut Table) {
     }
 }
 
-/// The leading comment of a file, its lines joined: the question that it answers.
+/// The leading comment of a file, without a line that only names it: the question that it answers.
 pub(crate) fn question(text: &str) -> String {
     let is_blank = |line: &&str| line.is_empty();
     let lines = text
         .lines()
         .map(str::trim)
-        .filter(|line| !is_directive(line));
+        .filter(|line| !is_directive(line) && !pattern!(r"^# *\S+\.toml$").is_match(line));
     lines
         .skip_while(is_blank)
         .map_while(|line| line.strip_prefix('#'))

@@ -206,7 +206,7 @@ impl std::error::Error for Problems {}
 
 /// Collects errors and notes while a scenario loads.
 #[derive(Debug, Default)]
-pub(crate) struct Findings {
+pub(crate) struct Diagnostics {
     problems: Vec<Problem>,
     uncounted: usize,
     notes: Vec<Problem>,
@@ -216,7 +216,7 @@ pub(crate) struct Findings {
     pub(crate) note_producers: Vec<Option<ProducerIndex>>,
 }
 
-impl Findings {
+impl Diagnostics {
     pub(crate) fn problem(&mut self, problem: Problem) {
         if self.problems.len() < PROBLEMS_MAX {
             self.problems.push(problem);

@@ -8,7 +8,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::fields::{Kind, Merge, ROOT, TableSpec};
-use super::problem::{Findings, Problem};
+use super::problem::{Diagnostics, Problem};
 use super::read::table_spec;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
@@ -30,7 +30,7 @@ pub(crate) fn apply(
     root: &mut Table,
     set: &str,
     sources: &mut Sources,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> String {
     let (name, value) = set.split_once('=').unwrap_or_default();
     let full = match &short_name::full_paths(root, name.trim())[..] {
@@ -38,11 +38,11 @@ pub(crate) fn apply(
         [path] => format!("{path}={value}"),
         paths => {
             let problem = Problem::of_path(format!("`{}` is ambiguous in --set", name.trim()));
-            findings.problem(problem.hint(did_you_mean(paths.iter().cloned())));
+            diagnostics.problem(problem.hint(did_you_mean(paths.iter().cloned())));
             return set.to_owned();
         }
     };
-    apply_full(root, &full, sources, findings);
+    apply_full(root, &full, sources, diagnostics);
     full
 }
 
@@ -55,9 +55,9 @@ fn did_you_mean(paths: impl Iterator<Item = String>) -> String {
     format!("did you mean {}?", listed(&paths, "or"))
 }
 
-fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut Findings) {
+fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, diagnostics: &mut Diagnostics) {
     if let Err(problem) = sources.check_capacity() {
-        return findings.problem(problem);
+        return diagnostics.problem(problem);
     }
     let source = sources.give(SHOWN_AS, set.to_owned());
     let secret = secrets::in_override(set);
@@ -65,21 +65,21 @@ fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut
     let Some((path, value)) = set.split_once('=') else {
         let place = Place::new(source, &(0..set.len()));
         let problem = Problem::new("missing '=' in --set").at(place, "expected path=value");
-        return findings.problem(problem.hint("--set producer.trips.config.linger.ms=20"));
+        return diagnostics.problem(problem.hint("--set producer.trips.config.linger.ms=20"));
     };
     let Some(parts) = parts(path, source) else {
         let place = Place::new(source, &(0..path.len()));
         let problem = Problem::of_path("invalid path in --set");
-        return findings.problem(problem.at(place, "expected dot-separated keys"));
+        return diagnostics.problem(problem.at(place, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
     // `put` leaves an unknown last key to the validation of its table.
     let is_stray = node.as_table().is_none() && ends_in_unknown_key(&parts);
     if let Some(problem) = is_stray.then(|| misplaced(root, &parts)).flatten() {
-        return findings.problem(problem);
+        return diagnostics.problem(problem);
     }
     if let Err(problem) = put(&ROOT, root, &parts, node) {
-        findings.problem(misplaced(root, &parts).unwrap_or(problem));
+        diagnostics.problem(misplaced(root, &parts).unwrap_or(problem));
     }
 }
 

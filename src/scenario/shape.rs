@@ -14,7 +14,7 @@ use crate::text::strings::{escaped, is_harmless, listed, nearest};
 
 use super::fields::{Field, Kind, Presence, TableSpec};
 use super::instant;
-use super::problem::{Findings, Problem};
+use super::problem::{Diagnostics, Problem};
 use super::tree::{Node, Place, Table, Value};
 
 /// The maximum number of configuration keys of one client, broker or topic.
@@ -31,7 +31,7 @@ pub(crate) enum Completeness {
 
 /// The schema validator, which walks a whole tree.
 pub(crate) struct Shape<'f> {
-    pub(crate) findings: &'f mut Findings,
+    pub(crate) diagnostics: &'f mut Diagnostics,
     pub(crate) completeness: Completeness,
 }
 
@@ -39,12 +39,12 @@ impl Shape<'_> {
     /// Checks one table and everything in it.
     pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, place: Place) {
         for entry in &table.entries {
-            if self.findings.is_full() {
+            if self.diagnostics.is_full() {
                 return;
             }
             match spec.field(&entry.key) {
                 None => {
-                    self.findings
+                    self.diagnostics
                         .problem(unknown_key(spec, table, &entry.key, entry.key_place));
                 }
                 Some(field) => self.value(field, &field.kind, &entry.node),
@@ -70,7 +70,7 @@ impl Shape<'_> {
                     Kind::Table(inner) | Kind::Tables(inner, _) => inner.name.to_owned(),
                     _ => format!("`{}`", field.name),
                 };
-                self.findings.problem(
+                self.diagnostics.problem(
                     Problem::new(format!("{} has no {name}", spec.name))
                         .at(place, format!("{name} is missing"))
                         .hint(format!("{name}: {}", field.help)),
@@ -86,7 +86,7 @@ impl Shape<'_> {
                 for item in items {
                     match item.as_table() {
                         Some(table) => self.table(spec, table, item.place),
-                        None => self.findings.problem(wrong_type(field, kind, item)),
+                        None => self.diagnostics.problem(wrong_type(field, kind, item)),
                     }
                 }
             }
@@ -98,17 +98,17 @@ impl Shape<'_> {
             (Kind::Either(kinds), _) => match one_of(kinds, node) {
                 Some(fitting) if is_scalar(fitting) => {
                     if let Err(problem) = scalar(field.name, fitting, kind, node) {
-                        self.findings.problem(problem);
+                        self.diagnostics.problem(problem);
                     }
                 }
                 Some(fitting) => self.value(field, fitting, node),
-                None => self.findings.problem(wrong_type(field, kind, node)),
+                None => self.diagnostics.problem(wrong_type(field, kind, node)),
             },
             (Kind::Numbered(inner), Value::Table(table)) => {
                 for entry in &table.entries {
                     if entry.key.parse::<u32>().is_err() {
                         let problem = Problem::new(format!("`{}` is not a number", entry.key));
-                        self.findings
+                        self.diagnostics
                             .problem(problem.at(entry.key_place, expected(kind)));
                     }
                     self.value(field, inner, &entry.node);
@@ -116,11 +116,11 @@ impl Shape<'_> {
             }
             (Kind::Kafka, Value::Table(table)) => self.kafka(table),
             _ if !fits(kind, &node.value) => {
-                self.findings.problem(wrong_type(field, kind, node));
+                self.diagnostics.problem(wrong_type(field, kind, node));
             }
             _ => {
                 if let Err(problem) = scalar(field.name, kind, kind, node) {
-                    self.findings.problem(problem);
+                    self.diagnostics.problem(problem);
                 }
             }
         }
@@ -132,7 +132,7 @@ impl Shape<'_> {
             let problem = Problem::new(format!(
                 "too many configuration keys (limit: {CONFIG_KEYS_MAX})"
             ));
-            return self.findings.problem(problem.at(entry.key_place, ""));
+            return self.diagnostics.problem(problem.at(entry.key_place, ""));
         }
         for (at, entry) in table.entries.iter().enumerate() {
             if let Some(first) = table.entries[..at]
@@ -140,7 +140,7 @@ impl Shape<'_> {
                 .find(|first| first.key == entry.key)
             {
                 let problem = Problem::new(format!("`{}` is set twice", entry.key));
-                self.findings.problem(
+                self.diagnostics.problem(
                     problem
                         .at(entry.key_place, "duplicate")
                         .at(first.key_place, "first defined here"),
@@ -148,13 +148,13 @@ impl Shape<'_> {
             }
             let shown = escaped(&entry.key);
             match &entry.node.value {
-                Value::Datetime(_) => self.findings.problem(
+                Value::Datetime(_) => self.diagnostics.problem(
                     Problem::new(format!("`{shown}` cannot be a date"))
                         .at(entry.node.place, "expected a string, a number or a boolean"),
                 ),
                 Value::Array(items) if items.iter().any(|item| item.as_text().is_none()) => {
                     let problem = Problem::new(format!("`{shown}` is not a list of strings"));
-                    self.findings
+                    self.diagnostics
                         .problem(problem.at(entry.node.place, "expected [\"a\", \"b\"]"));
                 }
                 _ => {}

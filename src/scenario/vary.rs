@@ -10,7 +10,7 @@ use crate::command::units;
 use crate::sim::time::SimSpan;
 
 use super::fields::ROOT;
-use super::problem::{Findings, Problem};
+use super::problem::{Diagnostics, Problem};
 use super::set;
 use super::tree::{Node, Table, Value, quoted};
 
@@ -18,7 +18,11 @@ use super::tree::{Node, Table, Value, quoted};
 const NANOS_PER_STEP: u64 = 1_000_000;
 
 /// Applies values drawn with `seed` and returns them as `path=value`; without one, only validates.
-pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings) -> Vec<String> {
+pub(crate) fn apply(
+    root: &mut Table,
+    seed: Option<u64>,
+    diagnostics: &mut Diagnostics,
+) -> Vec<String> {
     let entries = root
         .get("rehearsal")
         .and_then(Node::as_table)
@@ -38,7 +42,7 @@ pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings
         };
         match vary(&mut trial, table, entry, seed.unwrap_or(0)) {
             Ok(set) => drawn.extend(set),
-            Err(problem) => findings.problem(problem),
+            Err(problem) => diagnostics.problem(problem),
         }
     }
     if seed.is_none() {

@@ -18,7 +18,7 @@ impl Session {
         }
         let mut caveats: Vec<_> = self.refused_commands().collect();
         caveats.extend(self.late_commands());
-        caveats.extend(self.insight.expectation_caveats(&self.simulation));
+        caveats.extend(self.insight.judge().caveats());
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
     }

@@ -3,9 +3,10 @@
 use super::narration::summarized;
 use super::spec::RunSpec;
 use super::{Memory, Session};
+use crate::command::units::show_duration;
 use crate::command::{Names, parse_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
-use crate::scenario::Loaded;
+use crate::scenario::{Loaded, Overrides};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
@@ -14,6 +15,40 @@ impl Session {
     pub(crate) fn is_edited_in(&self, loaded: &Loaded) -> bool {
         let own = &self.spec.scenario;
         own.text != loaded.text || loaded.snapshot.edited_since(&own.snapshot).next().is_some()
+    }
+
+    /// Names a flag that undoes an edit from this run's files to those of `loaded`.
+    pub(crate) fn overridden_edit(&self, loaded: &Loaded) -> Option<String> {
+        let flags = &loaded.origin.overrides;
+        let mut sets: Vec<_> = flags.set.iter().map(|it| ("--set", it.clone())).collect();
+        sets.extend(
+            flags
+                .seed
+                .map(|it| ("--seed", format!("scenario.seed={it}"))),
+        );
+        sets.extend(flags.until.map(|it| {
+            (
+                "--until",
+                format!("scenario.duration={}", show_duration(it)),
+            )
+        }));
+        if sets.is_empty() {
+            return None;
+        }
+        let old = self.spec.scenario.reopen(&Overrides::default()).ok()?;
+        let new = loaded.reopen(&Overrides::default()).ok()?;
+        let edits = |sets: &[String]| {
+            let [before, after] = [&old, &new].map(|it| (*it.document).clone().with(sets));
+            after.differences(&before, &new.config).len()
+        };
+        let all = edits(&[]);
+        let (flag, set) = sets
+            .iter()
+            .find(|(_, set)| edits(std::slice::from_ref(set)) < all)?;
+        Some(format!(
+            "{flag} overrides your edit of {}",
+            set.split('=').next()?
+        ))
     }
 
     /// A new run of the edited scenario at time zero. It drops the earlier what-ifs, which could
@@ -108,4 +143,53 @@ fn retyped<'a>(commands: &'a [Scheduled], config: &Config) -> (CommandLog, Vec<&
         });
     }
     (log, dropped)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{Source, open};
+    use crate::sim::time::SimSpan;
+
+    fn flagged(cluster: &str) -> Loaded {
+        let source = Source::Text {
+            name: "flagged".to_owned(),
+            text: format!("scenario = {{ title = 't', duration = '9s' }}\n[cluster]\n{cluster}"),
+        };
+        let flags = Overrides {
+            seed: Some(4),
+            until: Some(SimSpan::from_seconds(5)),
+            set: vec!["cluster.brokers=3".to_owned()],
+            vary: None,
+        };
+        open(source, &flags).unwrap()
+    }
+
+    #[test]
+    fn only_an_edit_that_a_flag_overrides_gets_a_notice() {
+        let run = Session::open(flagged("brokers = 1"), Memory::Snapshots);
+        let notice = run.overridden_edit(&flagged("brokers = 2"));
+        assert_eq!(
+            notice.unwrap(),
+            "--set overrides your edit of cluster.brokers"
+        );
+        assert_eq!(
+            run.overridden_edit(&flagged("brokers = 1\nlink.rtt = '9ms'")),
+            None
+        );
+    }
+
+    #[test]
+    fn a_what_if_overrides_its_flag_and_keeps_the_others() {
+        let run = Session::open(flagged("brokers = 1"), Memory::Snapshots);
+        for (key, value, seed, seconds) in [
+            ("scenario.seed", "5", 5, 5),
+            ("scenario.duration", "7s", 4, 7),
+        ] {
+            let changes = [(key.to_owned(), value.to_owned())];
+            let next = run.what_if(None, &changes, String::new()).unwrap();
+            assert_eq!(next.scenario().config.seed, seed);
+            assert_eq!(next.end(), SimTime::from_seconds(seconds));
+        }
+    }
 }

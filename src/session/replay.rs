@@ -26,6 +26,7 @@ use super::until::Stride;
 use super::{Memory, Session};
 use crate::compact::Sort;
 use crate::insight::triage::{Symptom, Triage};
+use crate::os::interrupt;
 use crate::os::task::{Task, cores};
 use crate::scenario::Loaded;
 use crate::sim::ids::ProducerIndex;
@@ -274,7 +275,7 @@ impl<'a> Replayer<'a> {
         share: u64,
         cutoff: Cutoff,
     ) -> Result<Task<Played>, Skipped> {
-        crate::os::interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
+        interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
         let spent = self.spent;
         let shares_start =
             variation.seed == 0 && variation.overrides.is_empty() && self.faults.len() > 1;
@@ -374,6 +375,7 @@ fn play(
     let backlogs = Backlogs::of(session);
     advance(session, end, must_stop)?;
     session.finish();
+    interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
     Ok(Outcome::of_replay(session, &backlogs, culprits, variation))
 }
 

@@ -61,13 +61,26 @@ impl Session {
         self.advance_to(to, self.slice_events()).progress
     }
 
+    /// The time at which frames wait for the pending records to settle.
+    pub(super) fn last_stop(&self) -> SimTime {
+        self.end() - FRAME_STEP_MIN
+    }
+
     /// Advances towards `to` until it `is_late` in real time, and stops in a state that a replay
     /// reproduces. After a slice, by contrast, producers may have run ahead of the clock.
     pub(crate) fn advance_for_frame(&mut self, to: SimTime, is_late: &dyn Fn() -> bool) {
         let mut step = FRAME_STEP_MIN;
         loop {
             let handled = self.simulation.events_handled();
-            let advance = self.advance_to(to.min(self.now() + step), u64::MAX);
+            let mut stop = to.min(self.now() + step);
+            if self.end() <= stop && self.now() < self.end() {
+                if self.now() < self.last_stop() {
+                    stop = self.last_stop();
+                } else if self.is_settling(is_late) {
+                    return;
+                }
+            }
+            let advance = self.advance_to(stop, u64::MAX);
             if advance.progress == Progress::Ended || to <= self.now() || is_late() {
                 return;
             }

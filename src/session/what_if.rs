@@ -74,7 +74,20 @@ impl Session {
             self.change_producer((producer, table), keys, &mut sets)?;
         }
         sets.extend(paths.iter().map(|(path, value)| format!("{path}={value}")));
-        let mut loaded = self.open_with(sets).map_err(|it| first_problem(&it))?;
+        // `--seed` and `--until` override every `--set`, but not a later change.
+        let flags = &self.spec.scenario.origin.overrides;
+        let keeps = |path: &str| paths.iter().all(|it| it.0 != path);
+        let overrides = Overrides {
+            set: sets,
+            seed: flags.seed.filter(|_| keeps("scenario.seed")),
+            until: flags.until.filter(|_| keeps("scenario.duration")),
+            vary: flags.vary,
+        };
+        let mut loaded = self
+            .spec
+            .scenario
+            .reopen(&overrides)
+            .map_err(|it| first_problem(&it))?;
         if let Some(challenge) = self.challenge() {
             loaded.challenge = Some(Arc::clone(challenge));
             loaded.narration = Arc::default();

@@ -64,6 +64,8 @@ pub struct Cluster {
     deleted: SortedMap<TopicPartition, PartitionIndex>,
     /// Record counts of deleted partitions that held real clients' records.
     deleted_real: Vec<RealRecords>,
+    /// The records that topics held when they were deleted.
+    pub(super) records_deleted: u64,
     topic_configs: Arc<TopicConfigs>,
     dynamic: Dynamic,
     roll: broker::roll::Roll,

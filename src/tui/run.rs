@@ -552,7 +552,11 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
             let dropped = before
                 .what_if_label(None)
                 .map_or("", |_| ", without the what-if");
-            Msg::Restarted(format!("restarted with {what}{dropped}"))
+            let text = format!("restarted with {what}{dropped}");
+            Msg::Restarted(match before.overridden_edit(run.session.loaded()) {
+                Some(flag) => format!("{text}, but {flag}"),
+                None => text,
+            })
         }
         Err(text) => Msg::NotRestarted(text),
     }

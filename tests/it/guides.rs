@@ -202,8 +202,8 @@ impl Reader {
         };
         let line = if block.marked("configuration").is_some() {
             format!("config check {name}")
-        } else if block.text.contains("[challenge]") {
-            // Its expectations are the goals, which the unchanged run must miss.
+        } else if block.text.contains("[challenge]") || block.marked("fails").is_some() {
+            // The unchanged run is meant to miss its expectations.
             format!("check {name}")
         } else {
             format!("run {name} --replay-budget 0")

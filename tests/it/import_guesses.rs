@@ -75,3 +75,47 @@ fn a_topic_without_listed_configs_has_a_guessed_minimum_isr() {
         .run("run ours.toml", 0)
         .has("config.min.insync.replicas=1");
 }
+
+#[test]
+fn a_value_that_the_inputs_leave_open_is_a_guess_until_it_is_set() {
+    const TOPIC: &str = "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\n\
+        metadata: { name: t }\nspec: { partitions: 3, replicas: 3 }\n";
+    const BROKER: &str = "node.id=1\nlog.dirs=/data\nmessage.max.bytes=${MAX}\n";
+    const PYTHON: &str = "from kafka import KafkaProducer\nKafkaProducer(linger_ms=5)\n";
+    for (input, text, guess, set) in [
+        (
+            "--describe t.yaml",
+            TOPIC,
+            "min.insync.replicas",
+            "cluster.config.min.insync.replicas=2",
+        ),
+        (
+            "--describe server.properties",
+            BROKER,
+            "message.max.bytes",
+            "cluster.config.message.max.bytes=99999",
+        ),
+        (
+            "--properties p.properties",
+            "acks=${ACKS}\nlinger.ms=5\n",
+            "config.acks",
+            "acks=all",
+        ),
+        (
+            "--properties p.py",
+            PYTHON,
+            "version=2.3.0",
+            "producer.app.version=3.0.0",
+        ),
+    ] {
+        let sandbox = Sandbox::empty();
+        sandbox.write(input.split_once(' ').unwrap().1, text);
+        sandbox.run(&format!("new {input} --rate 5 -o s.toml"), 0);
+        let guesses = |flags: &str| {
+            let line = format!("run s.toml --format json --replay-budget 0 {flags}");
+            sandbox.run(&line, 0).json()["guesses"].to_string()
+        };
+        assert!(guesses("").contains(guess), "{input}");
+        assert!(!guesses(&format!("--set {set}")).contains(guess), "{input}");
+    }
+}

@@ -1,6 +1,7 @@
 //! Tests latency by record, and late records as an outcome, in reports, comparisons and panes.
 
 mod generated;
+mod proof;
 
 use serde_json::Value;
 
@@ -232,7 +233,9 @@ fn the_backlog_of_an_open_load_is_named_beside_its_latency() {
     let load = "rate = 10, pacing = 'open', await = 'each'";
     let expect = "expect = [{ metric = 'producer.app.kdrill-record-latency-p99-ms', below = 100 }]";
     let text = FREEZE.replace("rate = 1000", load);
-    let whole = report(&(text.clone() + expect), "");
+    let whole = with(&(text.clone() + expect))
+        .run("run s.toml --format json", 3)
+        .json();
     // Each takes 6.2 ms of its 100 ms, so 59 / (1 − 0.062) = 63.
     assert_near(
         &whole["record_latency"]["app"]["records_late_before_send"],
@@ -244,7 +247,12 @@ fn the_backlog_of_an_open_load_is_named_beside_its_latency() {
             .unwrap()
             .contains("Late before send()")
     );
-    assert_eq!(whole["caveats"][0]["kind"], "latency-before-send");
+    assert!(
+        whole["expectations"][0]["observed"]
+            .as_str()
+            .unwrap()
+            .contains("held up before send()")
+    );
     assert_near(
         &report(&text, "--until 25s")["record_latency"]["app"]["records_late_before_send"],
         49.0,

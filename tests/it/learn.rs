@@ -245,6 +245,8 @@ fn a_damaged_progress_file_is_set_aside_and_a_newer_one_is_left_alone() {
 fn verify_finds_each_kind_of_unsound_challenge() {
     let sandbox = course();
     sandbox.run("learn --course course --verify outage", 0);
+    let goals = OUTAGE.split_once("expect = [").unwrap().1;
+    let goals = goals.split_once(']').unwrap().0;
     for (old, new, failure) in [
         ("ms=30000", "ms=600", "the solution passes"),
         (
@@ -254,7 +256,11 @@ fn verify_finds_each_kind_of_unsound_challenge() {
         ),
         ("retries=5", "key=spill", "the wrong answer fails"),
         ("at = \"1s\"", "at = \"8s\"", "doing nothing fails"),
-        ("above = 200", "above = -1", "sending nothing fails"),
+        (
+            goals,
+            "{ event = 'pool-exhausted', count.at-most = 0 }",
+            "sending nothing fails",
+        ),
         ("equals = 0 } }", "above = 0 } }", "one choice is right"),
         ("rate=90", "rat=90", "every option loads"),
     ] {

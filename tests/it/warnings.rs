@@ -483,14 +483,11 @@ fn tiny_batches_advises_fewer_commits_not_linger_if_each_record_is_committed() {
         TRANSACTIONAL[0],
         "load.transaction={records=1}",
     ];
-    let session = run(
-        &Sandbox::of("warnings"),
-        "healthy.toml",
-        &overrides("java", &changes),
-    );
-    let text = &active(&session, "tiny-batches").unwrap().text;
+    let set = overrides("java", &changes);
+    let report = printed(&Sandbox::of("warnings"), &set, "--headless --format json").json();
+    let text = named(&report, "tiny-batches")["fix"].to_string();
     assert!(
-        text.contains("commit less often") && !text.contains("linger"),
+        text.contains("transaction=") && !text.contains("linger"),
         "{text}"
     );
 }
@@ -504,7 +501,7 @@ fn public_reports_get_the_warning_that_names_their_cause() {
     assert!(!down.out.contains("dead-leader-pins-pool"));
     assert_own_settings("librdkafka", &down.out);
     let linger = report("awaited-linger").has("linger.ms=1000 takes 100% of each 1.0 s wait");
-    assert!(!linger.has("lower linger.ms").out.contains("raise"));
+    assert!(!linger.has("Lower `linger.ms`").out.contains("raise"));
     report("keyless-trickle").has("has 456 of its 499 records, because the sticky partitioner");
     let fixed = [
         "producer.web.config.batch.size=256".to_owned(),

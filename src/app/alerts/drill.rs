@@ -85,7 +85,12 @@ impl Drill {
         session.finish();
         let mut caveats = session.caveats();
         // Expectations take no part in this report.
-        caveats.retain(|it| it.kind != CaveatKind::ExpectationLeftOut && !it.is_about_latency());
+        caveats.retain(|it| {
+            !matches!(
+                it.kind,
+                CaveatKind::ExpectationLeftOut | CaveatKind::LatencyByBatch
+            )
+        });
         Some(Outcome {
             is_untested: caveats.iter().any(Caveat::is_about_command)
                 && !session.has_effective_fault(),

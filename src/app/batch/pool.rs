@@ -2,7 +2,7 @@
 //! the number of runs.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::thread;
 
 use crate::os::progress::STACK_BYTES;
@@ -12,7 +12,7 @@ use crate::os::task::cores;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pool<'a> {
     pub(crate) jobs: usize,
-    pub(crate) stop: &'a AtomicBool,
+    pub(crate) stop: &'a Arc<AtomicBool>,
 }
 
 /// The requested number of jobs, or one per core.

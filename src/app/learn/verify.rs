@@ -16,7 +16,7 @@ use crate::session::{Memory, Session};
 use crate::text::strings::{append, escaped};
 
 /// A property of a sound challenge, and the evidence for it or against it.
-type Finding = (&'static str, Result<String, String>);
+type Property = (&'static str, Result<String, String>);
 
 impl Course {
     /// Verifies the challenges at these indices, and prints each result as it comes.
@@ -57,7 +57,7 @@ impl Course {
     }
 }
 
-fn findings(scenario: &Loaded, challenge: &Challenge) -> Result<Vec<Finding>, Interrupted> {
+fn findings(scenario: &Loaded, challenge: &Challenge) -> Result<Vec<Property>, Interrupted> {
     let start = |scenario: Loaded| Session::open(scenario, Memory::ForwardsOnly);
     let play = |lines: &[TimedLine]| {
         let session = start(scenario.clone()).with_lines(lines)?;

@@ -7,7 +7,7 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::TAIL_MICROS;
+use super::request::TAIL_MICROS;
 use crate::app::screenshot::Background;
 use crate::app::screenshot::ansi::Look;
 use crate::app::screenshot::raster::{self, Scale};

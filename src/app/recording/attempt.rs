@@ -3,8 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::Request;
 use super::journal::Journal;
+use super::request::Request;
 use crate::app::rehearse::{
     ClusterOptions, begin, open_rehearsal_with, own_cluster, replay_command,
 };

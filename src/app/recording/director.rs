@@ -16,11 +16,12 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use ratatui::layout::Rect;
 
+use super::auto;
 use super::fix::Wanted;
 use super::journal::Journal;
+use super::request::Request;
 use super::screen::Shown;
 use super::script::Action;
-use super::{Request, auto, moment};
 use crate::command::prompt::table::Line;
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
@@ -57,7 +58,7 @@ impl Track {
     fn next(&mut self, now: SimTime, at_micros: u64) -> Option<Action> {
         let since = *self.waits_since_micros.get_or_insert(at_micros);
         match self.actions.front() {
-            Some(Action::At(at)) if now < moment(*at) => None,
+            Some(Action::At(at)) if now < SimTime::ZERO + *at => None,
             Some(Action::Wait(span)) if at_micros - since < span.as_nanos() / 1_000 => None,
             _ => {
                 self.waits_since_micros = None;
@@ -134,12 +135,12 @@ impl Director {
             Origin::CommandLine,
         );
         run.patience = Patience::Whole;
-        let unseen = journal.partition_point(|(at, _)| *at < moment(request.from));
+        let unseen = journal.partition_point(|(at, _)| *at < SimTime::ZERO + request.from);
         for (at, line) in journal.drain(..unseen) {
             run.go_showing_progress(at, interrupted);
             let _nobody_reads = run.session.command(&line);
         }
-        run.go_showing_progress(moment(request.from), interrupted);
+        run.go_showing_progress(SimTime::ZERO + request.from, interrupted);
         let narrates = run
             .session
             .scenario()
@@ -181,7 +182,7 @@ impl Director {
             },
             aside: Track::default(),
             before_micros: 0,
-            to: request.to.map_or(end, moment).min(end),
+            to: request.to.map_or(end, |it| SimTime::ZERO + it).min(end),
             has_left: false,
             style: Style::Scripted,
             scripted: request
@@ -263,7 +264,7 @@ impl Director {
     /// Advances by one frame, but no further than the time of the next action or command.
     fn pass(&mut self, elapsed: Duration) {
         let scripted = match self.script.actions.front() {
-            Some(Action::At(at)) => moment(*at),
+            Some(Action::At(at)) => SimTime::ZERO + *at,
             _ => SimTime::NEVER,
         };
         let typed = self.journal.front().map_or(SimTime::NEVER, |(at, _)| *at);
@@ -386,7 +387,7 @@ impl Director {
             Action::Play(speed) => self.run.send(FrontEndMsg::Play(speed)),
             Action::Prompt(text) => self.run.send(FrontEndMsg::Input(text)),
             Action::Reply(reply) => self.run.answer(reply),
-            Action::Interrupt(at) => self.interruption = Some(moment(at)),
+            Action::Interrupt(at) => self.interruption = Some(SimTime::ZERO + at),
             Action::Digest(saved) if saved != self.run.session.digest() => {
                 self.flaw = Some("the recorded run differs from that of the session");
             }
@@ -406,7 +407,7 @@ impl Director {
         let moves = self.run.is_moving() && !is_there;
         let acts = match self.script.actions.front() {
             None => false,
-            Some(Action::At(at)) => moves || moment(*at) <= self.run.session.now(),
+            Some(Action::At(at)) => moves || SimTime::ZERO + *at <= self.run.session.now(),
             Some(_) => true,
         };
         self.has_left || (!moves && !acts && self.aside.actions.is_empty())

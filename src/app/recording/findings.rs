@@ -139,8 +139,10 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
         (Symptom::Stuck, _) => format!("{records} stuck without an acknowledgement"),
         (Symptom::Warning(kind), _) => {
             let mut warnings = insight.warnings().all().iter();
-            let warning = warnings.find(|it| it.kind() == Some(kind) && it.subject == victim);
-            warning.map_or(kind.name(), |it| it.headline()).to_owned()
+            let index = warnings.position(|it| it.kind() == Some(kind) && it.subject == victim);
+            index
+                .map_or(kind.name(), |it| insight.warnings().headline(it))
+                .to_owned()
         }
         (_, Subject::Producer(producer)) => {
             let latency = insight.record_latency(simulation, [producer]);

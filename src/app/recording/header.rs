@@ -7,7 +7,6 @@
 use std::fmt;
 use std::sync::atomic::AtomicBool;
 
-use super::Request;
 use crate::command::units;
 use crate::rehearsal::Mode;
 use crate::scenario::continued;
@@ -16,6 +15,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::Run;
 use crate::tui::state::model::{Layer, Origin};
 use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::settings::Settings;
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
 
@@ -92,7 +92,7 @@ impl Header {
                 }
                 Some(("from", time)) => {
                     header.from =
-                        super::moment(units::duration(time).map_err(|it| it.to_string())?);
+                        SimTime::ZERO + units::duration(time).map_err(|it| it.to_string())?;
                 }
                 Some(("until", time)) => {
                     header.until = Some(units::duration(time).map_err(|it| it.to_string())?);
@@ -123,10 +123,10 @@ impl Header {
     pub(super) fn open(
         &self,
         mut session: Session,
-        request: &Request,
+        settings: &Settings,
+        speed: Speed,
         interrupted: &AtomicBool,
     ) -> Run {
-        request.script.teach(session.secrets());
         if self.has(Flag::Unnamed) {
             session.hide_name();
         }
@@ -135,12 +135,12 @@ impl Header {
         } else {
             Origin::CommandLine
         };
-        let speed = if request.speed == Speed::REAL {
+        let speed = if speed == Speed::REAL {
             self.speed
         } else {
-            request.speed
+            speed
         };
-        let mut run = Run::new(session, request.settings.clone(), speed, origin).briefed();
+        let mut run = Run::new(session, settings.clone(), speed, origin).briefed();
         run.open_console();
         run.go_showing_progress(self.from, interrupted);
         run.send(FrontEndMsg::Attend);
@@ -164,7 +164,7 @@ impl fmt::Display for Header {
             write!(f, " from={}", continued::moment(self.from))?;
         }
         if let Some(until) = self.until {
-            write!(f, " until={}", continued::moment(super::moment(until)))?;
+            write!(f, " until={}", continued::moment(SimTime::ZERO + until))?;
         }
         self.flags.iter().try_for_each(|flag| write!(f, " {flag}"))
     }

@@ -172,7 +172,7 @@ fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
             actions.push(Action::Prompt(lines.join("\n")));
         }
         ["seek", time] => actions.push(Action::Tell(Msg::Seek(Target::Moment(Moment::At(
-            super::moment(duration(time)?),
+            SimTime::ZERO + duration(time)?,
         ))))),
         ["interrupt", time] => actions.push(Action::Interrupt(duration(time)?)),
         ["reply", text] => actions.push(Action::Reply(Ok((*text).to_owned()))),

@@ -6,6 +6,7 @@ mod reckless;
 mod rows;
 pub(crate) mod twists;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::Serialize;
@@ -111,7 +112,7 @@ fn play_all<J: Sync, R: Send>(
     mut show: impl FnMut(&J, &R) -> String,
 ) -> Result<(Vec<R>, Exit), Exit> {
     let bar = progress::bar(Some(jobs.len() as u64));
-    let stop = AtomicBool::new(false);
+    let stop = Arc::new(AtomicBool::new(false));
     let mut results: Vec<_> = jobs.iter().map(|_| None).collect();
     let mut done = Vec::new();
     let mut exit = Exit::Held;

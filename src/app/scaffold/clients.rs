@@ -9,12 +9,14 @@ use crate::command::units::show_millionths;
 use crate::compact::{Sort, SortedSet};
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::Traffic;
+use crate::import::config::PythonClient;
 use crate::import::config::Selection;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::settings::CompressionType;
 use crate::kafka::transport::ClientTransport;
 use crate::os::{input, print_error};
+use crate::scenario::guesses::MARK;
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::THREADS_MAX;
@@ -313,30 +315,18 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
     });
     let client = quoted(if is_rdkafka { "librdkafka" } else { "java" });
     let is_python = file.is_some_and(|it| it.imported.python.is_some()) && flags.client.is_none();
-    let detected = file.and_then(|it| Some(it.imported.version?.to_string()));
-    // Without `client`, `version` is the release of the file's own Python client.
-    let version = match (is_python, &producer.path) {
-        (true, Some(_)) => flags.version.clone(),
-        (true, None) => detected,
-        (false, _) => flags.version.clone().or(detected),
-    };
     if !is_python || producer.path.is_none() {
         let hint = "--client chooses another";
         let is_known = flags.client.is_some() || file.is_some_and(|it| it.imported.shows_client);
         out.set_or_guess("client", client, is_known, hint);
     }
-    if let Some(version) = version {
-        out.set("version", quoted(&version));
-    } else if let Some(file) = file.filter(|_| !is_python) {
-        out.guess(
-            "version",
-            quoted(&file.version()),
-            "the client library's; defaults depend on it",
-        );
-    }
+    write_version(out, producer, flags.version.as_deref(), is_python);
     let Some(ProducerFile { imported, .. }) = file else {
         return out.guess("config.linger.ms", 5, "use Kafka's configuration names");
     };
+    for key in &imported.unknown {
+        out.guess_default(imported.component, key);
+    }
     if let Some(path) = &producer.path {
         if Path::new(path).is_absolute() {
             out.note(
@@ -367,6 +357,33 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
             ))),
             None => out.config(&setting.key, &setting.value),
         }
+    }
+}
+
+/// If the file `is_python`, `version` is the release of its own client, unless it is copied inline.
+fn write_version(out: &mut Writer, producer: &Producer, given: Option<&str>, is_python: bool) {
+    const HINT: &str = "the client library's; defaults depend on it";
+    let is_translated = is_python && producer.path.is_none();
+    if let Some(version) = given.filter(|_| !is_translated) {
+        return out.set("version", quoted(version));
+    }
+    let Some(file) = &producer.file else {
+        return;
+    };
+    let imported = &file.imported;
+    if !is_python || is_translated {
+        let is_known = imported.version.is_some() && !imported.is_version_assumed;
+        let version = imported
+            .version
+            .map_or_else(|| file.version(), |it| it.to_string());
+        out.set_or_guess("version", quoted(&version), is_known, HINT);
+    }
+    match imported.python.and_then(PythonClient::assumed_release) {
+        Some(release) if is_translated => out.line(format_args!(
+            "{MARK}: kafka-python {release}; --version chooses another"
+        )),
+        Some(release) if is_python => out.guess("version", quoted(&release.to_string()), HINT),
+        _ => {}
     }
 }
 

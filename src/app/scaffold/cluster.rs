@@ -109,6 +109,7 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, is_transactional: bool) {
     write_disk(out, disk);
     let shared = agreed(nodes.values());
     write_settings(out, cluster, Component::Broker, "brokers", &shared);
+    guess_settings(out, cluster, &shared);
     if is_transactional && nodes.len() < REPLICAS_GUESS as usize {
         guess_state_log(out, nodes.len(), &shared);
     }
@@ -144,6 +145,36 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, is_transactional: bool) {
             &own,
         );
     }
+}
+
+/// Marks the broker settings that no input gives a value.
+fn guess_settings(out: &mut Writer, cluster: &Cluster, shared: &Settings) {
+    for key in &cluster.unknown {
+        if !shared.contains_key(key) {
+            out.guess_default(Component::Broker, key);
+        }
+    }
+    if !cluster.has_broker_settings && cluster.topics.iter().any(inherits_min_isr) {
+        out.guess(
+            "config.min.insync.replicas",
+            1,
+            "Kafka's default; 2 is usual",
+        );
+    }
+}
+
+/// Whether the brokers' `min.insync.replicas` matters to a topic, which gets no guess of its own.
+fn inherits_min_isr(topic: &Topic) -> bool {
+    let has_own_guess = if topic.partitions.is_empty() {
+        topic.factor.is_none() && topic.configs.is_empty()
+    } else {
+        !topic.is_declared
+    };
+    !has_own_guess
+        && !is_internal(&topic.name)
+        && !topic.lists_configs
+        && topic.factor != Some(1)
+        && !topic.configs.contains_key("min.insync.replicas")
 }
 
 fn write_disk(out: &mut Writer, bytes: Option<u64>) {
@@ -182,10 +213,13 @@ fn write_settings(
             _ => config::broker::validate(version, &pair).err(),
         };
         match problems.into_iter().flatten().next() {
-            Some(problem) => out.note(&format!(
-                "{subject}: omitted because Kafka {} rejects it: {}",
-                version.major, problem.text
-            )),
+            Some(problem) => {
+                out.note(&format!(
+                    "{subject}: omitted because Kafka {} rejects it: {}",
+                    version.major, problem.text
+                ));
+                out.guess_default(component, key);
+            }
             None => kept.push((key, value)),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::check::DUPLICATES_KEY;
@@ -112,7 +113,7 @@ pub(super) fn report(
 }
 
 /// Runs all seeds on a pool of worker threads.
-fn run_all(request: &Request, interrupted: &AtomicBool) -> Totals {
+fn run_all(request: &Request, interrupted: &Arc<AtomicBool>) -> Totals {
     let mut found = Totals::default();
     let mut progress = Progress::new(request.runs);
     let pool = Pool {

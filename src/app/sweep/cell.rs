@@ -3,7 +3,7 @@
 
 use super::plan::{Find, Plan, Point};
 use super::results::{Outcome, Results, Spread, Summary};
-use super::search::{Finding, Search};
+use super::search::{Search, SearchState};
 use crate::insight::monitor::and_more;
 use crate::text::number;
 use crate::text::strings::escaped;
@@ -42,21 +42,21 @@ impl<'a> Cell<'a> {
         self.results.summary(self.plan, Point { at, ..self.point })
     }
 
-    pub(super) fn finding(&self) -> Option<&Finding> {
-        self.search.as_ref().map(|(_, it)| &it.finding)
+    pub(super) fn state(&self) -> Option<&SearchState> {
+        self.search.as_ref().map(|(_, it)| &it.state)
     }
 
     /// One word for CSV and JSON.
     pub(super) fn status(&self) -> &'static str {
-        match self.finding() {
+        match self.state() {
             None => self.summary.status(self.plan),
-            Some(Finding::Needs(_)) => "searching",
-            Some(Finding::Boundary { holds, fails }) if fails < holds => "holds-from",
-            Some(Finding::Boundary { .. }) => "holds-up-to",
-            Some(Finding::Everywhere) => "holds-everywhere",
-            Some(Finding::Nowhere) if self.summary.invalid.is_some() => "invalid",
-            Some(Finding::Nowhere) if self.is_undecided() => "inconclusive",
-            Some(Finding::Nowhere) => "holds-nowhere",
+            Some(SearchState::Needs(_)) => "searching",
+            Some(SearchState::Boundary { holds, fails }) if fails < holds => "holds-from",
+            Some(SearchState::Boundary { .. }) => "holds-up-to",
+            Some(SearchState::Everywhere) => "holds-everywhere",
+            Some(SearchState::Nowhere) if self.summary.invalid.is_some() => "invalid",
+            Some(SearchState::Nowhere) if self.is_undecided() => "inconclusive",
+            Some(SearchState::Nowhere) => "holds-nowhere",
         }
     }
 
@@ -64,7 +64,7 @@ impl<'a> Cell<'a> {
     pub(super) fn is_undecided(&self) -> bool {
         self.search.as_ref().is_some_and(|(_, search)| {
             let mut outcomes = search.samples.values();
-            search.finding == Finding::Nowhere && outcomes.any(|it| *it == Outcome::Inconclusive)
+            search.state == SearchState::Nowhere && outcomes.any(|it| *it == Outcome::Inconclusive)
         })
     }
 
@@ -92,14 +92,14 @@ impl<'a> Cell<'a> {
                 None => "-".to_owned(),
             };
         };
-        let (word, at) = match search.finding {
-            Finding::Boundary { holds, fails } if fails < holds => ("from", holds),
-            Finding::Boundary { holds, .. } => ("up to", holds),
-            Finding::Everywhere => return "at every value tried".to_owned(),
-            Finding::Nowhere if self.summary.invalid.is_none() && !self.is_undecided() => {
+        let (word, at) = match search.state {
+            SearchState::Boundary { holds, fails } if fails < holds => ("from", holds),
+            SearchState::Boundary { holds, .. } => ("up to", holds),
+            SearchState::Everywhere => return "at every value tried".to_owned(),
+            SearchState::Nowhere if self.summary.invalid.is_none() && !self.is_undecided() => {
                 return "at no value tried".to_owned();
             }
-            Finding::Nowhere | Finding::Needs(_) => return self.status().to_owned(),
+            SearchState::Nowhere | SearchState::Needs(_) => return self.status().to_owned(),
         };
         let text = find.range.value_at(at).text;
         match find.range.rounded_at(at) {
@@ -110,8 +110,8 @@ impl<'a> Cell<'a> {
 
     /// The nearest value of `--find` that does not hold, or else the cell itself.
     pub(super) fn failing_point(&self) -> Point {
-        match self.finding() {
-            Some(&Finding::Boundary { fails, .. }) => Point {
+        match self.state() {
+            Some(&SearchState::Boundary { fails, .. }) => Point {
                 at: fails,
                 ..self.point
             },

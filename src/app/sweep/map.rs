@@ -9,7 +9,7 @@ use super::cell::{self, Cell};
 use super::plan::{Plan, Run};
 use super::report::Report;
 use super::runner::Runner;
-use super::search::Finding;
+use super::search::SearchState;
 use crate::app::screenshot::{Background, svg};
 use crate::scenario::Loaded;
 use crate::text::number;
@@ -72,15 +72,15 @@ fn tile(report: Report<'_>, index: usize, layer: usize) -> Tile {
     let cell = report.cell(index);
     let runs = cell.summary.runs;
     let seeds = plan.spec.seeds;
-    let (heat, text) = match (layers(plan)[layer], cell.finding()) {
-        (_, Some(Finding::Needs(_))) => (Heat::Pending, String::new()),
+    let (heat, text) = match (layers(plan)[layer], cell.state()) {
+        (_, Some(SearchState::Needs(_))) => (Heat::Pending, String::new()),
         _ if cell.summary.invalid.is_some() => (Heat::Invalid, "invalid".to_owned()),
         _ if runs == 0 => (Heat::Pending, String::new()),
         _ if runs < seeds => (Heat::Pending, format!("{runs}/{seeds}")),
         (Some(metric), _) => metric_tile(report, &cell, metric),
-        (None, Some(Finding::Everywhere)) => (Heat::Good, "always".to_owned()),
-        (None, Some(Finding::Nowhere)) => (Heat::Bad, "never".to_owned()),
-        (None, Some(&Finding::Boundary { holds, fails })) => boundary_tile(&cell, holds, fails),
+        (None, Some(SearchState::Everywhere)) => (Heat::Good, "always".to_owned()),
+        (None, Some(SearchState::Nowhere)) => (Heat::Bad, "never".to_owned()),
+        (None, Some(&SearchState::Boundary { holds, fails })) => boundary_tile(&cell, holds, fails),
         (None, None) => {
             let heat = match cell.summary.held {
                 0 => Heat::Bad,

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::cell::{self, Cell};
 use super::plan::Plan;
 use super::results::Results;
-use super::search::Finding;
+use super::search::SearchState;
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::os::Exit;
@@ -43,7 +43,7 @@ impl<'a> Report<'a> {
     /// The exit code. Failing cells are results, not errors, so only a search can fail.
     pub(super) fn exit(self) -> Exit {
         let is_fruitless = |it: Cell<'_>| {
-            it.finding() == Some(&Finding::Nowhere)
+            it.state() == Some(&SearchState::Nowhere)
                 && it.summary.invalid.is_none()
                 && !it.is_undecided()
         };
@@ -239,7 +239,7 @@ fn text_row(cell: &Cell<'_>) -> Vec<String> {
 /// The neighbouring values that hold and fail, as `--set` takes them.
 fn boundary(cell: &Cell<'_>) -> Option<[String; 2]> {
     let (find, search) = cell.search.as_ref()?;
-    let Finding::Boundary { holds, fails } = search.finding else {
+    let SearchState::Boundary { holds, fails } = search.state else {
         return None;
     };
     Some([holds, fails].map(|at| find.range.value_at(at).text))

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use super::SweepOptions;
 use super::plan::{Plan, Point, Run};
 use super::results::Results;
-use super::search::{Finding, Search};
+use super::search::{Search, SearchState};
 use super::subject::Subject;
 use crate::app::batch::journal::{self, Header, Journal, Kind};
 use crate::app::batch::pool::Pool;
@@ -21,10 +21,10 @@ fn next_points(plan: &Plan, results: &Results) -> Vec<Point> {
         let positions = match plan
             .find
             .as_ref()
-            .map(|it| Search::new(&it.range, results, cell).finding)
+            .map(|it| Search::new(&it.range, results, cell).state)
         {
             None => vec![0],
-            Some(Finding::Needs(positions)) => positions,
+            Some(SearchState::Needs(positions)) => positions,
             Some(_) => Vec::new(),
         };
         positions.into_iter().map(move |at| Point { cell, at })
@@ -48,8 +48,8 @@ pub(super) fn is_complete(plan: &Plan, results: &Results, shard: Shard, runs: u6
     let mut cells = (0..plan.cells()).filter(|it| shard.has(*it as u64));
     cells.all(|it| {
         !matches!(
-            Search::new(&find.range, results, it).finding,
-            Finding::Needs(_)
+            Search::new(&find.range, results, it).state,
+            SearchState::Needs(_)
         )
     })
 }

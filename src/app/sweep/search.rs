@@ -27,7 +27,7 @@ pub(super) fn points_max(range: &Range) -> u64 {
 
 /// The state or result of a search, with values as positions in the range.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(super) enum SearchState {
     /// These values must run first.
     Needs(Vec<u64>),
     /// Neighbouring values: every seed holds at one, and not at the other.
@@ -43,7 +43,7 @@ pub(super) enum Finding {
 #[derive(Debug)]
 pub(super) struct Search {
     pub(super) samples: SortedMap<u64, Outcome>,
-    pub(super) finding: Finding,
+    pub(super) state: SearchState,
 }
 
 impl Search {
@@ -51,13 +51,13 @@ impl Search {
         let first = (0..=FIRST_INTERVALS).map(|nth| range.sample(nth, FIRST_INTERVALS));
         let mut round: Vec<_> = first.collect();
         let mut samples = SortedMap::new();
-        let finding = loop {
+        let state = loop {
             round.dedup();
             let outcome = |&at: &u64| Some((at, results.outcome(Point { cell, at })?));
             samples.extend(round.iter().filter_map(outcome));
             if round.iter().any(|at| !samples.contains_key(at)) {
                 round.retain(|at| !samples.contains_key(at));
-                break Finding::Needs(round);
+                break SearchState::Needs(round);
             }
             let holds = |at: u64| samples[&at] == Outcome::Held;
             let is_invalid = |at: &u64| samples[at] == Outcome::Invalid;
@@ -66,19 +66,19 @@ impl Search {
             let change = changes.min_by_key(|it| it.iter().any(is_invalid));
             let Some(&[low, high]) = change else {
                 break if holds(0) {
-                    Finding::Everywhere
+                    SearchState::Everywhere
                 } else {
-                    Finding::Nowhere
+                    SearchState::Nowhere
                 };
             };
             if high - low == 1 {
                 let (holds, fails) = if holds(low) { (low, high) } else { (high, low) };
-                break Finding::Boundary { holds, fails };
+                break SearchState::Boundary { holds, fails };
             }
             let inner = (0..=INTERVALS).map(|nth| low + part(high - low, nth, INTERVALS));
             round = inner.collect();
         };
-        Self { samples, finding }
+        Self { samples, state }
     }
 
     /// The first valid sample of each stretch that holds or does not, in order.
@@ -108,10 +108,10 @@ impl Search {
             .iter()
             .rfind(|(_, it)| **it == Outcome::Inconclusive);
         let valid = undecided.or(valid);
-        match self.finding {
-            Finding::Boundary { holds, .. } => holds,
-            Finding::Everywhere => 0,
-            Finding::Needs(_) | Finding::Nowhere => valid.map_or(0, |(at, _)| *at),
+        match self.state {
+            SearchState::Boundary { holds, .. } => holds,
+            SearchState::Everywhere => 0,
+            SearchState::Needs(_) | SearchState::Nowhere => valid.map_or(0, |(at, _)| *at),
         }
     }
 }

@@ -12,6 +12,7 @@ use super::results::{Outcome, Record, Verdict};
 use crate::app::rendered;
 use crate::insight::judge;
 use crate::insight::metrics::{MetricId, path, pattern};
+use crate::os::interrupt;
 use crate::os::{input, print_error};
 use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
@@ -241,7 +242,7 @@ impl Subject {
     }
 
     /// Performs one run; `None` if it was stopped.
-    pub(super) fn run(&self, run: Run, stop: &AtomicBool) -> Option<Record> {
+    pub(super) fn run(&self, run: Run, stop: &Arc<AtomicBool>) -> Option<Record> {
         let invalid = |why: String| {
             let metrics = vec![f64::NAN; self.plan.spec.metrics.len()];
             let verdict = Verdict {
@@ -261,7 +262,7 @@ impl Subject {
         Some(Record::new(&self.plan, run, verdict, &metrics))
     }
 
-    fn simulate(&self, scenario: Loaded, stop: &AtomicBool) -> Option<(Verdict, Vec<f64>)> {
+    fn simulate(&self, scenario: Loaded, stop: &Arc<AtomicBool>) -> Option<(Verdict, Vec<f64>)> {
         let config = Arc::clone(&scenario.config);
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         let mut tracked = Vec::new();
@@ -270,6 +271,7 @@ impl Subject {
             let metric = path::resolve(written, &config).ok();
             tracked.push(metric.and_then(|it| Some((session.track(it).ok()?, reduction))));
         }
+        let _settling = interrupt::stop_at(stop);
         let continues = |_now| !stop.load(Ordering::Relaxed);
         session.advance_while(SimTime::NEVER, continues).ok()?;
         session.finish();

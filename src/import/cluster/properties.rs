@@ -187,6 +187,7 @@ pub(super) fn node(
                 cluster
                     .unread
                     .insert(format!("{key} (a placeholder without a default)"));
+                cluster.unknown.insert(key);
                 continue;
             }
         };

@@ -41,6 +41,11 @@ fn uses_kafka_python(text: &str) -> bool {
 }
 
 impl PythonClient {
+    /// The release that decides the defaults, if none was given.
+    pub(crate) fn assumed_release(self) -> Option<KafkaVersion> {
+        (self == Self::KafkaPython(None)).then_some(ASSUMED_RELEASE)
+    }
+
     /// Detects the library from imports or, in a fragment, keyword arguments such as `linger_ms`.
     pub(super) fn of(text: &str, section: &Section<'_>, selection: &Selection) -> Option<Self> {
         let mut dotted = section.bindings.iter().filter(|it| it.key.contains('.'));

@@ -23,6 +23,7 @@ impl Imported {
 
     pub(super) fn remove(&mut self, key: &str) {
         self.settings.retain(|it| it.key != key);
+        self.unknown.retain(|it| it != key);
     }
 
     pub(super) fn add(&mut self, binding: &Binding<'_>, variables: &Variables<'_>, layout: Layout) {
@@ -48,9 +49,13 @@ impl Imported {
                 // Whether there is an id matters more than its text.
                 None if key == "transactional.id" => {
                     note(" without a default; using `x` in its place");
+                    self.unknown.push(key.to_owned());
                     placeholder().replace_all(&value, "x").into_owned()
                 }
-                None => return note(" without a default; treated as not set"),
+                None => {
+                    note(" without a default; treated as not set");
+                    return self.unknown.push(key.to_owned());
+                }
             };
         }
         if layout != Layout::Plain {
@@ -120,6 +125,7 @@ impl Imported {
                 get("transactional.id").is_some() || get("enable.idempotence") == Some("true");
             if !needs_all && get("acks").is_none() {
                 defaults.push(("acks", "1"));
+                self.unknown.push("acks".to_owned());
                 self.notes.push(
                     "assuming Spring Cloud Stream before 5.0.2; later releases default to acks=all"
                         .to_owned(),
@@ -169,6 +175,7 @@ impl Imported {
                     .to_owned(),
             );
             self.version = Some(KafkaVersion::new(3, 2, 0));
+            self.is_version_assumed = true;
         }
         let component = self.component;
         let version = self.version.unwrap_or(KafkaVersion::DEFAULT);

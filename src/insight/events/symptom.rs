@@ -4,6 +4,7 @@
 use std::fmt;
 
 use super::kind::Severity;
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::Config;
@@ -78,25 +79,31 @@ pub(crate) fn client_name(client: ClientIndex, config: &Config) -> String {
 
 impl Symptom {
     pub(crate) fn text(&self, config: &Config) -> String {
+        self.message(config).text
+    }
+
+    pub(crate) fn message(&self, config: &Config) -> Message {
         let broker = names::broker(config, self.broker);
         let detail = escaped(&self.detail.to_string());
         let Some(client) = self.client.map(|client| client_name(client, config)) else {
-            return format!("broker {broker}: {detail}");
+            return Message::new(format!("broker {broker}: {detail}"));
         };
         match self.detail {
-            Detail::IdleConnectionClosed(_) => {
-                format!("broker {broker} closed an idle connection of {client} ({detail})")
-            }
+            Detail::IdleConnectionClosed(_) => Message::new(format!(
+                "broker {broker} closed an idle connection of {client} ({detail})"
+            )),
             Detail::ConnectFailed(Address::Bootstrap, _) => {
-                format!("{client} cannot connect: {detail}")
+                Message::new(format!("{client} cannot connect")).and(format!(": {detail}"))
             }
             Detail::ConnectFailed(..) | Detail::ProtocolMismatch(_) => {
-                format!("{client} cannot connect to broker {broker}: {detail}")
+                Message::new(format!("{client} cannot connect to broker {broker}"))
+                    .and(format!(": {detail}"))
             }
             Detail::AuthenticationFailed { .. } => {
-                format!("{client} cannot authenticate with broker {broker}: {detail}")
+                Message::new(format!("{client} cannot authenticate with broker {broker}"))
+                    .and(format!(": {detail}"))
             }
-            _ => format!("{client} to broker {broker}: {detail}"),
+            _ => Message::new(format!("{client} to broker {broker}: {detail}")),
         }
     }
 }

@@ -28,6 +28,7 @@ use crate::compact::SortedMap;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
+use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
 use crate::sim::Simulation;
@@ -255,18 +256,36 @@ impl Judge {
         }
     }
 
-    /// The limits on latency by record that have this outcome, with their producers.
-    pub(crate) fn latency_limits(
-        &self,
-        outcome: Outcome,
-    ) -> impl Iterator<Item = (&str, Vec<ProducerIndex>)> {
-        let all = self.states.iter().zip(&self.judgements);
-        all.filter_map(move |(state, judgement)| match state {
-            State::Metric(state) if judgement.outcome == outcome => {
-                Some((judgement.name.as_str(), state.latency_limited_producers()?))
-            }
+    /// The producers whose latency an expectation limits.
+    pub(crate) fn latency_limited(&self) -> impl Iterator<Item = ProducerIndex> {
+        let metrics = self.states.iter().filter_map(|state| match state {
+            State::Metric(state) => Some(state),
             _ => None,
-        })
+        });
+        metrics.flat_map(MetricState::latency_limited)
+    }
+
+    /// Counts the records that the latencies of the present sample leave out.
+    pub(crate) fn sample_latency_limits(
+        &mut self,
+        latencies: &RecordLatencies,
+        simulation: &Simulation,
+    ) {
+        for ((_, state), judgement) in self.each() {
+            let State::Metric(state) = state else {
+                continue;
+            };
+            if judgement.outcome == Outcome::Inconclusive
+                && judgement.decided_at == Some(simulation.now())
+                && let Some(decision) = state.drop_spares(simulation)
+            {
+                judgement.outcome = decision.outcome;
+                judgement.observed = decision.observed;
+            }
+            if judgement.outcome != Outcome::Failed {
+                state.sample_latency_limits(latencies, simulation);
+            }
+        }
     }
 
     /// The expectations on batch latency that would not hold by record.

@@ -5,6 +5,7 @@
 //! A batch counts once, however many records it holds; `by_record` has what records experience.
 
 pub(crate) mod by_record;
+pub(crate) mod unmeasured;
 pub(crate) mod windowed;
 
 use crate::kafka::histogram::{Histogram, Union};

@@ -3,7 +3,7 @@
 use super::{Awaited, Bottleneck, Obstacle};
 use crate::compact::Sort;
 use crate::insight::events::message::{count, state_words};
-use crate::insight::{finding, names};
+use crate::insight::{condition, names};
 use crate::sim::Simulation;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -44,9 +44,10 @@ impl Obstacle {
             ..=LISTED_MAX => (format!("brokers {}", names::numbers(&ids)), "s", "are", ""),
             more => (format!("{more} brokers"), "s", "are", ""),
         };
-        let observed = |it: Option<finding::Observed>| it.map(|it| it.text).unwrap_or_default();
+        let observed =
+            |it: Option<condition::Observed>| it.map(|it| it.message.text).unwrap_or_default();
         match self {
-            Self::Client => observed(finding::holding_up(producer, simulation)),
+            Self::Client => observed(condition::holding_up(producer, simulation)),
             Self::Unpolled => "its queue holds mostly delivery reports: the application is not \
                                calling poll()"
                 .to_owned(),
@@ -73,7 +74,7 @@ impl Obstacle {
             Self::Overloaded => observed(
                 brokers
                     .first()
-                    .and_then(|&it| finding::overloading(it, simulation)),
+                    .and_then(|&it| condition::overloading(it, simulation)),
             ),
             Self::Disconnected => format!("it is not connected to {at}"),
             Self::Retries => format!("it keeps retrying requests to {at}"),

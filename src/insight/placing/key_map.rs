@@ -73,7 +73,7 @@ pub(crate) struct Cell {
 
 /// What a key's placement means, in rising importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Finding {
+pub(crate) enum KeyStatus {
     Whole,
     /// It is divided into this many sub-keys, each on one partition.
     SubKeys(usize),
@@ -96,8 +96,8 @@ pub(crate) struct Row<'a> {
     pub(crate) cells: Vec<Cell>,
     /// The observed partitions that no cell has.
     pub(crate) others: Vec<u32>,
-    pub(crate) finding: Finding,
-    /// The topic of the finding.
+    pub(crate) status: KeyStatus,
+    /// The topic of the status.
     pub(crate) topic: Option<TopicIndex>,
     /// The serialized keys on each route, and without one for a key that only the logs know.
     keys: Vec<(Option<usize>, &'a [u8])>,
@@ -233,7 +233,7 @@ impl<'a> Placements<'a> {
                 name,
                 cells: Vec::new(),
                 others: Vec::new(),
-                finding: Finding::Whole,
+                status: KeyStatus::Whole,
                 topic: None,
                 keys: keys.collect(),
                 form,
@@ -290,13 +290,13 @@ impl<'a> Placements<'a> {
         }
         found.stable_sort();
         found.dedup();
-        let finding = if is_any {
-            Finding::Split
+        let status = if is_any {
+            KeyStatus::Split
         } else {
             judge(scope, topic, row.form, &found)
         };
-        if row.finding < finding {
-            row.finding = finding;
+        if row.status < status {
+            row.status = status;
             row.topic = Some(topic);
         }
     }
@@ -316,28 +316,28 @@ impl<'a> Placements<'a> {
             && of_topic(one)
                 .zip(of_topic(other))
                 .is_some_and(|(one, other)| one != other)
-            && row.finding < Finding::Unaligned
+            && row.status < KeyStatus::Unaligned
         {
-            row.finding = Finding::Unaligned;
+            row.status = KeyStatus::Unaligned;
             row.topic = None;
         }
     }
 }
 
 /// `found` has each serialized key of a row with each of its partitions, sorted.
-fn judge(scope: KeyScope<'_>, topic: TopicIndex, form: Form, found: &[(&[u8], u32)]) -> Finding {
+fn judge(scope: KeyScope<'_>, topic: TopicIndex, form: Form, found: &[(&[u8], u32)]) -> KeyStatus {
     let of_keys = || found.chunk_by(|one, next| one.0 == next.0);
     if let Some(split) = of_keys().find(|partitions| partitions.len() > 1) {
         let mut stale = scope.simulation.stale_values(topic, split[0].0);
-        return stale.next().map_or(Finding::Split, |(span, _)| {
-            Finding::Stale(span.partition.name().number)
+        return stale.next().map_or(KeyStatus::Split, |(span, _)| {
+            KeyStatus::Stale(span.partition.name().number)
         });
     }
     match (form, of_keys().count()) {
-        (_, ..=1) => Finding::Whole,
-        (Form::Plain, keys) => Finding::Serialized(keys),
-        (Form::Salted, keys) => Finding::Salted(keys),
-        (Form::SubKeys, keys) => Finding::SubKeys(keys),
+        (_, ..=1) => KeyStatus::Whole,
+        (Form::Plain, keys) => KeyStatus::Serialized(keys),
+        (Form::Salted, keys) => KeyStatus::Salted(keys),
+        (Form::SubKeys, keys) => KeyStatus::SubKeys(keys),
     }
 }
 

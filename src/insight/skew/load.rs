@@ -110,7 +110,7 @@ impl TopicLoad {
                     partition: view.index,
                     factor,
                     window: window.times(),
-                    sticky: sticky.map(|(_, text)| text.clone()),
+                    sticky: sticky.map(|(_, message)| message.text.clone()),
                 });
             }
         }

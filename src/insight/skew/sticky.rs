@@ -1,6 +1,7 @@
 //! Detects partition skew from a sticky partitioner, when keyless records are small or rare.
 
 use super::FLAG_FACTOR;
+use crate::insight::message::Message;
 use crate::insight::metrics::reading::Spread;
 use crate::insight::names;
 use crate::insight::placing::placers;
@@ -23,7 +24,7 @@ pub(in crate::insight) fn find(
     simulation: &Simulation,
     partitions: &[PartitionView],
     groups: &[GroupView],
-) -> Option<(PartitionIndex, String)> {
+) -> Option<(PartitionIndex, Message)> {
     let spread = Spread::of(partitions)?;
     let number = partitions.len() as u32;
     let config = simulation.config();
@@ -54,17 +55,18 @@ pub(in crate::insight) fn find(
         let is_long =
             LONG_RUN.0 <= records.min(total as f64) && 0.0 < rate && LONG_RUN.1 <= records / rate;
         (is_long || (is_backlogged && BACKLOG_RECORDS <= records as u64)).then(|| {
-            let text = format!(
-                "topic {} is skewed: {} has {} of its {} records, because the sticky partitioner \
-                 of producer {} sends about {} records in a row to one partition ({setting})",
-                names::topic(config, topic),
+            let headline = format!("topic {} is skewed", names::topic(config, topic));
+            let detail = format!(
+                ": {} has {} of its {} records, because the sticky partitioner of producer \
+                     {} sends about {} records in a row to one partition ({setting})",
                 names::partition(config, fullest.index),
                 count(fullest.records_in),
                 count(total),
                 names::producer(config, load.producer),
-                count(records as u64),
+                count(records as u64)
             );
-            (fullest.index, text)
+            let message = Message::new(headline).and(detail);
+            (fullest.index, message)
         })
     })
 }

@@ -10,6 +10,7 @@ use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::why::{Explanation, Link, Mechanism};
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
+use crate::sim::config::Arrival;
 use crate::sim::config::{Config, Peer, Polling};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -145,6 +146,10 @@ fn steady_wait(
     let rate = insight.demand(simulation, producer, None).records;
     let loads = simulation.config().producers[producer.index()].loads.iter();
     let seconds_between_polls = loads.map(|load| match load.polling {
+        // One random interval in a hundred is 4.6 times the mean.
+        Polling::Calls(sends) if load.arrival == Arrival::Poisson => {
+            (f64::from(sends) + 3.6) / rate
+        }
         Polling::Calls(sends) => f64::from(sends) / rate,
         Polling::Interval(span) => span.as_seconds(),
         Polling::Never => f64::INFINITY,

@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::compact::SortedMap;
+use crate::insight::message::Message;
 use crate::kafka::transaction::TransactionState;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, Stamped};
@@ -92,7 +93,7 @@ impl AbortEvidence {
 pub(super) fn transaction_timed_out(
     producer: ProducerIndex,
     checkup: &Checkup<'_>,
-) -> Option<Verdict> {
+) -> Option<Checked> {
     let aborts = checkup.evidence.aborts.of(producer, checkup.simulation)?;
     let (at, timeout_ms, owner) = aborts.timeout?;
     let (_, _, name) = checkup.producer(producer)?;
@@ -105,10 +106,14 @@ pub(super) fn transaction_timed_out(
         1 => String::new(),
         timeouts => format!("; {timeouts} transactions have timed out in total"),
     };
-    Some(Verdict::Raised(format!(
-        "the coordinator aborted a transaction of producer {name} at {}, because it was open for \
-         longer than transaction.timeout.ms ({timeout_ms} ms): it cannot be committed, and \
-         read_committed consumers never see its records, even acknowledged ones{total}",
-        moment(at),
-    )))
+    let headline = format!(
+        "the coordinator aborted a transaction of producer {name} at {}",
+        moment(at)
+    );
+    let detail = format!(
+        ", because it was open for longer than transaction.timeout.ms ({timeout_ms} ms): it cannot \
+         be committed, and read_committed consumers never see its records, even acknowledged \
+         ones{total}"
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

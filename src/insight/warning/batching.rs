@@ -1,9 +1,10 @@
 //! Warnings about producers whose throughput is limited by tiny batches or by `linger.ms`.
 
 use super::evidence::{Counts, SECONDS};
-use super::{Checkup, Verdict, quota};
+use super::{Checked, Checkup, quota};
+use crate::insight::message::Message;
 use crate::insight::names::linger_setting;
-use crate::sim::config::{AwaitAcks, ClientConfig, TransactionEnd};
+use crate::sim::config::ClientConfig;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ThreadState;
@@ -35,28 +36,22 @@ struct Batches {
     lingered: f64,
     /// The rest of it: in the client, in the network, until the append and in replication.
     stages: [f64; 4],
-    /// The setting that would prevent a batch of twice the size.
-    size_limit: Option<&'static str>,
     /// Whether the application's threads mostly wait for acknowledgements.
     is_awaited: bool,
 }
 
 impl Batches {
-    /// If no batch was acknowledged, returns the verdict as the error.
-    fn of(producer: ProducerIndex, checkup: &Checkup<'_>) -> Result<Self, Verdict> {
-        let evidence = checkup.evidence.of(producer).ok_or(Verdict::Quiet)?;
-        let (before, latest) = evidence.over(SECONDS).ok_or(Verdict::Quiet)?;
+    /// If no batch was acknowledged, returns the check's result as the error.
+    fn of(producer: ProducerIndex, checkup: &Checkup<'_>) -> Result<Self, Option<Checked>> {
+        let evidence = checkup.evidence.of(producer).ok_or(None)?;
+        let (before, latest) = evidence.over(SECONDS).ok_or(None)?;
         let grown = |count: fn(&Counts) -> u64| (count(latest) - count(before)) as f64;
         let in_acks = grown(|it| it.samples_in_acks) / grown(|it| it.samples).max(1.0);
         let batches = grown(|it| it.batches_acked);
         if batches == 0.0 {
             // A batch can linger for longer than the window.
             let lingers = BOUND_SHARE <= in_acks && evidence.progress.stall(latest.at).is_none();
-            return Err(if lingers {
-                Verdict::Unsure
-            } else {
-                Verdict::Quiet
-            });
+            return Err(lingers.then_some(Checked::Unsure));
         }
         let [queued, network, append, replication] = std::array::from_fn(|stage| {
             (latest.stages[stage].as_seconds() - before.stages[stage].as_seconds()) / batches
@@ -65,8 +60,12 @@ impl Batches {
         let records = grown(|it| it.records_acked) / batches;
         let bytes = grown(|it| it.bytes_acked) / batches;
         let client = checkup.client(producer);
-        let size_limit = size_limit(client, 2.0 * records, 2.0 * bytes);
-        let linger = size_limit.map_or(client.linger(), |_| SimSpan::ZERO);
+        let is_full = is_too_large(client, 2.0 * records, 2.0 * bytes);
+        let linger = if is_full {
+            SimSpan::ZERO
+        } else {
+            client.linger()
+        };
         let lingered = queued.min(linger.as_seconds());
         let per_second = batches / latest.at.since(before.at).as_seconds().max(latency);
         Ok(Self {
@@ -76,14 +75,13 @@ impl Batches {
             latency,
             lingered,
             stages: [queued - lingered, network, append, replication],
-            size_limit,
             // Samples alone could coincide with the sends of a slow, regular load.
             is_awaited: BOUND_SHARE <= in_acks && BOUND_SHARE <= per_second * latency,
         })
     }
 
-    /// Describes the resulting rate and the largest part of the wait.
-    fn limit(&self, producer: ProducerIndex, checkup: &Checkup<'_>) -> String {
+    /// Describes the largest part of the wait.
+    fn longest_wait(&self, producer: ProducerIndex, checkup: &Checkup<'_>) -> String {
         let linger = linger_setting(checkup.client(producer));
         let mut parts = vec![(self.lingered, linger.as_str())];
         if quota::is_throttled(producer, checkup) {
@@ -98,28 +96,25 @@ impl Batches {
         let longest = parts.into_iter().max_by(|a, b| a.0.total_cmp(&b.0));
         let (seconds, part) = longest.unwrap_or_default();
         format!(
-            "which limits it to {}; {part} takes {:.0}% of each {} wait",
-            super::records_per_second(self.per_second * self.records),
+            "{part} takes {:.0}% of each {} wait",
             100.0 * seconds / self.latency,
             number::span(SimSpan::from_nanos((self.latency * 1e9).round() as u64)),
         )
     }
 }
 
-/// The setting that a batch of this size would exceed.
-fn size_limit(client: &ClientConfig, records: f64, bytes: f64) -> Option<&'static str> {
-    let batch_size = match client {
-        ClientConfig::Java(it) => it.batch_size,
-        ClientConfig::Rdkafka(it) if f64::from(it.batch_messages_max) < records => {
-            return Some("batch.num.messages");
+/// Whether a batch of this size would exceed `batch.size` or `batch.num.messages`.
+fn is_too_large(client: &ClientConfig, records: f64, bytes: f64) -> bool {
+    match client {
+        ClientConfig::Java(it) => f64::from(it.batch_size) < bytes,
+        ClientConfig::Rdkafka(it) => {
+            f64::from(it.batch_messages_max) < records || f64::from(it.batch_size_bytes) < bytes
         }
-        ClientConfig::Rdkafka(it) => it.batch_size_bytes,
-    };
-    (f64::from(batch_size) < bytes).then_some("batch.size")
+    }
 }
 
 /// Batches hold hardly more than one record, and that limits the producer or loads the brokers.
-pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, _, name) = checkup.producer(producer)?;
     // The window outlasts the application's last send.
     let has_script = !checkup.config().producers[producer.index()]
@@ -133,55 +128,38 @@ pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     let batches = match Batches::of(producer, checkup) {
         Ok(batches) if TINY_RECORDS <= batches.records => return None,
         Ok(batches) => batches,
-        Err(verdict) => return Some(verdict),
+        Err(checked) => return checked,
     };
     let records = batches.records;
     if batches.is_awaited {
-        return Some(Verdict::Raised(format!(
+        let headline = format!(
             "producer {name} sends {records:.1} records per batch because it waits for every \
-             acknowledgement, {}",
-            batches.limit(producer, checkup),
-        )));
+             acknowledgement, which limits it to {}",
+            super::records_per_second(batches.per_second * records)
+        );
+        let detail = format!("; {}", batches.longest_wait(producer, checkup));
+        return Some(Checked::Raised(Message::new(headline).and(detail)));
     }
     if batches.per_second < TINY_BATCHES_PER_SECOND || TINY_BYTES <= batches.bytes {
         return None;
     }
-    let loads = &checkup.config().producers[producer.index()].loads;
-    let commits_each = |ends| matches!(ends, TransactionEnd::Records(..=2));
-    let advice = if loads.iter().all(|it| it.await_acks != AwaitAcks::None) {
-        "and waits for them: send asynchronously".to_owned()
-    } else if loads
-        .iter()
-        .filter_map(|it| it.transaction)
-        .any(|it| commits_each(it.ends))
-    {
-        "and commits after each: commit less often".to_owned()
-    } else if let Some(setting) = batches.size_limit {
-        format!("that fill {setting}: raise {setting}")
-    } else {
-        format!(
-            "with {}: raise linger.ms",
-            linger_setting(checkup.client(producer))
-        )
-    };
-    Some(Verdict::Raised(format!(
-        "producer {name} sends {:.0} batches/s of {records:.1} records {advice} to reduce broker \
-         load",
-        batches.per_second,
+    Some(Checked::raised(format!(
+        "producer {name} loads the brokers with {:.0} batches/s of {records:.1} records",
+        batches.per_second
     )))
 }
 
 /// The application waits for batches that wait for more of its records.
-pub(super) fn linger_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn linger_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (_, _, name) = checkup.producer(producer)?;
     match Batches::of(producer, checkup) {
         Ok(it) if it.is_awaited && BOUND_SHARE * it.latency < it.lingered => {
-            Some(Verdict::Raised(format!(
-                "producer {name} waits for batches that linger ({}): lower linger.ms",
-                linger_setting(checkup.client(producer)),
+            Some(Checked::raised(format!(
+                "producer {name} waits for batches that linger ({})",
+                linger_setting(checkup.client(producer))
             )))
         }
         Ok(_) => None,
-        Err(verdict) => Some(verdict),
+        Err(checked) => checked,
     }
 }

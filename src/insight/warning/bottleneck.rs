@@ -1,7 +1,8 @@
 //! Extends the text of a producer's warning with what holds that producer up most, such as a slow
 //! disk or a quota. The causes are ranked in `insight::obstacle`.
 
-use super::Verdict;
+use super::Checked;
+use crate::insight::message::Message;
 use crate::insight::obstacle;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
@@ -12,10 +13,10 @@ pub(super) fn of(producer: ProducerIndex, simulation: &Simulation) -> Option<Str
     first.is_flagged.then(|| first.text(producer, simulation))
 }
 
-/// Raises `text`, followed by the bottleneck if one is known.
-pub(super) fn raise(text: String, producer: ProducerIndex, simulation: &Simulation) -> Verdict {
-    Verdict::Raised(match of(producer, simulation) {
-        Some(bottleneck) => format!("{text}; {bottleneck}"),
-        None => text,
+/// Raises `message`, followed by the bottleneck if one is known.
+pub(super) fn raise(message: Message, producer: ProducerIndex, simulation: &Simulation) -> Checked {
+    Checked::Raised(match of(producer, simulation) {
+        Some(bottleneck) => message.and(format_args!("; {bottleneck}")),
+        None => message,
     })
 }

@@ -1,8 +1,9 @@
 //! Warning checks for lost acknowledged records, buffer memory pinned by partitions without a live
 //! leader, and disk-bound brokers.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::insight::events::message::count;
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::insight::obstacle::DISK_BOUND;
 use crate::sim::fact::BrokerState;
@@ -12,21 +13,21 @@ use crate::text::number::plural;
 /// Share of a buffer or queue that partitions without a leader must hold.
 const PINNED_SHARE: f64 = 0.25;
 
-pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Checked> {
     let lost = checkup.ledger.total().acknowledged_lost;
     if lost == 0 {
         return None;
     }
     let were = plural(lost, "was", "were");
     let are = plural(lost, "is", "are");
-    Some(Verdict::Raised(format!(
+    Some(Checked::raised(format!(
         "{} {were} acknowledged but {are} missing from the log",
         count(lost, "record")
     )))
 }
 
 /// Records for partitions without a live leader hold much of a producer's buffer or queue.
-pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Checked> {
     let simulation = checkup.simulation;
     let config = checkup.config();
     let is_live = |leader: BrokerIndex| simulation.broker(leader).state == BrokerState::Running;
@@ -55,24 +56,29 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
             more => format!("{name} and {more} more have no live leader, and their"),
         };
         (PINNED_SHARE <= share).then(|| {
-            Verdict::Raised(format!(
-                "{subject} records hold {:.0}% of {limit} of producer {} until {timeout}{harm}",
+            let headline = format!(
+                "{subject} records hold {:.0}% of {limit} of producer {} until {timeout}",
                 share * 100.0,
-                names::producer(config, view.index),
-            ))
+                names::producer(config, view.index)
+            );
+            Checked::Raised(Message::new(headline).and(harm))
         })
     })
 }
 
 /// A broker's disk cannot keep up with the incoming writes.
-pub(super) fn disk_bound(broker: BrokerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn disk_bound(broker: BrokerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let view = checkup.simulation.broker(broker);
     if view.disk_backlog < DISK_BOUND {
         return None;
     }
-    Some(Verdict::Raised(format!(
-        "broker {} is disk-bound: its write backlog is {:.1} s",
-        names::broker(checkup.config(), broker),
-        view.disk_backlog.as_seconds(),
-    )))
+    let headline = format!(
+        "broker {} is disk-bound",
+        names::broker(checkup.config(), broker)
+    );
+    let detail = format!(
+        ": its write backlog is {:.1} s",
+        view.disk_backlog.as_seconds()
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

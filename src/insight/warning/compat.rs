@@ -2,7 +2,7 @@
 
 use strum::VariantArray;
 
-use super::{Checkup, Scope, Subject, Verdict, WarningKind};
+use super::{Checked, Checkup, Scope, Subject, Verdict, WarningKind};
 
 /// The check behind one kind of warning.
 pub trait Diagnosis: Sync {
@@ -41,6 +41,10 @@ impl Diagnosis for WarningKind {
     }
 
     fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        Self::check(*self, subject, checkup)
+        match Self::check(*self, subject, checkup) {
+            None => Verdict::Quiet,
+            Some(Checked::Unsure) => Verdict::Unsure,
+            Some(Checked::Raised(message)) => Verdict::Raised(message.text),
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Warning checks for compression that saves nothing, and for recompression by brokers.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{CompressionType, StoredCompression};
@@ -16,30 +17,35 @@ const RECORDS_MIN: u64 = 100;
 pub(super) fn compressed_in_vain(
     producer: ProducerIndex,
     checkup: &Checkup<'_>,
-) -> Option<Verdict> {
+) -> Option<Checked> {
     let (view, _, name) = checkup.producer(producer)?;
     let codec = checkup.client(producer).java()?.compression.codec;
     // During a restart, the metric is the old client's and the codec the next one's.
     if checkup.simulation.restart(producer).is_some() {
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     }
     let metric = ProducerMetric::CompressionRateAvg;
     let rate = checkup.simulation.producer_metric(producer, metric);
     match rate {
         _ if codec == CompressionType::None || view.totals.records_sent < RECORDS_MIN => None,
-        None => Some(Verdict::Unsure),
+        None => Some(Checked::Unsure),
         Some(rate) if rate < INEFFECTIVE_RATIO => None,
-        Some(rate) => Some(Verdict::Raised(format!(
-            "producer {name} gains little from {}: batches have {:.0}% of their original \
-             size; values are incompressible or batches are too small",
-            codec.name(),
-            rate * 100.0,
-        ))),
+        Some(rate) => Some(Checked::Raised(
+            Message::new(format!(
+                "producer {name} gains little from {}",
+                codec.name()
+            ))
+            .and(format!(
+                ": batches have {:.0}% of their original size; values are incompressible or \
+                 batches are too small",
+                rate * 100.0
+            )),
+        )),
     }
 }
 
 /// A topic's leaders recompress batches, because its codec differs from a producer's.
-pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let mut partitions = checkup.partitions_of(topic);
     if partitions.all(|partition| partition.records_in == 0) {
         return None;
@@ -65,11 +71,14 @@ pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Opti
         CompressionType::None => "uncompressed",
         codec => codec.name(),
     };
-    Some(Verdict::Raised(format!(
-        "brokers recompress every batch from producer {} for topic {}: the producer has \
-         compression.type={}, the topic {kind}",
+    let headline = format!(
+        "brokers recompress every batch from producer {} for topic {}",
         producer.name,
-        names::topic(config, topic),
-        sent.name(),
-    )))
+        names::topic(config, topic)
+    );
+    let detail = format!(
+        ": the producer has compression.type={}, the topic {kind}",
+        sent.name()
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

@@ -1,10 +1,11 @@
 //! Warning checks for consumer groups: lag, skipped offsets, and idle, slow or stalled members.
 
 use super::group_evidence::GroupEvidence;
-use super::{Checkup, Verdict, records_per_second};
+use super::{Checked, Checkup, records_per_second};
 use crate::compact::SortedMap;
+use crate::insight::condition::Observed;
 use crate::insight::events::message::count;
-use crate::insight::finding::Observed;
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::Simulation;
@@ -35,16 +36,16 @@ fn view_of<'a>(
 }
 
 /// The group consumes more slowly than records are produced.
-pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = view_of(group, checkup)?;
     let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     };
     let grown = last.unread.saturating_sub(first.unread);
     let arrived = last.written.saturating_sub(first.written);
     if arrived < grown {
         // A position became known, or was reset, within the window.
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     }
     let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
     let is_steady = enough <= grown && evidence.grew_every_second(GROWS_SECONDS);
@@ -68,49 +69,55 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verd
     } else {
         format!("{} consumed over {GROWS_SECONDS} s", rate(arrived - grown))
     };
-    Some(Verdict::Raised(format!(
-        "group {name} has growing lag: {} produced, {consumed}, lag {}{hot}",
+    let headline = format!("group {name} has growing lag");
+    let detail = format!(
+        ": {} produced, {consumed}, lag {}{hot}",
         rate(arrived),
-        number::count(view.lag().unwrap_or(last.unread)),
-    )))
+        number::count(view.lag().unwrap_or(last.unread))
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// Some members of a stable group have no partitions.
 pub(super) fn more_members_than_partitions(
     group: GroupIndex,
     checkup: &Checkup<'_>,
-) -> Option<Verdict> {
+) -> Option<Checked> {
     let (view, _, name) = view_of(group, checkup)?;
     if view.state != GroupState::Stable {
         let has_spare = view.partitions.len() < view.members as usize;
-        return has_spare.then_some(Verdict::Unsure);
+        return has_spare.then_some(Checked::Unsure);
     }
     if view.idle == 0 {
         return None;
     }
     let are = plural(view.idle, "is", "are");
     let they = plural(view.idle, "it takes", "they take");
-    Some(Verdict::Raised(format!(
-        "group {name} has {} members for {} partitions: {} {are} idle, and {they} over only \
-         when another leaves",
+    let headline = format!(
+        "group {name} has {} members for {} partitions",
         view.members,
-        view.partitions.len(),
-        view.idle,
-    )))
+        view.partitions.len()
+    );
+    let detail = format!(
+        ": {} {are} idle, and {they} over only when another leaves",
+        view.idle
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// A rebalance waits for a member that does not rejoin, and consumption is paused.
-pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = view_of(group, checkup)?;
     if evidence.unstable_seconds < STALLED_SECONDS {
         return None;
     }
-    Some(Verdict::Raised(format!(
-        "group {name} has been rebalancing for {} s ({}): consumption is paused until all \
-         members rejoin or time out",
+    let headline = format!(
+        "group {name} has been rebalancing for {} s ({})",
         evidence.unstable_seconds,
-        view.state.name(),
-    )))
+        view.state.name()
+    );
+    let detail = ": consumption is paused until all members rejoin or time out";
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// The offsets that a group has passed over without reading them, and why.
@@ -148,23 +155,23 @@ pub(crate) fn skipped_text(group: &GroupView, simulation: &Simulation) -> Option
     })
 }
 
-pub(super) fn offsets_skipped(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn offsets_skipped(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, _, name) = view_of(group, checkup)?;
     checkup.occasionally(|| {
-        Some(format!(
+        Some(Message::new(format!(
             "group {name} has {}",
             skipped_text(view, checkup.simulation)?
-        ))
+        )))
     })
 }
 
-pub(super) fn poll_interval_exceeded(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
-    Some(Verdict::Raised(
+pub(super) fn poll_interval_exceeded(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
+    Some(Checked::Raised(
         checkup
             .evidence
             .poll_timeouts
             .recent(group, checkup.simulation)?
-            .text,
+            .message,
     ))
 }
 
@@ -217,11 +224,12 @@ impl PollTimeouts {
                     <= SimSpan::from_millis(limit_ms).times(POLL_INTERVALS);
             (view.state == ProcessState::Running && is_recent).then(|| Observed {
                 at: Some(last),
-                text: format!(
-                    "{} has left the group {} for exceeding max.poll.interval.ms ({limit_ms} ms)",
+                message: Message::new(format!(
+                    "{} has left the group {} for exceeding max.poll.interval.ms ({limit_ms} \
+                     ms)",
                     names::consumer(config, member),
                     plural(times, "once", &count(times, "time"))
-                ),
+                )),
                 seen: None,
             })
         })

@@ -24,6 +24,8 @@ pub(crate) struct History {
     pub(crate) count: usize,
     /// The total length of all periods.
     pub(crate) held: SimSpan,
+    /// The length of the headline in the latest text.
+    pub(super) headline_bytes: usize,
 }
 
 impl History {

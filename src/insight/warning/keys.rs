@@ -1,16 +1,17 @@
 //! Warning checks for keys: split over partitions, serialized or placed inconsistently, consumed
 //! out of order, or sent twice.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::insight::events::message::count;
+use crate::insight::message::Message;
 use crate::insight::placing::Placer;
 use crate::insight::placing::family::deserialized;
-use crate::insight::placing::key_map::{Finding, KeyScope, Placements, join, keyed_loads};
+use crate::insight::placing::key_map::{KeyScope, KeyStatus, Placements, join, keyed_loads};
 use crate::insight::{names, repeats, skew};
 use crate::sim::ids::{GroupIndex, TopicIndex};
 
 /// Records of one key are on several partitions.
-pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (key, history) = checkup.simulation.first_split_key(topic)?;
     let spans = history.spans.iter();
     let numbers: Vec<u32> = spans.map(|span| span.partition.name().number).collect();
@@ -19,35 +20,40 @@ pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Ver
         2 => ", and one more key is split".to_owned(),
         count => format!(", and {} more keys are split", count - 1),
     };
-    Some(Verdict::Raised(format!(
-        "key {} of topic {} has records on partitions {}{others}: per-key ordering is lost",
+    let headline = format!(
+        "key {} of topic {} has records on partitions {}{others}",
         names::key(key),
         names::topic(checkup.config(), topic),
-        names::numbers(&numbers),
-    )))
+        names::numbers(&numbers)
+    );
+    let detail = ": per-key ordering is lost";
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// A group consumed a record after a newer one with the same key.
-pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let reads = checkup.simulation.reads_out_of_order(group)?;
     let first = reads.first?;
     let config = checkup.config();
-    Some(Verdict::Raised(format!(
-        "group {} consumed {} of {} out of order, starting with key {}: its records on {} \
-         arrived after newer ones on partition {}",
+    let headline = format!(
+        "group {} consumed {} of {} out of order, starting with key {}",
         names::group(config, group),
         count(reads.records, "record"),
         count(reads.keys, "key"),
-        names::key(checkup.simulation.key_of(first.key)),
+        names::key(checkup.simulation.key_of(first.key))
+    );
+    let detail = format!(
+        ": its records on {} arrived after newer ones on partition {}",
         names::partition(config, first.partition),
-        first.overtaken_on.name().number,
-    )))
+        first.overtaken_on.name().number
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
-/// The first sampled key with this finding, as the key map shows it. Without a topic, those of a
+/// The first sampled key with this status, as the key map shows it. Without a topic, those of a
 /// join are examined.
 fn key_with(
-    is_match: fn(Finding) -> bool,
+    is_match: fn(KeyStatus) -> bool,
     topic: Option<TopicIndex>,
     checkup: &Checkup<'_>,
 ) -> Option<String> {
@@ -59,11 +65,11 @@ fn key_with(
         is_fleet: false,
     };
     let rows = Placements::read(scope, &|_| true).rows;
-    let row = rows.iter().find(|it| is_match(it.finding))?;
+    let row = rows.iter().find(|it| is_match(it.status))?;
     Some(skew::shown(&row.name))
 }
 
-pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     checkup.occasionally(|| {
         let config = checkup.config();
         let serializer = |load: &Placer<'_>| Some(deserialized(load.first_key()?).0);
@@ -71,21 +77,21 @@ pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
         let one = loads.next()?;
         let other = loads.find(|it| serializer(it) != serializer(&one))?;
         let key = key_with(
-            |it| matches!(it, Finding::Serialized(_)),
+            |it| matches!(it, KeyStatus::Serialized(_)),
             Some(topic),
             checkup,
         )?;
-        Some(format!(
+        Some(Message::new(format!(
             "producers {} and {} use different serializers for key {key} of topic {}, so Kafka \
              partitions and compacts it as different keys",
             names::producer(config, one.producer),
             names::producer(config, other.producer),
             names::topic(config, topic)
-        ))
+        )))
     })
 }
 
-pub(super) fn not_co_partitioned(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn not_co_partitioned(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let config = checkup.config();
     let member = checkup.simulation.members_of(group).next()?;
     if config.consumers[member.index()].topics.len() < 2 {
@@ -93,17 +99,19 @@ pub(super) fn not_co_partitioned(group: GroupIndex, checkup: &Checkup<'_>) -> Op
     }
     checkup.occasionally(|| {
         let (_, topics) = join(config).filter(|(reader, _)| *reader == group)?;
-        let key = key_with(|it| it == Finding::Unaligned, None, checkup)?;
+        let key = key_with(|it| it == KeyStatus::Unaligned, None, checkup)?;
         let [one, other] = topics.map(|it| names::topic(config, it));
-        Some(format!(
-            "topics {one} and {other} are not co-partitioned: their producers put key {key} on \
-             different partitions, so a join in group {} would miss it",
+        let headline = format!("topics {one} and {other} are not co-partitioned");
+        let detail = format!(
+            ": their producers put key {key} on different partitions, so a join in group {} \
+                 would miss it",
             names::group(config, group)
-        ))
+        );
+        Some(Message::new(headline).and(detail))
     })
 }
 
-pub(super) fn salted_compacted(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn salted_compacted(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     if !checkup
         .simulation
         .topic_settings(topic)?
@@ -113,16 +121,22 @@ pub(super) fn salted_compacted(topic: TopicIndex, checkup: &Checkup<'_>) -> Opti
         return None;
     }
     checkup.occasionally(|| {
-        let key = key_with(|it| matches!(it, Finding::Salted(_)), Some(topic), checkup)?;
-        Some(format!(
-            "key {key} of compacted topic {} is salted: compaction keeps a value for each salt, \
-             and readers cannot tell which is the latest",
+        let key = key_with(
+            |it| matches!(it, KeyStatus::Salted(_)),
+            Some(topic),
+            checkup,
+        )?;
+        let headline = format!(
+            "key {key} of compacted topic {} is salted",
             names::topic(checkup.config(), topic)
-        ))
+        );
+        let detail = ": compaction keeps a value for each salt, and readers cannot tell which is \
+                      the latest";
+        Some(Message::new(headline).and(detail))
     })
 }
 
-pub(super) fn repeated_records(checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn repeated_records(checkup: &Checkup<'_>) -> Option<Checked> {
     checkup.occasionally(|| {
         let config = checkup.config();
         // Only scripted records have a value to compare.
@@ -137,13 +151,14 @@ pub(super) fn repeated_records(checkup: &Checkup<'_>) -> Option<Verdict> {
             )
         });
         let repeat = all.find(|it| it.has_value && it.is_new_session)?;
-        Some(format!(
-            "{} sent key {} with a value that {} already had at offset {}: idempotence does not \
-             cover another instance or a restart",
+        let headline = format!(
+            "{} sent key {} with a value that {} already had at offset {}",
             names::producer(config, repeat.producer),
             skew::shown(repeat.key),
             names::partition(config, repeat.partition),
             repeat.original
-        ))
+        );
+        let detail = ": idempotence does not cover another instance or a restart";
+        Some(Message::new(headline).and(detail))
     })
 }

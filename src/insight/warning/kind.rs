@@ -4,8 +4,8 @@
 use strum::VariantArray;
 
 use super::table::{DEFINITIONS, WarningKind};
-use super::{Checkup, Scope, Subject, Verdict};
-use crate::insight::finding::Observed;
+use super::{Checked, Checkup, Scope, Subject};
+use crate::insight::condition::Observed;
 use crate::remedy::Remedy;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
@@ -18,7 +18,7 @@ pub(crate) struct Definition {
     pub(super) trigger: &'static str,
     /// For the condition itself. Those for its cause come first.
     pub(crate) remedies: &'static [Remedy],
-    /// Where a finding's `why` chain ends if no command caused it.
+    /// Where a condition's `why` chain ends if no command caused it.
     pub(crate) cause: &'static str,
     pub(crate) total: Total,
 }
@@ -32,23 +32,23 @@ pub(crate) enum Total {
     OfPeriod,
 }
 
-/// Returns `None` if nothing is wrong. A finding reads only the engine's present state, so `why`
+/// Returns `None` if nothing is wrong. A condition reads only the engine's present state, so `why`
 /// can use it as a link.
 #[derive(Clone, Copy)]
 pub(super) enum Check {
-    Run(fn(&Checkup<'_>) -> Option<Verdict>),
-    Producer(fn(ProducerIndex, &Checkup<'_>) -> Option<Verdict>),
-    Group(fn(GroupIndex, &Checkup<'_>) -> Option<Verdict>),
-    Broker(fn(BrokerIndex, &Checkup<'_>) -> Option<Verdict>),
-    Topic(fn(TopicIndex, &Checkup<'_>) -> Option<Verdict>),
-    ProducerFinding(fn(ProducerIndex, &Simulation) -> Option<Observed>),
-    GroupFinding(fn(GroupIndex, &Simulation) -> Option<Observed>),
-    BrokerFinding(fn(BrokerIndex, &Simulation) -> Option<Observed>),
+    Run(fn(&Checkup<'_>) -> Option<Checked>),
+    Producer(fn(ProducerIndex, &Checkup<'_>) -> Option<Checked>),
+    Group(fn(GroupIndex, &Checkup<'_>) -> Option<Checked>),
+    Broker(fn(BrokerIndex, &Checkup<'_>) -> Option<Checked>),
+    Topic(fn(TopicIndex, &Checkup<'_>) -> Option<Checked>),
+    ProducerCondition(fn(ProducerIndex, &Simulation) -> Option<Observed>),
+    GroupCondition(fn(GroupIndex, &Simulation) -> Option<Observed>),
+    BrokerCondition(fn(BrokerIndex, &Simulation) -> Option<Observed>),
 }
 
 impl WarningKind {
-    /// The findings that hold for a subject, in display order.
-    pub(crate) fn findings(
+    /// The conditions that hold for a subject, in display order.
+    pub(crate) fn conditions(
         subject: Subject,
         simulation: &Simulation,
     ) -> impl Iterator<Item = Self> {
@@ -67,15 +67,15 @@ impl WarningKind {
     pub(super) fn scope(self) -> Scope {
         match self.definition().check {
             Check::Run(_) => Scope::Run,
-            Check::Producer(_) | Check::ProducerFinding(_) => Scope::Producers,
-            Check::Group(_) | Check::GroupFinding(_) => Scope::Groups,
-            Check::Broker(_) | Check::BrokerFinding(_) => Scope::Brokers,
+            Check::Producer(_) | Check::ProducerCondition(_) => Scope::Producers,
+            Check::Group(_) | Check::GroupCondition(_) => Scope::Groups,
+            Check::Broker(_) | Check::BrokerCondition(_) => Scope::Brokers,
             Check::Topic(_) => Scope::Topics,
         }
     }
 
-    pub(super) fn check(self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let verdict = match (self.definition().check, subject) {
+    pub(super) fn check(self, subject: Subject, checkup: &Checkup<'_>) -> Option<Checked> {
+        match (self.definition().check, subject) {
             (Check::Run(check), _) => check(checkup),
             (Check::Producer(check), Subject::Producer(it)) => check(it, checkup),
             (Check::Group(check), Subject::Group(it)) => check(it, checkup),
@@ -83,17 +83,16 @@ impl WarningKind {
             (Check::Topic(check), Subject::Topic(it)) => check(it, checkup),
             _ => self
                 .observe(subject, checkup.simulation)
-                .map(|it| Verdict::Raised(it.text)),
-        };
-        verdict.unwrap_or(Verdict::Quiet)
+                .map(|it| Checked::Raised(it.message)),
+        }
     }
 
-    /// `None` unless this is a finding that holds for the subject now.
+    /// `None` unless this is a condition that holds for the subject now.
     pub(crate) fn observe(self, subject: Subject, simulation: &Simulation) -> Option<Observed> {
         match (self.definition().check, subject) {
-            (Check::ProducerFinding(check), Subject::Producer(it)) => check(it, simulation),
-            (Check::GroupFinding(check), Subject::Group(it)) => check(it, simulation),
-            (Check::BrokerFinding(check), Subject::Broker(it)) => check(it, simulation),
+            (Check::ProducerCondition(check), Subject::Producer(it)) => check(it, simulation),
+            (Check::GroupCondition(check), Subject::Group(it)) => check(it, simulation),
+            (Check::BrokerCondition(check), Subject::Broker(it)) => check(it, simulation),
             _ => None,
         }
     }
@@ -120,14 +119,14 @@ pub(crate) fn reference() -> String {
 }
 
 #[test]
-fn a_warning_kind_has_a_cause_if_and_only_if_it_is_a_finding() {
-    use Check::{BrokerFinding, GroupFinding, ProducerFinding};
+fn a_warning_kind_has_a_cause_if_and_only_if_it_is_a_condition() {
+    use Check::{BrokerCondition, GroupCondition, ProducerCondition};
     for kind in WarningKind::VARIANTS {
         let Definition { check, cause, .. } = kind.definition();
-        let is_finding = matches!(
+        let is_condition = matches!(
             check,
-            ProducerFinding(_) | GroupFinding(_) | BrokerFinding(_)
+            ProducerCondition(_) | GroupCondition(_) | BrokerCondition(_)
         );
-        assert_ne!(cause.is_empty(), is_finding, "{kind:?}");
+        assert_ne!(cause.is_empty(), is_condition, "{kind:?}");
     }
 }

@@ -3,8 +3,9 @@
 
 use super::evidence::SECONDS;
 use super::progress::is_exit_due;
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::insight::events::message::{count, sentence};
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::kafka::settings::Acks;
 use crate::sim::config::{AwaitAcks, ClientConfig};
@@ -13,7 +14,7 @@ use crate::sim::time::SimSpan;
 use crate::text::number::{self, plural};
 
 /// Batches reach `delivery.timeout.ms`.
-pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (_, evidence, name) = checkup.producer(producer)?;
     let expired = evidence.increase(|counts| counts.records_expired);
     if expired == 0 {
@@ -25,15 +26,17 @@ pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -
         ClientConfig::Java(_) => "delivery.timeout.ms",
         ClientConfig::Rdkafka(_) => "message.timeout.ms",
     };
-    Some(Verdict::Raised(format!(
-        "producer {name} has expired {}{}: no acknowledgement within {key} ({timeout_ms} ms)",
+    let headline = format!(
+        "producer {name} has expired {}{}",
         count(evidence.counts.records_expired, "record"),
-        recently(expired, evidence.counts.records_expired),
-    )))
+        recently(expired, evidence.counts.records_expired)
+    );
+    let detail = format!(": no acknowledgement within {key} ({timeout_ms} ms)");
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// Retries may overtake each other.
-pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (_, evidence, name) = checkup.producer(producer)?;
     let client = checkup.client(producer);
     let retried = evidence.increase(|counts| counts.batches_retried);
@@ -54,12 +57,13 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
         1 => "its next request already built".to_owned(),
         limit => format!("up to {limit} requests in flight"),
     };
-    Some(Verdict::Raised(format!(
-        "producer {name} has retried {}{} without idempotence and with {in_flight}: records may be \
-         reordered or duplicated",
+    let headline = format!(
+        "producer {name} has retried {}{} without idempotence and with {in_flight}",
         batches(evidence.counts.batches_retried),
-        recently(retried, evidence.counts.batches_retried),
-    )))
+        recently(retried, evidence.counts.batches_retried)
+    );
+    let detail = ": records may be reordered or duplicated";
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// Real brokers apply a leader change at different times, so the old leader can acknowledge a
@@ -67,22 +71,24 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
 pub(super) fn handover_loss_risk(
     producer: ProducerIndex,
     checkup: &Checkup<'_>,
-) -> Option<Verdict> {
+) -> Option<Checked> {
     let (at, partition) = checkup.simulation.last_handover(producer)?;
     let is_recent = checkup.now().since(at) <= SimSpan::from_seconds(SECONDS as u64);
     let is_unharmed = checkup.ledger.of(producer).acknowledged_lost == 0;
     (is_recent && is_unharmed && checkup.client(producer).acks() == Some(Acks::Leader)).then(|| {
-        Verdict::Raised(format!(
-            "producer {} wrote with acks=1 while the leader of {} changed: real brokers can lose \
-             records that they acknowledge during a handover, even where kdrill loses none",
+        let headline = format!(
+            "producer {} wrote with acks=1 while the leader of {} changed",
             names::producer(checkup.config(), producer),
-            names::partition(checkup.config(), partition),
-        ))
+            names::partition(checkup.config(), partition)
+        );
+        let detail = ": real brokers can lose records that they acknowledge during a handover, \
+                      even where kdrill loses none";
+        Checked::Raised(Message::new(headline).and(detail))
     })
 }
 
 /// A process ended while its client held records.
-pub(super) fn lost_at_exit(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn lost_at_exit(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let lost = evidence.counts.records_lost_at_exit;
     if lost == 0 {
@@ -94,9 +100,9 @@ pub(super) fn lost_at_exit(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     } else {
         "was killed or failed"
     };
-    Some(Verdict::Raised(format!(
+    Some(Checked::raised(format!(
         "producer {name} {how} and lost {} in its buffer",
-        count(lost, "record"),
+        count(lost, "record")
     )))
 }
 
@@ -116,12 +122,11 @@ fn batches(number: u64) -> String {
 pub(super) fn exited_on_failed_send(
     producer: ProducerIndex,
     checkup: &Checkup<'_>,
-) -> Option<Verdict> {
+) -> Option<Checked> {
     let failure = checkup.evidence.fatal_send(producer, checkup.simulation)?;
     let (_, _, name) = checkup.producer(producer)?;
     let failure = sentence(&failure.fact, checkup.config());
-    Some(Verdict::Raised(format!(
-        "producer {name} exited at its first failed send: {}",
-        failure.trim_end_matches('.')
-    )))
+    let headline = format!("producer {name} exited at its first failed send");
+    let detail = format!(": {}", failure.trim_end_matches('.'));
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

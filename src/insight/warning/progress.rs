@@ -1,8 +1,8 @@
 //! The `no-progress` warning: a producer has records to deliver, but delivers none for seconds.
 
-use super::{Checkup, Verdict, bottleneck};
+use super::{Checked, Checkup, bottleneck};
 use crate::insight::events::message::sentence;
-use crate::insight::obstacle::longest_wait;
+use crate::insight::message::Message;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, Call, ProducerConfig};
@@ -95,7 +95,7 @@ impl Progress {
 
 /// A wait for acknowledgements or reports does not count: it may be for `linger.ms`, or a poll.
 fn blocked_on(view: &ProducerView) -> Option<BlockedOn> {
-    let (on, _) = longest_wait(view)?;
+    let (on, _) = view.longest_wait()?;
     (!matches!(on, BlockedOn::Acks | BlockedOn::Reports)).then_some(on)
 }
 
@@ -108,7 +108,7 @@ pub(super) fn is_exit_due(config: &ProducerConfig, view: &ProducerView, now: Sim
         || due.any(|step| step.call == Call::Exit)
 }
 
-pub(super) fn no_progress(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn no_progress(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let stall = evidence.progress.stall(checkup.now())?;
     // That case has its own warning.
@@ -119,11 +119,12 @@ pub(super) fn no_progress(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opt
         Some(_) => ", and cannot restart before its client has closed",
         None => "",
     };
-    Some(Verdict::Raised(format!(
-        "producer {name} has made no progress for {}{restart}: {}",
-        number::seconds(stall.as_seconds()),
-        reason(view, &evidence.progress, checkup.simulation),
-    )))
+    let headline = format!(
+        "producer {name} has made no progress for {}{restart}",
+        number::seconds(stall.as_seconds())
+    );
+    let detail = format!(": {}", reason(view, &evidence.progress, checkup.simulation));
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 fn reason(view: &ProducerView, progress: &Progress, simulation: &Simulation) -> String {

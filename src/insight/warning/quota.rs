@@ -1,6 +1,7 @@
 //! The warning for a producer that brokers throttle for exceeding its `producer_byte_rate` quota.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
+use crate::insight::message::Message;
 use crate::insight::obstacle;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
@@ -13,19 +14,20 @@ use crate::text::number::byte_rate;
 const QUOTA_WINDOW: SimSpan = SimSpan::from_seconds(12);
 
 /// Brokers' responses carry throttle times.
-pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (_, _, name) = checkup.producer(producer)?;
     let quota = exceeded(producer, checkup)?;
     let throttle_ms = reported_ms(producer, checkup);
     if throttle_ms <= 0.0 {
         // librdkafka's statistics cover less time than a cycle of throttling takes.
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     }
-    Some(Verdict::Raised(format!(
-        "producer {name} exceeds its producer_byte_rate quota of {}: brokers throttle it for up \
-         to {throttle_ms} ms",
-        byte_rate(quota as f64),
-    )))
+    let headline = format!(
+        "producer {name} exceeds its producer_byte_rate quota of {}",
+        byte_rate(quota as f64)
+    );
+    let detail = format!(": brokers throttle it for up to {throttle_ms} ms");
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 pub(super) fn is_throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> bool {

@@ -1,7 +1,8 @@
 //! Warning checks for librdkafka's producer queue: unpolled delivery reports and a full queue.
 
-use super::{Checkup, Verdict, bottleneck};
+use super::{Checked, Checkup, bottleneck};
 use crate::insight::events::message::count;
+use crate::insight::message::Message;
 use crate::sim::ids::ProducerIndex;
 
 /// The share of the queue in unpolled delivery reports that raises a warning.
@@ -10,7 +11,7 @@ const UNPOLLED_SHARE: f64 = 0.25;
 const FULL_SHARE: f64 = 0.99;
 
 /// Delivery reports occupy the queue, because the application does not poll.
-pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;
     let (used, limit) = queue.fill();
@@ -18,16 +19,18 @@ pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -
     if share < UNPOLLED_SHARE {
         return None;
     }
-    Some(Verdict::Raised(format!(
-        "producer {name} does not poll: the delivery reports of {} occupy {:.0}% of {limit} \
-         until it calls rd_kafka_poll()",
+    let headline = format!("producer {name} does not poll");
+    let detail = format!(
+        ": the delivery reports of {} occupy {:.0}% of {limit} until it calls \
+             rd_kafka_poll()",
         count(queue.reported, "message"),
-        share * 100.0,
-    )))
+        share * 100.0
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// The queue is full, mostly of undelivered messages.
-pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;
     let (used, limit) = queue.fill();
@@ -35,10 +38,10 @@ pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opti
     if used < FULL_SHARE || pending < queue.reported {
         return None;
     }
-    let text = format!(
+    let message = Message::new(format!(
         "producer {name} has a full queue ({limit}) of {}, so produce() blocks or fails with \
          _QUEUE_FULL",
-        count(pending, "undelivered message"),
-    );
-    Some(bottleneck::raise(text, producer, checkup.simulation))
+        count(pending, "undelivered message")
+    ));
+    Some(bottleneck::raise(message, producer, checkup.simulation))
 }

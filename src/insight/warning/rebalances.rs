@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::compact::SortedSet;
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, Stamped};
@@ -72,7 +73,7 @@ pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> 
     )
 }
 
-pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let evidence = &checkup.evidence.rebalances;
     let config = checkup.config();
     let restarts = within(&evidence.restarts, checkup.now())
@@ -84,10 +85,11 @@ pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> O
     if restarts < RESTARTS_MIN || rebalances < REBALANCES_MIN {
         return None;
     }
-    Some(Verdict::Raised(format!(
-        "group {} rebalanced {rebalances} times for {restarts} restarts within {} s: {}",
+    let headline = format!(
+        "group {} rebalanced {rebalances} times for {restarts} restarts within {} s",
         names::group(config, group),
-        WINDOW.as_seconds(),
-        reason(checkup.simulation, group),
-    )))
+        WINDOW.as_seconds()
+    );
+    let detail = format!(": {}", reason(checkup.simulation, group));
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

@@ -1,8 +1,9 @@
 //! Warning checks for partitions that are offline or below `min.insync.replicas`.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
@@ -10,7 +11,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
 /// A partition has no leader (Kafka's `OfflinePartitionsCount`).
-pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (first, more) = first_matching(topic, checkup, |p| p.leader.is_none())?;
     let candidates = leader_candidates(first).into_iter();
     let candidates: Vec<String> = candidates
@@ -21,14 +22,15 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
         candidates => format!(" until broker {} returns", candidates.join(" or ")),
     };
     let name = names::partition(checkup.config(), first.index);
-    Some(Verdict::Raised(match more {
-        0 => format!("{name} is offline: it has no leader{until}"),
-        more => format!("{name} and {more} more are offline: {name} has no leader{until}"),
+    Some(Checked::Raised(match more {
+        0 => Message::new(format!("{name} is offline")).and(format!(": it has no leader{until}")),
+        more => Message::new(format!("{name} and {more} more are offline"))
+            .and(format!(": {name} has no leader{until}")),
     }))
 }
 
 /// The ISR is smaller than `acks=all` requires (Kafka's `UnderMinIsrPartitionCount`).
-pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
     let (first, more) = first_matching(topic, checkup, is_under)?;
     let in_sync = first.isr.len();
@@ -44,10 +46,10 @@ pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
         }
         _ => String::new(),
     };
-    Some(Verdict::Raised(format!(
-        "{subject} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
-         writes are rejected{reason}"
-    )))
+    let headline =
+        format!("{subject} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed})");
+    let detail = format!(": acks=all writes are rejected{reason}");
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// The first partition of a topic for which `holds` is true, and the number of others.
@@ -113,14 +115,17 @@ impl Moves {
     }
 }
 
-pub(super) fn reassignment_stalled(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn reassignment_stalled(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let progress = checkup.evidence.moves.0.get(&topic)?;
     (progress.lag > 0 && MOVE_STALLED <= checkup.now().since(progress.since)).then(|| {
-        Verdict::Raised(format!(
-            "the reassignment of topic {} does not catch up: its new replicas lack {}, and copy no \
-             faster than producers write",
-            names::topic(checkup.config(), topic),
+        let headline = format!(
+            "the reassignment of topic {} does not catch up",
+            names::topic(checkup.config(), topic)
+        );
+        let detail = format!(
+            ": its new replicas lack {}, and copy no faster than producers write",
             count(progress.lag, "record")
-        ))
+        );
+        Checked::Raised(Message::new(headline).and(detail))
     })
 }

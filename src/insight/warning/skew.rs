@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 use std::cell::LazyCell;
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::compact::SortedSet;
+use crate::insight::message::Message;
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::names;
 use crate::insight::placing::{Placing, placers};
@@ -18,7 +19,7 @@ use crate::sim::view::ProcessState;
 const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
-pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let simulation = checkup.simulation;
     let config = checkup.config();
     let partitions = of_topic(checkup.partitions, topic);
@@ -29,25 +30,29 @@ pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
     let load = TopicLoad::of(simulation, checkup.traffic, partitions, checkup.groups)?;
     let hot = load.hot.first().filter(|hot| hot.sticky.is_none())?;
     let view = partitions.iter().find(|view| view.index == hot.partition)?;
-    Some(Verdict::Raised(format!(
-        "{} is a hot partition: it received {:.1} times the mean of topic {} {} because {}",
-        names::partition(config, hot.partition),
+    let headline = format!(
+        "{} is a hot partition",
+        names::partition(config, hot.partition)
+    );
+    let detail = format!(
+        ": it received {:.1} times the mean of topic {} {} because {}",
         hot.factor,
         names::topic(config, topic),
         load.window_text(),
-        Reason::of(simulation, partitions, view).text,
-    )))
+        Reason::of(simulation, partitions, view).text
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// A sticky partitioner overloads one partition.
-pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn sticky_skew(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let partitions = of_topic(checkup.partitions, topic);
-    let (_, text) = sticky::find(checkup.simulation, partitions, checkup.groups)?;
-    Some(Verdict::Raised(text))
+    let (_, message) = sticky::find(checkup.simulation, partitions, checkup.groups)?;
+    Some(Checked::Raised(message))
 }
 
 /// Two producers put the same key on different partitions.
-pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let partitions = of_topic(checkup.partitions, topic);
     let is_exact = checkup.simulation.focus().has_topic(topic);
     if !is_exact || partitions.iter().all(|partition| partition.records_in == 0) {
@@ -59,16 +64,19 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
     for (at, one) in writers.iter().enumerate() {
         for other in &writers[at + 1..] {
             if let Some(key) = key_mapped_differently(one, other, count) {
-                return Some(Verdict::Raised(format!(
-                    "key {} of topic {} is on several partitions: producer {} {}, producer \
-                     {} {}; per-key ordering is lost",
+                let headline = format!(
+                    "key {} of topic {} is on several partitions",
                     skew::shown(key),
-                    names::topic(config, topic),
+                    names::topic(config, topic)
+                );
+                let detail = format!(
+                    ": producer {} {}, producer {} {}; per-key ordering is lost",
                     names::producer(config, one.producer),
                     one.placing.words(key, count),
                     names::producer(config, other.producer),
-                    other.placing.words(key, count),
-                )));
+                    other.placing.words(key, count)
+                );
+                return Some(Checked::Raised(Message::new(headline).and(detail)));
             }
         }
     }

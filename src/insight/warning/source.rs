@@ -1,16 +1,16 @@
 //! The warning for records that a consume-transform-produce (`source`) load sent twice.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::ids::GroupIndex;
 
-pub(super) fn source_duplicates(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn source_duplicates(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     match checkup.simulation.source_totals(group) {
-        Some(totals) if totals.duplicates > 0 => Some(Verdict::Raised(format!(
+        Some(totals) if totals.duplicates > 0 => Some(Checked::raised(format!(
             "group {} sent {} again after returning to its committed offsets",
             names::group(checkup.config(), group),
-            count(totals.duplicates, "source record"),
+            count(totals.duplicates, "source record")
         ))),
         _ => None,
     }

@@ -3,14 +3,14 @@
 //! Add new entries last: the first 26 are the released `DIAGNOSES`.
 
 use super::kind::Check::{
-    Broker, BrokerFinding, Group, GroupFinding, Producer, ProducerFinding, Run, Topic,
+    Broker, BrokerCondition, Group, GroupCondition, Producer, ProducerCondition, Run, Topic,
 };
 use super::kind::{Definition, Total};
 use super::{
     aborts, batching, cluster, compression, consumer, keys, producer, progress, quota, rdkafka,
     rebalances, replication, skew, source, transactions, waiting,
 };
-use crate::insight::finding;
+use crate::insight::condition;
 use crate::remedy::Remedy;
 
 /// Declares [`WarningKind`] and the [`Definition`] of each variant.
@@ -232,7 +232,7 @@ warnings! {
         total: OfRun,
     }
     AuthenticationFailing {
-        check: ProducerFinding(finding::authentication_failing),
+        check: ProducerCondition(condition::authentication_failing),
         summary: "producers cannot authenticate",
         trigger: "A TLS or SASL handshake failed in the last 10 s, or a Java producer is stuck \
             without a producer id after one.",
@@ -240,28 +240,28 @@ warnings! {
         cause: "the client's credentials or a certificate are invalid",
     }
     AuthorizationFailing {
-        check: ProducerFinding(finding::authorization_failing),
+        check: ProducerCondition(condition::authorization_failing),
         summary: "producers are denied by ACLs",
         trigger: "A broker denied a request in the last 10 s.",
         remedies: [GrantAccess, RemoveDenial],
         cause: "no ACL allows the request",
     }
     AddressUnreachable {
-        check: ProducerFinding(finding::address_unreachable),
+        check: ProducerCondition(condition::address_unreachable),
         summary: "producers cannot reach an address",
         trigger: "A bootstrap or advertised address failed in the last 10 s.",
         remedies: [CorrectAddress],
         cause: "the address is wrong",
     }
     IdleConnectionsDropped {
-        check: ProducerFinding(finding::idle_connections_dropped),
+        check: ProducerCondition(condition::idle_connections_dropped),
         summary: "producers lose idle connections",
         trigger: "A middlebox dropped a request on an idle connection in the last 30 s.",
         remedies: [CloseIdle],
         cause: "the link's idle-timeout is shorter than the client's connections.max.idle.ms",
     }
     LateRequests {
-        check: ProducerFinding(finding::late_requests),
+        check: ProducerCondition(condition::late_requests),
         summary: "producers have requests that outlived their connection",
         trigger: "A request of a non-idempotent or transactional producer arrived on a replaced \
             connection in the last 10 s.",
@@ -269,28 +269,28 @@ warnings! {
         cause: "the network held the request for longer than the client's timeout",
     }
     SlowCallbacks {
-        check: ProducerFinding(finding::slow_callbacks),
+        check: ProducerCondition(condition::slow_callbacks),
         summary: "producers are held up by their callbacks",
         trigger: "Delivery callbacks take at least 85% of the time.",
         remedies: [FastCallbacks],
         cause: "callbacks run one at a time, each for the load's callback-time",
     }
     CompressionBound {
-        check: ProducerFinding(finding::compression_bound),
+        check: ProducerCondition(condition::compression_bound),
         summary: "producers are limited by compression",
         trigger: "The threads that compress spend at least 85% of their time on it.",
         remedies: [Compress, NoCompression],
         cause: "the codec in compression.type is too slow for this rate",
     }
     HostBandwidthBound {
-        check: ProducerFinding(finding::host_bandwidth_bound),
+        check: ProducerCondition(condition::host_bandwidth_bound),
         summary: "producers saturate their network interface",
         trigger: "A producer uses at least 85% of its `host-bandwidth`.",
         remedies: [Compress, MoreBandwidth],
         cause: "all connections of a host share its host-bandwidth",
     }
     SocketBufferBound {
-        check: ProducerFinding(finding::socket_buffer_bound),
+        check: ProducerCondition(condition::socket_buffer_bound),
         summary: "producers are limited by socket buffers",
         trigger: "A producer's connection waits for its TCP window at least half of the time.",
         remedies: [SocketBuffers],
@@ -298,7 +298,7 @@ warnings! {
             buffer and the broker's socket.receive.buffer.bytes",
     }
     ClientChurn {
-        check: ProducerFinding(finding::client_churn),
+        check: ProducerCondition(condition::client_churn),
         summary: "producers keep creating clients",
         trigger: "An application has created at least 100 clients.",
         remedies: [ShareProducer],
@@ -306,7 +306,7 @@ warnings! {
         cause: "the load replaces its client after records-per-client records",
     }
     ConsumersLockedOut {
-        check: GroupFinding(finding::consumers_locked_out),
+        check: GroupCondition(condition::consumers_locked_out),
         summary: "groups cannot reach or use the cluster",
         trigger: "A member had an address, protocol, idle connection, authentication or \
             authorization failure in the last 30 s.",
@@ -314,7 +314,7 @@ warnings! {
         cause: "the consumer's security settings, ACLs or links exclude it",
     }
     FetchBufferBound {
-        check: GroupFinding(finding::fetch_buffer_bound),
+        check: GroupCondition(condition::fetch_buffer_bound),
         summary: "groups are limited by socket buffers",
         trigger: "Fetch responses wait for the TCP window at least half of the time.",
         remedies: [FetchBuffers],
@@ -322,42 +322,42 @@ warnings! {
             receive.buffer.bytes and the broker's socket.send.buffer.bytes",
     }
     DiskFull {
-        check: BrokerFinding(finding::disk_full),
+        check: BrokerCondition(condition::disk_full),
         summary: "brokers have a full disk",
         trigger: "A write to a broker's log directory failed.",
         remedies: [LimitRetention, LargerDisk],
         cause: "producers wrote more than retention deleted",
     }
     DiskFilling {
-        check: BrokerFinding(finding::disk_filling),
+        check: BrokerCondition(condition::disk_filling),
         summary: "brokers are running out of disk space",
         trigger: "At least 85% of `disk-size` is in use.",
         remedies: [LimitRetention, LargerDisk],
         cause: "producers write more than retention deletes",
     }
     HeapPressure {
-        check: BrokerFinding(finding::heap_pressure),
+        check: BrokerCondition(condition::heap_pressure),
         summary: "brokers are running out of heap",
         trigger: "Live data takes at least 85% of `heap-size`.",
         remedies: [ShareProducer, LargerHeap],
         cause: "brokers keep each producer id until producer.id.expiration.ms",
     }
     HandlersSaturated {
-        check: BrokerFinding(finding::handlers_saturated),
+        check: BrokerCondition(condition::handlers_saturated),
         summary: "brokers have no idle request handler",
         trigger: "A request waits at least 20 ms for a request handler.",
         remedies: [LargerRequests, LargerBatches, MoreHandlers],
         cause: "requests arrive faster than the handlers complete them",
     }
     BrokerBandwidthBound {
-        check: BrokerFinding(finding::broker_bandwidth_bound),
+        check: BrokerCondition(condition::broker_bandwidth_bound),
         summary: "brokers saturate their network interface",
         trigger: "A broker uses at least 85% of its `host-bandwidth` in one direction.",
         remedies: [ThrottleReassignment, Compress, SpreadLeaders, MoreBandwidth],
         cause: "producers, followers and consumers share the broker's host-bandwidth",
     }
     ReplicationBufferBound {
-        check: BrokerFinding(finding::replication_buffer_bound),
+        check: BrokerCondition(condition::replication_buffer_bound),
         summary: "followers are limited by socket buffers",
         trigger: "A follower's fetch responses wait for the TCP window at least half of the time.",
         remedies: [ReplicaBuffers],
@@ -372,7 +372,7 @@ warnings! {
         remedies: [RestoreProcess],
     }
     ProtocolMismatch {
-        check: ProducerFinding(finding::protocol_mismatch),
+        check: ProducerCondition(condition::protocol_mismatch),
         summary: "producers use the wrong security protocol",
         trigger: "A connection failed in the last 10 s because the listener has another security \
             protocol.",
@@ -418,7 +418,7 @@ warnings! {
         remedies: [CommitSooner, LongerTransactions],
     }
     TransactionalIdExpired {
-        check: ProducerFinding(finding::transactional_id_expired),
+        check: ProducerCondition(condition::transactional_id_expired),
         summary: "producers have an expired transactional.id",
         trigger: "A coordinator has removed a producer's `transactional.id`, because it was unused \
             for `transactional.id.expiration.ms`.",

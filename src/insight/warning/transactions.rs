@@ -1,7 +1,8 @@
 //! Warning checks for open transactions that block `read_committed` consumers, and for transaction
 //! markers that a coordinator skipped.
 
-use super::{Checkup, Verdict};
+use super::{Checked, Checkup};
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
@@ -15,21 +16,20 @@ use crate::text::number::moment;
 const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 
 /// A `read_committed` group is blocked by an open transaction.
-pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let view = stuck_at(group, checkup)?;
     let (offset, owner) = checkup
         .simulation
         .partition_log(view.index)
         .transactions()?
         .first_records_from(view.last_stable_offset)?;
-    let blocker = blocking_transaction(view.index, owner, checkup)?;
-    Some(Verdict::Raised(format!(
-        "group {} is blocked on {} at last stable offset {offset} (high watermark {}) by \
-         {blocker}",
+    let blocked = format!(
+        "group {} is blocked on {} at last stable offset {offset} (high watermark {})",
         names::group(checkup.config(), group),
         names::partition(checkup.config(), view.index),
         view.high_watermark,
-    )))
+    );
+    blocking_transaction(&blocked, view.index, owner, checkup).map(Checked::Raised)
 }
 
 /// The first partition in which a `read_committed` group has reached the last stable offset, while
@@ -50,21 +50,23 @@ fn stuck_at<'a>(group: GroupIndex, checkup: &Checkup<'a>) -> Option<&'a Partitio
     })
 }
 
-/// Describes the blocking transaction; `None` if it is still young or already being completed.
+/// Adds the transaction to `blocked`; `None` if it is still young or already being completed.
 fn blocking_transaction(
+    blocked: &str,
     partition: PartitionIndex,
     (producer_id, epoch): ProducerIdAndEpoch,
     checkup: &Checkup<'_>,
-) -> Option<String> {
+) -> Option<Message> {
     let ids = checkup.simulation.transactions();
     let takes_part = |id: &&TransactionView| {
         id.producer.0 == producer_id && !id.state.is_settled() && id.partitions.contains(&partition)
     };
     let Some(id) = ids.iter().find(takes_part) else {
-        return Some(format!(
-            "a hanging transaction (producer id {producer_id}, epoch {epoch}); abort it with \
-             kafka-transactions.sh"
-        ));
+        let headline = format!(
+            "{blocked} by a hanging transaction (producer id {producer_id}, epoch {epoch})"
+        );
+        let detail = "; abort it with kafka-transactions.sh";
+        return Some(Message::new(headline).and(detail));
     };
     let started = id.started?;
     let is_old = checkup.now() >= started + OPEN_FOR;
@@ -72,13 +74,14 @@ fn blocking_transaction(
         return None;
     }
     let due = started + SimSpan::from_millis(id.timeout_ms);
-    Some(format!(
-        "transaction {}, opened at {}{}; it times out at {} (transaction.timeout.ms)",
+    let headline = format!(
+        "{blocked} by transaction {}, opened at {}{}",
         names::shown(&id.transactional_id),
         moment(started),
-        owner(id, checkup),
-        moment(due),
-    ))
+        owner(id, checkup)
+    );
+    let detail = format!("; it times out at {} (transaction.timeout.ms)", moment(due));
+    Some(Message::new(headline).and(detail))
 }
 
 /// Describes the producer that has the transaction open, and its state.
@@ -101,7 +104,7 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
 }
 
 /// A skipped marker left records open, or a later marker gave them the opposite outcome.
-pub(super) fn marker_skipped(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn marker_skipped(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let all = checkup.simulation.skipped_markers();
     let harmful =
         all.filter(|(it, outcome)| it.partition.name().topic == topic && it.is_harmful(*outcome));
@@ -129,9 +132,11 @@ pub(super) fn marker_skipped(topic: TopicIndex, checkup: &Checkup<'_>) -> Option
                 .to_owned()
         }
     };
-    Some(Verdict::Raised(format!(
-        "at {} {}; {consequence}",
+    let headline = format!(
+        "at {} {}",
         moment(skipped.at),
-        skipped.text(checkup.config()),
-    )))
+        skipped.text(checkup.config())
+    );
+    let detail = format!("; {consequence}");
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }

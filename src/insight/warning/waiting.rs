@@ -1,7 +1,8 @@
 //! Warning checks for threads that block in `send()` on buffer memory or metadata, or soon will.
 
 use super::evidence::SECONDS;
-use super::{Checkup, Verdict, bottleneck, records_per_second};
+use super::{Checked, Checkup, bottleneck, records_per_second};
+use crate::insight::message::Message;
 use crate::insight::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
@@ -23,10 +24,10 @@ const METADATA_WAIT: SimSpan = SimSpan::from_millis(1_000);
 const UNREPORTED_WAIT: SimSpan = SimSpan::from_seconds(5);
 
 /// Threads spend their time waiting for `buffer.memory`.
-pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let Some((before, latest)) = evidence.over(SECONDS) else {
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     };
     let spent = latest.at.since(before.at).as_seconds();
     let threads = view.threads.len().max(1) as f64;
@@ -47,18 +48,20 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         Some(end) => format!("was buffer-bound until {}", moment(end.at)),
         None => "is buffer-bound".to_owned(),
     };
-    let text = format!(
-        "producer {name} {state}: its threads spent {:.0}% of the last {SECONDS} s \
-         waiting for {what} ({} in total) and sent {}",
+    let headline = format!("producer {name} {state}");
+    let detail = format!(
+        ": its threads spent {:.0}% of the last {SECONDS} s waiting for {what} ({} in \
+             total) and sent {}",
         share * 100.0,
         seconds(latest.true_wait.as_seconds() / threads),
-        records_per_second(rate),
+        records_per_second(rate)
     );
-    Some(bottleneck::raise(text, producer, checkup.simulation))
+    let message = Message::new(headline).and(detail);
+    Some(bottleneck::raise(message, producer, checkup.simulation))
 }
 
 /// The accumulator grows and will be full before long.
-pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let (before, latest) = evidence.over(FILLING_SECONDS)?;
     let used = evidence.last(FILLING_SECONDS).map(|it| it.used_bytes);
@@ -78,13 +81,17 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
     if FORECAST_SECONDS_MAX < left {
         return None;
     }
-    let text = format!(
-        "producer {name} is filling its buffer at {}/s: buffer.memory ({}) will be full {}",
-        bytes(growth as u64),
-        bytes(total),
-        time_ahead(left),
+    let headline = format!(
+        "producer {name} is filling its buffer at {}/s",
+        bytes(growth as u64)
     );
-    Some(bottleneck::raise(text, producer, checkup.simulation))
+    let detail = format!(
+        ": buffer.memory ({}) will be full {}",
+        bytes(total),
+        time_ahead(left)
+    );
+    let message = Message::new(headline).and(detail);
+    Some(bottleneck::raise(message, producer, checkup.simulation))
 }
 
 /// Describes a time this many seconds ahead.
@@ -96,7 +103,7 @@ fn time_ahead(seconds: f64) -> String {
     }
 }
 
-pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, _, name) = checkup.producer(producer)?;
     let config = checkup.config();
     let waiting = view.threads.iter().find_map(|thread| match thread.state {
@@ -109,32 +116,37 @@ pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -
     let (topic, since) = waiting?;
     // librdkafka's calls never wait for metadata.
     let max_block_ms = checkup.client(producer).java()?.max_block_ms;
-    Some(Verdict::Raised(format!(
-        "producer {name} has waited for metadata of topic {} since {since}: send() blocks \
-         for up to {max_block_ms} ms (max.block.ms)",
-        names::topic(config, topic),
-    )))
+    let headline = format!(
+        "producer {name} has waited for metadata of topic {} since {since}",
+        names::topic(config, topic)
+    );
+    let detail = format!(": send() blocks for up to {max_block_ms} ms (max.block.ms)");
+    Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
 /// `bufferpool-wait-ratio` falls while a thread is still blocked, since it counts only ended waits.
-pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let since = memory_wait(view)?;
     if checkup.now().since(since) < UNREPORTED_WAIT {
         return None;
     }
     let Some((before, latest)) = evidence.over(2) else {
-        return Some(Verdict::Unsure);
+        return Some(Checked::Unsure);
     };
     match (before.wait_ratio, latest.wait_ratio) {
         (Some(before), Some(latest)) if latest < before || latest == 0.0 => {
-            Some(Verdict::Raised(format!(
-                "producer {name} under-reports bufferpool-wait-ratio ({}): a thread \
-                 has been blocked since {since}, but a wait is recorded only when it ends",
-                ratio(latest),
-            )))
+            let headline = format!(
+                "producer {name} under-reports bufferpool-wait-ratio ({})",
+                ratio(latest)
+            );
+            let detail = format!(
+                ": a thread has been blocked since {since}, but a wait is recorded only \
+                     when it ends"
+            );
+            Some(Checked::Raised(Message::new(headline).and(detail)))
         }
-        _ => Some(Verdict::Unsure),
+        _ => Some(Checked::Unsure),
     }
 }
 

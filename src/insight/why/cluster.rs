@@ -52,7 +52,7 @@ impl Context<'_> {
             Some(Cause::Effect(effect)) => vec![effect],
             _ => Vec::new(),
         };
-        effects.extend(self.findings(Subject::Broker(broker)));
+        effects.extend(self.conditions(Subject::Broker(broker)));
         effects
     }
 

@@ -417,7 +417,7 @@ impl<'a> Context<'a> {
         let shown = names::shown(id);
         let ids = self.simulation.transactions();
         let known = ids.iter().find(|view| &*view.transactional_id == id);
-        let obstacle = self.producer_finding(producer).or_else(|| {
+        let obstacle = self.producer_condition(producer).or_else(|| {
             Some(self.obstacle_cause(
                 producer,
                 &obstacle::of_coordinator(producer, self.simulation)?,

@@ -3,7 +3,6 @@
 use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Explanation, Link, Mechanism, own_waiting};
 use crate::compact::Sort;
-use crate::insight::obstacle::longest_wait;
 use crate::insight::warning::WarningKind;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
@@ -172,7 +171,7 @@ impl Context<'_> {
         if is_slow && let Some(link) = self.capped_requests(producer) {
             cause = cause.after(Mechanism::RoundTrips, link);
         }
-        match longest_wait(&self.simulation.producer(producer)) {
+        match self.simulation.producer(producer).longest_wait() {
             Some((BlockedOn::Memory { .. } | BlockedOn::Room, _)) => {
                 let (link, _) = self.full(producer);
                 cause.after(self.mechanism(Effect::Full(producer)), link)

@@ -4,7 +4,7 @@
 use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection, longest_wait};
+use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection};
 use crate::insight::warning::WarningKind;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
@@ -48,12 +48,12 @@ impl Context<'_> {
     /// The cause of a bottleneck's obstacle.
     pub(super) fn obstacle_cause(self, producer: ProducerIndex, bottleneck: &Bottleneck) -> Cause {
         let text = || bottleneck.obstacle.text(&[], producer, self.simulation);
-        let wait = || longest_wait(&self.simulation.producer(producer));
+        let wait = || self.simulation.producer(producer).longest_wait();
         match (bottleneck.obstacle, bottleneck.brokers.first()) {
             (obstacle, Some(&broker)) => self.at_broker(Some(producer), broker, obstacle),
             (Obstacle::NoLeader(partition), _) => Cause::Effect(Effect::Leaderless(partition)),
             (Obstacle::NoTopic(it), _) if self.simulation.deletions_of(it) > 0 => self.deletion(it),
-            (Obstacle::Client, _) => self.producer_finding(producer).unwrap_or(Cause::Unknown),
+            (Obstacle::Client, _) => self.producer_condition(producer).unwrap_or(Cause::Unknown),
             (Obstacle::NoMetadata, _) => self.held_request(producer, None),
             (Obstacle::Linger, _)
                 if matches!(wait(), Some((BlockedOn::Acks | BlockedOn::Reports, _))) =>
@@ -106,7 +106,7 @@ impl Context<'_> {
                 return swallow.or_else(|| self.held_request(producer, Some(broker)));
             }
             (Obstacle::Overloaded, _) | (_, None) => {
-                return self.broker_finding(broker).unwrap_or(Cause::Unknown);
+                return self.broker_condition(broker).unwrap_or(Cause::Unknown);
             }
             (_, Some(producer)) => {
                 if let Some(cause) =
@@ -125,7 +125,7 @@ impl Context<'_> {
             None => Cause::Effect(Effect::Leaderless(partition)),
             Some(leader) => self.obstacle(producer, leader, &[partition]),
         };
-        self.producer_finding(producer).unwrap_or(cause)
+        self.producer_condition(producer).unwrap_or(cause)
     }
 
     /// The cause that stops or delays writes to these partitions of a leader.

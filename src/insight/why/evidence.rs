@@ -8,7 +8,6 @@ use super::history::Applied;
 use super::{Cause, Context, Effect, Explanation};
 use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
-use crate::insight::obstacle::longest_wait;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
@@ -87,7 +86,7 @@ impl Evidence {
         if self.origin.is_some() || cause.command.as_deref().is_some_and(is_onset) {
             self.origin.clone_from(&cause.command);
         }
-        let is_same = |it: &Delay| it.cause.chain.last() == cause.chain.last();
+        let is_same = |it: &Delay| it.cause.ends_like(&cause);
         let known = self.delays.iter().position(is_same);
         let first = known.map_or(now, |index| self.delays.remove(index).first);
         if self.delays.len() == DELAYS_MAX {
@@ -188,7 +187,7 @@ impl Context<'_> {
     pub(super) fn delay(self, view: &ProducerView) -> Option<SimTime> {
         let now = self.simulation.now();
         let age = view.oldest_age();
-        let waits = [age.map(|age| now - age), longest_wait(view).map(|it| it.1)];
+        let waits = [age.map(|age| now - age), view.longest_wait().map(|it| it.1)];
         let since = waits.into_iter().flatten().min();
         if view.state == ProcessState::Paused {
             return since.or(Some(now));
@@ -199,7 +198,7 @@ impl Context<'_> {
     /// The cause of a producer's current delay.
     pub(super) fn delay_cause(self, producer: ProducerIndex) -> Cause {
         let view = self.simulation.producer(producer);
-        match longest_wait(&view) {
+        match view.longest_wait() {
             _ if view.state != ProcessState::Running => {
                 Cause::Effect(Effect::ProcessStopped(producer))
             }
@@ -243,7 +242,7 @@ impl Context<'_> {
             let is_recent = now.since(at) <= AFTERMATH || self.is_unavailable(former);
             is_recent.then(|| self.fault(Cause::Effect(Effect::Deposed(partition?, former))))?
         };
-        let finding = || self.fault(self.producer_finding(producer)?);
+        let finding = || self.fault(self.producer_condition(producer)?);
         let brief = || self.fault(self.brief_fault(producer, broker?));
         let delay = || evidence.recent_delay(now);
         let slow = || self.fault(self.obstacle(producer, broker?, partitions));

@@ -57,6 +57,13 @@ impl Explanation {
         self.command.as_ref().map(|it| (it.at, &it.step))
     }
 
+    /// Whether both end at one and the same command, or else at the same mechanism.
+    pub(super) fn ends_like(&self, other: &Self) -> bool {
+        self.command() == other.command()
+            && (self.command.is_some()
+                || self.mechanisms().next_back() == other.mechanisms().next_back())
+    }
+
     /// Whether both end at the same command, or else at the same kind of mechanism.
     pub(crate) fn has_root_of(&self, other: &Self) -> bool {
         match (self.command(), other.command()) {

@@ -84,7 +84,7 @@ impl Context<'_> {
             .recent(group, self.simulation)?;
         Some(Link {
             at: timeout.at,
-            text: timeout.text,
+            text: timeout.message.text,
         })
     }
 

@@ -148,7 +148,7 @@ impl Context<'_> {
             Family::Rebalanced => self.rebalance(producer, SimTime::ZERO),
             Family::Invalid => self.missing_key(incident),
             Family::UnknownId => self
-                .producer_finding(producer)
+                .producer_condition(producer)
                 .map(|it| self.follow(it))
                 .or_else(|| self.earlier_fault(producer, evidence)),
             Family::Other => None,
@@ -181,9 +181,7 @@ impl Context<'_> {
         let cause = match evidence.recent_delay(now) {
             Some(delay) => {
                 let mut specific = [Some(present), deposed].into_iter().flatten();
-                specific
-                    .find(|it| it.chain.last() == delay.chain.last())
-                    .unwrap_or(delay)
+                specific.find(|it| it.ends_like(&delay)).unwrap_or(delay)
             }
             None if present.is_fault => present,
             None => interrupted

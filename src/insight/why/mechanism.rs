@@ -176,7 +176,7 @@ impl Effect {
             Self::DiskBehind(_)
                 | Self::LinkSaturated(..)
                 | Self::RoundTrips(..)
-                | Self::Finding(..)
+                | Self::Condition(..)
         )
     }
 }
@@ -190,7 +190,7 @@ impl Context<'_> {
         let of_broker = |kind, broker| Mechanism::Condition(kind, Subject::Broker(broker));
         let of_group = |kind, group| Mechanism::Condition(kind, Subject::Group(group));
         match effect {
-            Effect::Finding(kind, subject) | Effect::Warned(kind, subject) => {
+            Effect::Condition(kind, subject) | Effect::Warned(kind, subject) => {
                 Mechanism::Condition(kind, subject)
             }
             Effect::Full(it) => Mechanism::of_producer(Kind::BufferBound, it),

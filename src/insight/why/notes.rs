@@ -167,7 +167,7 @@ impl Context<'_> {
             let text = if kind.definition().cause.is_empty() {
                 warning.text.clone()
             } else {
-                kind.observe(warning.subject, self.simulation)?.text
+                kind.observe(warning.subject, self.simulation)?.message.text
             };
             Some(Note::warning(kind, warning.subject, text))
         });

@@ -103,7 +103,9 @@ impl Context<'_> {
                 vec![Effect::SharedId(it)]
             }
             Subject::Producer(it) => self.of_producer(it),
-            Subject::Group(it) => [self.findings(subject), vec![Effect::GroupBehind(it)]].concat(),
+            Subject::Group(it) => {
+                [self.conditions(subject), vec![Effect::GroupBehind(it)]].concat()
+            }
             Subject::Topic(it) => {
                 let mut effects = self.of_replication(of_topic(partitions, it));
                 effects.extend(self.hot_partitions(it).into_iter().map(Effect::Skewed));

@@ -88,8 +88,8 @@ impl Context<'_> {
         let topic = partition.name().topic;
         let partitions = of_topic(self.insight.partitions(), topic);
         let sticky = sticky::find(simulation, partitions, self.insight.groups());
-        if let Some((_, text)) = sticky.filter(|it| it.0 == partition) {
-            return (Link::now(text), Cause::Unknown);
+        if let Some((_, message)) = sticky.filter(|it| it.0 == partition) {
+            return (Link::now(message.text), Cause::Unknown);
         }
         let reason = Reason::of(
             simulation,

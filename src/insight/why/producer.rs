@@ -4,7 +4,7 @@ use super::history::Applied;
 use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::{count, sentence};
 use crate::insight::names;
-use crate::insight::obstacle::{self, longest_wait};
+use crate::insight::obstacle::{self};
 use crate::insight::pipeline::restart_text;
 use crate::insight::warning::Subject;
 use crate::sim::command::Command;
@@ -24,7 +24,7 @@ const WAIT_LONG: SimSpan = SimSpan::from_millis(100);
 impl<'a> Context<'a> {
     pub(super) fn of_producer(self, producer: ProducerIndex) -> Vec<Effect> {
         let mut effects = self.delays(producer);
-        let findings = self.findings(Subject::Producer(producer));
+        let findings = self.conditions(Subject::Producer(producer));
         effects.retain(|it| !findings.contains(it));
         effects.extend(findings);
         effects
@@ -44,7 +44,7 @@ impl<'a> Context<'a> {
                 matches!(on, BlockedOn::Acks | BlockedOn::Reports) && WAIT_LONG <= linger;
             awaits_linger || WAIT_LONG <= self.simulation.now().since(since)
         };
-        if longest_wait(&view).is_some_and(is_held_up) {
+        if view.longest_wait().is_some_and(is_held_up) {
             return vec![Effect::Waits(producer)];
         }
         let age = view.oldest_age();
@@ -65,7 +65,7 @@ impl<'a> Context<'a> {
     pub(super) fn waits(self, producer: ProducerIndex) -> (Link, Cause) {
         let view = self.simulation.producer(producer);
         let name = names::producer(self.config(), producer);
-        let Some((on, since)) = longest_wait(&view) else {
+        let Some((on, since)) = view.longest_wait() else {
             return (Link::now(format!("{name} was blocked")), Cause::Unknown);
         };
         let (what, cause) = match on {
@@ -170,8 +170,8 @@ impl<'a> Context<'a> {
             ),
             None => format!("{name} has no metadata for its topics"),
         };
-        let at = forgot.or_else(|| longest_wait(&view).map(|(_, since)| since));
-        let cause = self.producer_finding(producer).unwrap_or_else(|| {
+        let at = forgot.or_else(|| view.longest_wait().map(|(_, since)| since));
+        let cause = self.producer_condition(producer).unwrap_or_else(|| {
             self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
         });
         (
@@ -236,7 +236,7 @@ impl<'a> Context<'a> {
                 format!("producer {name} exited at its first failed send (on-failed = \"exit\")");
             let error = sentence(&failure.fact, self.config());
             let root = Link::since(failure.at, error.trim_end_matches('.').to_owned());
-            let finding = self.producer_finding(producer);
+            let finding = self.producer_condition(producer);
             let cause = finding.unwrap_or(Cause::Root(root));
             return (Link::since(failure.at, text), cause);
         }
@@ -254,7 +254,7 @@ impl<'a> Context<'a> {
         } else {
             self.process_stop_command(producer)
         };
-        let finding = || self.producer_finding(producer);
+        let finding = || self.producer_condition(producer);
         let fenced = || {
             self.id_shared_with(producer)
                 .map(|_| Cause::Effect(Effect::SharedId(producer)))

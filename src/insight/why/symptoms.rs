@@ -3,7 +3,7 @@
 
 use super::actions::{Change, attribute_to, ended};
 use super::{Cause, Context, Explanation, Link, Mechanism};
-use crate::insight::finding::RECENT;
+use crate::insight::condition::RECENT;
 use crate::insight::obstacle;
 use crate::insight::warning::WarningKind;
 use crate::kafka::acl::{AclOperation, Authorizer};

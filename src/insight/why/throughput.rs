@@ -325,8 +325,11 @@ impl<'a> Context<'a> {
         if self.delay(&view).is_some() {
             return None;
         }
-        let churn = Effect::Finding(WarningKind::ClientChurn, Subject::Producer(producer));
-        if self.findings(Subject::Producer(producer)).contains(&churn) {
+        let churn = Effect::Condition(WarningKind::ClientChurn, Subject::Producer(producer));
+        if self
+            .conditions(Subject::Producer(producer))
+            .contains(&churn)
+        {
             return Some(Cause::Effect(churn));
         }
         let text = own_waiting(producer, self.simulation)?;

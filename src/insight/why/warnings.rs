@@ -3,8 +3,8 @@
 use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Link};
 use crate::insight::metrics::reading::of_topic;
-use crate::insight::obstacle::longest_wait;
 use crate::insight::warning::{Subject, Warning, WarningKind as Kind};
+use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimSpan;
 
 /// The time between two checks of the warnings.
@@ -26,8 +26,13 @@ impl<'a> Context<'a> {
         };
         let effects = match (subject, kind) {
             (Subject::Producer(it), Kind::MetadataBlocked) => vec![Effect::NoMetadata(it)],
+            // A commit flushes, so it does not wait for batches to linger.
             (Subject::Producer(it), Kind::TinyBatches | Kind::LingerBound)
-                if longest_wait(&self.simulation.producer(it)).is_some() =>
+                if self
+                    .simulation
+                    .producer(it)
+                    .longest_wait()
+                    .is_some_and(|(on, _)| !matches!(on, BlockedOn::Transaction(_))) =>
             {
                 vec![Effect::Waits(it)]
             }
@@ -63,9 +68,9 @@ impl<'a> Context<'a> {
             (
                 Subject::Group(it),
                 Kind::LagGrows | Kind::ReadersWaitForTransaction | Kind::RebalanceStalls,
-            ) => [self.findings(subject), vec![Effect::GroupBehind(it)]].concat(),
+            ) => [self.conditions(subject), vec![Effect::GroupBehind(it)]].concat(),
             (Subject::Group(_), Kind::ConsumersLockedOut | Kind::FetchBufferBound) => {
-                self.findings(subject)
+                self.conditions(subject)
             }
             (_, Kind::DeadLeaderPinsPool) => self.of_producers(),
             _ => Vec::new(),

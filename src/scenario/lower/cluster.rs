@@ -104,7 +104,7 @@ fn broker(
     }
     let checked = config::broker::validate(world.kafka, &settings.pairs());
     let effective = settings
-        .report(checked, cluster.place, world.findings)
+        .report(checked, cluster.place, world.diagnostics)
         .unwrap_or_else(|| BrokerSettings::defaults(world.kafka));
     BrokerConfig {
         id,

@@ -123,7 +123,7 @@ fn note_unknown(
             let label = "treated as incompressible";
             let hint = "value = { sample = \"file\" }, or { bytes = 1024, compresses-to = 0.3 }";
             let note = note.at(place.place_of("value"), label).hint(hint);
-            world.findings.note(note);
+            world.diagnostics.note(note);
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::kafka::config::{Note, NoteKind, java, nearest, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::os::input::FileKind;
-use crate::scenario::problem::{Findings, Paint, Problem, Problems};
+use crate::scenario::problem::{Diagnostics, Paint, Problem, Problems};
 use crate::scenario::read::Fields;
 use crate::scenario::render;
 use crate::scenario::shape::CONFIG_KEYS_MAX;
@@ -68,11 +68,11 @@ pub(super) fn import(
     // Not an error either, because released scenarios may have such a client.
     if let Some(why) = &imported.refusal {
         world
-            .findings
+            .diagnostics
             .note(about(&format!("the real client DOES NOT START: {why}")));
     }
     for note in summary.into_iter().chain(imported.notes.iter().map(about)) {
-        world.findings.note(note);
+        world.diagnostics.note(note);
     }
     let keys = imported.settings.iter().map(|it| it.key.clone());
     settings.without_effect = keys
@@ -253,7 +253,7 @@ pub(crate) fn open_producer_file(
     version: Option<&str>,
 ) -> Result<ProducerFile, Problems> {
     let mut sources = Sources::default();
-    let mut findings = Findings::default();
+    let mut diagnostics = Diagnostics::default();
     let mut settings = Settings::default();
     let mut remarks = Vec::new();
     let read = sources
@@ -267,7 +267,7 @@ pub(crate) fn open_producer_file(
             }
             let (warnings, others) = imported.notes.split_at(imported.warnings);
             for note in warnings {
-                findings.note(about(note));
+                diagnostics.note(about(note));
             }
             remarks.extend(others.iter().map(about));
             let version = version
@@ -285,16 +285,16 @@ pub(crate) fn open_producer_file(
                     .or(imported.version),
                 &settings,
                 unset,
-                (&mut findings, &mut remarks),
+                (&mut diagnostics, &mut remarks),
             )?;
             Ok(client.map(|client| (imported, client)))
         });
     let read = read
-        .map_err(|problem| findings.problem(problem))
+        .map_err(|problem| diagnostics.problem(problem))
         .ok()
         .flatten();
     let sources = Arc::new(sources);
-    let notes = findings.finish(&sources)?;
+    let notes = diagnostics.finish(&sources)?;
     let (imported, client) = read.ok_or_else(|| Problems::unexplained(&sources))?;
     Ok(ProducerFile {
         imported,
@@ -334,23 +334,23 @@ fn validate(
     version: Option<KafkaVersion>,
     settings: &Settings,
     unset: Place,
-    (findings, remarks): (&mut Findings, &mut Vec<Problem>),
+    (diagnostics, remarks): (&mut Diagnostics, &mut Vec<Problem>),
 ) -> Result<Option<ClientConfig>, Problem> {
     if component == Component::Librdkafka {
         let version = version.map_or(RdkafkaVersion::DEFAULT, |it| {
-            super::version::nearest_rdkafka(it, None, findings)
+            super::version::nearest_rdkafka(it, None, diagnostics)
         });
         super::dialect::check_rdkafka(version)?;
         let checked = rdkafka::validate(version, &settings.pairs());
         let checked = checked.map(|(it, notes)| (it, summarize(notes, component, remarks)));
-        let checked = settings.report(checked, unset, findings);
+        let checked = settings.report(checked, unset, diagnostics);
         return Ok(checked.map(|it| ClientConfig::Rdkafka(Box::new(it))));
     }
     let version = version.unwrap_or(KafkaVersion::DEFAULT);
-    let version = super::version::nearest_java(version, None, findings);
+    let version = super::version::nearest_java(version, None, diagnostics);
     super::dialect::check_java(version)?;
     let checked = java::validate(version, &settings.pairs());
     let checked = checked.map(|(it, notes)| (it, summarize(notes, component, remarks)));
-    let checked = settings.report(checked, unset, findings);
+    let checked = settings.report(checked, unset, diagnostics);
     Ok(checked.map(|it| ClientConfig::Java(Arc::new(it))))
 }

@@ -221,7 +221,7 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
 /// The consumer's effective settings. Reports validation errors and falls back to the defaults.
 fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -> ConsumerSettings {
     let version = fields.version("version").unwrap_or(world.java);
-    let version = nearest_java(version, Some(fields.place_of("version")), world.findings);
+    let version = nearest_java(version, Some(fields.place_of("version")), world.diagnostics);
     import(world, fields, &Selection::of(Component::Consumer), settings);
     // The table's `group` wins over the file's, as its `config` does.
     settings.list.retain(|setting| setting.key != "group.id");
@@ -239,7 +239,7 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -
         .report(
             config::consumer::validate(version, &settings.pairs()),
             fields.place,
-            world.findings,
+            world.diagnostics,
         )
         .unwrap_or_else(|| ConsumerSettings::defaults(version))
 }

@@ -41,7 +41,7 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
     let Some(version) = fields.version("version") else {
         return world.java;
     };
-    let version = nearest_java(version, Some(fields.place_of("version")), world.findings);
+    let version = nearest_java(version, Some(fields.place_of("version")), world.diagnostics);
     if let Err(problem) = check_java(version) {
         world.problem(problem.at(fields.place_of("version"), "not supported"));
     }
@@ -53,7 +53,7 @@ pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> Rdk
     let Some(version) = fields.version("version") else {
         return RdkafkaVersion::DEFAULT;
     };
-    let version = nearest_rdkafka(version, Some(fields.place_of("version")), world.findings);
+    let version = nearest_rdkafka(version, Some(fields.place_of("version")), world.diagnostics);
     let Err(problem) = check_rdkafka(version) else {
         return version;
     };

@@ -154,7 +154,7 @@ fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfi
             "one instance uses one client at a time, and reaches at most {most:.0} records/s"
         ));
         let hint = "divide the rate among several instances with `count`";
-        world.findings.note(
+        world.diagnostics.note(
             note.at(
                 place,
                 format!("a client lives at least {CLIENT_LIFE_ROUND_TRIPS} round trips"),
@@ -194,7 +194,7 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Con
         let note = Problem::new(
             "brokers have an authorizer but no ACL allows anything, so `User:*` is allowed everything",
         );
-        world.findings.note(
+        world.diagnostics.note(
             note.at(root.place_of("cluster"), "")
                 .hint("add [[acl]] tables"),
         );
@@ -220,7 +220,7 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
     let hint =
         format!("unless that is the incident, set config.security.protocol = \"{listener}\"");
     world
-        .findings
+        .diagnostics
         .note(note.at(root.place_of("cluster"), "").hint(hint));
 }
 

@@ -42,7 +42,7 @@ const FORMS: [(&str, &[&str]); 4] = [
 pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
     for fields in root.tables("expect") {
-        if world.findings.is_full() {
+        if world.diagnostics.is_full() {
             break;
         }
         list.extend(spec(world, &fields, config));
@@ -59,7 +59,9 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
             let (name, check) = event_check(world, fields, &mut options)?;
             if let Some((key, reason)) = never_matches(&check, fields.has("producer"), config) {
                 let note = Problem::new("no event can match this expectation");
-                world.findings.note(note.at(fields.place_of(key), reason));
+                world
+                    .diagnostics
+                    .note(note.at(fields.place_of(key), reason));
             }
             named((name, Check::Event(check)))
         }
@@ -81,7 +83,7 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
         let note = Problem::new("without `reduce`, only the last sample counts");
         let note = note.at(fields.place_of("from"), "earlier samples are not checked");
         let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
-        world.findings.note(note.hint(hint));
+        world.diagnostics.note(note.hint(hint));
     }
     spec.is_lesson = fields.table.entries.iter().all(|entry| {
         let places = entry
@@ -446,7 +448,7 @@ fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
         .is_some_and(<[Node]>::is_empty)
     {
         let note = Problem::new("`no` is empty, so this expectation checks nothing");
-        world.findings.note(note.at(fields.place_of("no"), ""));
+        world.diagnostics.note(note.at(fields.place_of("no"), ""));
     }
     let words = fields.texts("no").into_iter();
     Spec::forbidding(words.filter_map(RecordOutcome::named).collect())

@@ -171,7 +171,7 @@ fn format<'a>(world: &mut World<'_>, fields: &Fields<'a>, count: u32) -> &'a str
         world.problem(problem.at(place, "must contain {n}, the key number"));
     } else if format.replace(NUMBER, "").contains(['{', '}']) {
         let note = Problem::new("`format` only substitutes {n}; other braces are literal");
-        world.findings.note(note.at(place, ""));
+        world.diagnostics.note(note.at(place, ""));
     }
     format
 }

@@ -168,7 +168,7 @@ fn explicit_partition(world: &mut World<'_>, fields: &Fields<'_>, topic: usize, 
         ));
         let label = dialect.of_unknown_partition();
         world
-            .findings
+            .diagnostics
             .note(note.at(fields.place_of("partition"), label));
     }
 }
@@ -209,7 +209,7 @@ fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) 
     let is_silent = lowered
         .iter()
         .all(|step| step.micro_records_per_second == 0);
-    if fields.has("rate") && is_silent && world.findings.is_clean() {
+    if fields.has("rate") && is_silent && world.diagnostics.is_clean() {
         let problem = Problem::new("`rate` is zero in every step");
         world.problem(problem.at(fields.place_of("rate"), "must be greater than 0"));
     }
@@ -264,7 +264,7 @@ fn at_end(world: &mut World<'_>, fields: &Fields<'_>) -> AtEnd {
     if fields.has("at-end") && !fields.has("records") {
         let note = Problem::new("`at-end` has no effect without `records`");
         world
-            .findings
+            .diagnostics
             .note(note.at(fields.place_of("at-end"), "the load never ends"));
     }
     match fields.text("at-end") {

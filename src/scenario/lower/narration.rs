@@ -89,9 +89,9 @@ impl Filter {
         if !world.is_override(place) && self.blind.is_some_and(predates) {
             return None;
         }
-        let outer = std::mem::take(world.findings);
+        let outer = std::mem::take(world.diagnostics);
         let entry = lower(world);
-        let problems = std::mem::replace(world.findings, outer).into_problems();
+        let problems = std::mem::replace(world.diagnostics, outer).into_problems();
         let entry = entry.filter(|_| problems.is_empty());
         let is_as_written = place.source == world.main && !self.is_overridden;
         for problem in problems {
@@ -99,7 +99,7 @@ impl Filter {
                 world.problem(problem);
             } else if !matches!(world.sources.location(place.source), Location::Library(_)) {
                 world
-                    .findings
+                    .diagnostics
                     .note(problem.hint("this caption, lesson or view setting is ignored"));
             }
         }

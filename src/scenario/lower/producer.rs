@@ -96,7 +96,7 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
 /// Lowers the producers of one table: they differ in nothing but their name.
 pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerConfig> {
     let fields = plan.fields;
-    world.findings.producer = Some(ProducerIndex(plan.first as u16));
+    world.diagnostics.producer = Some(ProducerIndex(plan.first as u16));
     let (client, given, dialect, tolerance) = client(world, &fields);
     let on_failed = tolerance.map(|it| it.on_failed(&client));
     check_state_log(world, &fields, &client);
@@ -127,7 +127,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
         let name = fields.text("name").unwrap_or("?");
         let note = Problem::new(format!("producer `{name}` sends nothing"));
         world
-            .findings
+            .diagnostics
             .note(note.at(fields.place, "no load or script"));
     }
     let first = ProducerConfig {
@@ -257,7 +257,7 @@ fn java(
         .report(
             config::java::validate(version, &pairs),
             fields.place,
-            world.findings,
+            world.diagnostics,
         )
         .map_or_else(defaults, |effective| (effective, pairs))
 }
@@ -308,7 +308,7 @@ fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientCo
     let note = Problem::new(title).at(fields.place, "this producer is transactional");
     let hint = "lower config.transaction.state.log.replication.factor and \
                 config.transaction.state.log.min.isr in [cluster]";
-    world.findings.note(note.hint(hint));
+    world.diagnostics.note(note.hint(hint));
 }
 
 /// The client that the table names, or that its other keys imply. Otherwise `config-file` decides.
@@ -348,7 +348,7 @@ fn rack(
             "`rack` only sets the host's location: Java client {version} has no {KEY}"
         ));
         return world
-            .findings
+            .diagnostics
             .note(note.at(place, "the property was added in 4.4"));
     }
     settings.put_field(KEY, fields, "rack");

@@ -162,7 +162,7 @@ fn configure(world: &mut World<'_>, root: Fields<'_>, rules: RuleSet, sample: Si
             .filter(|_| work.check().is_ok())
         {
             let text = format!("rule {}: {problem}; it is shown as written", rule.name);
-            world.findings.note(Problem::new(text));
+            world.diagnostics.note(Problem::new(text));
         }
     }
     if !is_refused && let Err(limit) = work.check() {

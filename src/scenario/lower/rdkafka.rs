@@ -23,14 +23,14 @@ pub(super) fn client(
         let note =
             Problem::new("`rack` has no effect: librdkafka uses client.rack only for consumers");
         let place = fields.place_of("rack");
-        world.findings.note(note.at(place, "client.rack"));
+        world.diagnostics.note(note.at(place, "client.rack"));
     }
     let pairs = settings.pairs();
     let mut effective = settings
         .report(
             rdkafka::validate(version, &pairs),
             fields.place,
-            world.findings,
+            world.diagnostics,
         )
         .unwrap_or_else(|| RdkafkaProducerSettings::defaults(version));
     if fields.text("delivery-report") == Some("none") {
@@ -103,7 +103,7 @@ pub(super) fn check_load(
             "deadlocks once the queue is full",
         );
         world
-            .findings
+            .diagnostics
             .note(note.hint("poll = \"100ms\" polls from a background thread"));
     }
     if fields.has("throttle") {

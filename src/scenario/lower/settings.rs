@@ -4,7 +4,7 @@
 use crate::command::units;
 use crate::kafka::config::{ConfigProblem, Note, NoteKind, shown};
 
-use crate::scenario::problem::{Findings, Problem};
+use crate::scenario::problem::{Diagnostics, Problem};
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{CONFIG_KEYS_MAX, written};
 use crate::scenario::tree::{Node, Place, Value};
@@ -85,17 +85,22 @@ impl Settings {
         &self,
         checked: Result<(T, Vec<Note>), Vec<ConfigProblem>>,
         otherwise: Place,
-        findings: &mut Findings,
+        diagnostics: &mut Diagnostics,
     ) -> Option<T> {
         let (effective, notes) = checked
-            .map_err(|problems| self.refused(problems, otherwise, findings))
+            .map_err(|problems| self.refused(problems, otherwise, diagnostics))
             .ok()?;
-        self.noted(notes, otherwise, findings);
+        self.noted(notes, otherwise, diagnostics);
         Some(effective)
     }
 
     /// Reports Kafka's errors at the offending keys, or at `otherwise` if the key was not set.
-    fn refused(&self, problems: Vec<ConfigProblem>, otherwise: Place, findings: &mut Findings) {
+    fn refused(
+        &self,
+        problems: Vec<ConfigProblem>,
+        otherwise: Place,
+        diagnostics: &mut Diagnostics,
+    ) {
         for refused in problems {
             let error = refused.error.name();
             let text = &refused.text;
@@ -117,12 +122,12 @@ impl Settings {
                     None => problem,
                 },
             };
-            findings.problem(problem);
+            diagnostics.problem(problem);
         }
     }
 
     /// Reports, as notes, the settings that Kafka silently changes or ignores.
-    fn noted(&self, notes: Vec<Note>, otherwise: Place, findings: &mut Findings) {
+    fn noted(&self, notes: Vec<Note>, otherwise: Place, diagnostics: &mut Diagnostics) {
         for note in notes {
             let place = self
                 .get(&note.key)
@@ -131,7 +136,7 @@ impl Settings {
             let problem = Problem::new(format!("`{}`: {text}", note.key)).at(place, "");
             let is_routine =
                 note.kind == NoteKind::NotModelled && self.without_effect.contains(&note.key);
-            findings.note(if is_routine {
+            diagnostics.note(if is_routine {
                 problem.routine()
             } else {
                 problem

@@ -32,7 +32,7 @@ pub(super) fn timeline(
     let mut timeline = Vec::new();
     let mut changes = Vec::new();
     for (fields, newcomer) in root.tables("timeline").into_iter().zip(newcomers) {
-        if world.findings.is_full() {
+        if world.diagnostics.is_full() {
             break;
         }
         let at = world.moment(&fields, "at");

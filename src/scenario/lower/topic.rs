@@ -60,7 +60,7 @@ fn note_broker_defaults(world: &mut World<'_>, fields: &Fields<'_>) {
             let label = format!("`{property}` applies only to topics that are created in the run");
             let hint = format!("add `{key} = {value}`");
             world
-                .findings
+                .diagnostics
                 .note(note.at(fields.place_of("name"), label).hint(hint));
         }
     }
@@ -187,7 +187,7 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
         .report(
             config::topic::validate(world.kafka, &defaults, &settings.pairs()),
             fields.place,
-            world.findings,
+            world.diagnostics,
         )
         .unwrap_or(defaults)
 }
@@ -246,7 +246,7 @@ pub(super) fn histories(
             if applies && existing.history != HistoryDetail::Records {
                 let label = "set \"records\" or remove `history`";
                 let problem = Problem::new(title).at(fields.place_of("history"), label);
-                world.findings.problem(problem);
+                world.diagnostics.problem(problem);
             }
         }
     }

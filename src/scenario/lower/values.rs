@@ -149,7 +149,7 @@ fn read(world: &mut World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<
     }
     if line == Line::Detected {
         let mut note = |what: &str| {
-            world.findings.note(Problem::new(format!(
+            world.diagnostics.note(Problem::new(format!(
                 "{}: {what}; as = \"text\" reads one payload per line",
                 world.sources.path(source)
             )));

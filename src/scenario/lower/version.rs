@@ -3,7 +3,7 @@
 
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
-use crate::scenario::problem::{Findings, Problem};
+use crate::scenario::problem::{Diagnostics, Problem};
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Place;
 
@@ -22,7 +22,7 @@ pub(super) fn brokers(world: &mut World<'_>, scenario: &Fields<'_>) {
             "broker version {asked} is not simulated; using {oldest} in KRaft mode"
         ));
         let label = format!("Java clients default to {}", world.java);
-        world.findings.note(note.at(place, label));
+        world.diagnostics.note(note.at(place, label));
     } else if !asked.is_supported_broker() {
         let problem = Problem::new(format!("unsupported broker version {asked}"));
         world.problem(problem.at(place, format!("expected at most {newest}")));
@@ -57,20 +57,20 @@ pub(super) fn check_features(world: &mut World<'_>, root: Fields<'_>) {
 pub(super) fn nearest_java(
     asked: KafkaVersion,
     place: Option<Place>,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> KafkaVersion {
     let oldest = KafkaVersion::OLDEST_CLIENT;
-    nearest("Java client", asked, oldest, place, findings)
+    nearest("Java client", asked, oldest, place, diagnostics)
 }
 
 pub(super) fn nearest_rdkafka(
     asked: KafkaVersion,
     place: Option<Place>,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> RdkafkaVersion {
     let asked = RdkafkaVersion::new(asked.major, asked.minor, asked.patch);
     let oldest = RdkafkaVersion::OLDEST;
-    nearest("librdkafka", asked, oldest, place, findings)
+    nearest("librdkafka", asked, oldest, place, diagnostics)
 }
 
 fn nearest<V: Ord + std::fmt::Display>(
@@ -78,11 +78,11 @@ fn nearest<V: Ord + std::fmt::Display>(
     asked: V,
     oldest: V,
     place: Option<Place>,
-    findings: &mut Findings,
+    diagnostics: &mut Diagnostics,
 ) -> V {
     if asked < oldest {
         let note = Problem::new(format!("{what} {asked} is not simulated; using {oldest}"));
-        findings.note(match place {
+        diagnostics.note(match place {
             Some(place) => note.at(place, "defaults and behaviour may differ"),
             None => note,
         });

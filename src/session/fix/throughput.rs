@@ -11,6 +11,7 @@ use crate::insight::why::{Mechanism, RequestLimit};
 use crate::insight::{names, obstacle};
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{quoted, set_value};
+use crate::sim::config::TransactionEnd;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{AwaitAcks, ClientConfig, LoadConfig, Peer, Polling, Rate, ValueConfig};
 use crate::sim::time::{SimSpan, SimTime};
@@ -191,8 +192,12 @@ pub(super) fn larger_batches(draft: &mut Draft<'_>) {
     if exceeds_window {
         socket_buffers(draft);
     }
-    // Lingering slows an application that waits for each record.
-    draft.services.retain(|it| !awaits_acks(it));
+    // Lingering slows an application that waits for each record, and a commit ends every batch.
+    draft.services.retain(|service| {
+        let mut transactions = service.config.loads.iter().filter_map(|it| it.transaction);
+        !awaits_acks(service)
+            && !transactions.any(|it| matches!(it.ends, TransactionEnd::Records(..=2)))
+    });
     draft.clients(|client| setting(client.linger() < LINGER, "linger.ms", LINGER.as_millis()));
     draft.clients(|client| {
         let fitting = client

@@ -107,6 +107,7 @@ impl Cluster {
             quorum,
             deleted: SortedMap::new(),
             deleted_real: Vec::new(),
+            records_deleted: 0,
             topic_configs: Arc::new(TopicConfigs::new(config)),
             offsets_topic: OffsetsTopic::new(config),
             dynamic: Dynamic::new(config),

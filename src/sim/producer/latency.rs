@@ -21,6 +21,11 @@ impl Producer {
         application.is_some_and(|it| it.is_unpaced(now))
     }
 
+    pub(crate) fn has_unscheduled_work(&self, now: SimTime) -> bool {
+        let application = self.application.as_ref().or(self.ended.as_deref());
+        application.is_some_and(|it| it.has_unscheduled_work(now))
+    }
+
     pub(crate) fn backlog(&self, now: SimTime) -> impl Iterator<Item = RecordLatency> {
         self.application
             .iter()

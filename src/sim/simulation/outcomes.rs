@@ -35,6 +35,16 @@ impl Simulation {
         self.producers[producer.index()].is_unpaced(self.now)
     }
 
+    /// Whether a producer has a `source`, or records left to send at `rate = "max"`.
+    pub(crate) fn has_unscheduled_work(&self, producer: ProducerIndex) -> bool {
+        self.producers[producer.index()].has_unscheduled_work(self.now)
+    }
+
+    /// The records that topics held when they were deleted.
+    pub(crate) const fn records_deleted(&self) -> u64 {
+        self.cluster.records_deleted
+    }
+
     /// The records of open loads that have not reached `send()`, and are already late.
     pub(crate) fn backlogged_records(
         &self,

@@ -11,6 +11,7 @@ use crate::sim::protocol::source::{Completion, Polled, Signal};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 use crate::sim::tracking::records::{NotedValue, RecordBook};
+use crate::sim::view::ConsumerView;
 use crate::sim::workload::replay::Replayed;
 
 /// A partition, and how often its topic was deleted. A new topic uses the same offsets again.
@@ -90,6 +91,11 @@ impl Simulation {
     pub(crate) fn sources_of(&self, group: GroupIndex) -> impl Iterator<Item = SourceConfig> {
         let members = self.sources.members.values();
         members.filter_map(move |it| (it.group == group).then_some(it.config))
+    }
+
+    /// The consumer that feeds a producer's `source` load.
+    pub(crate) fn source_consumer(&self, producer: ProducerIndex) -> Option<ConsumerView> {
+        Some(self.consumer(self.sources.members.get(&producer)?.config.consumer))
     }
 
     pub(super) fn on_source_polled(&mut self, at: SimTime, index: ProducerIndex) {

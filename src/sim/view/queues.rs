@@ -1,12 +1,23 @@
 //! Read-only views of a producer's unacknowledged records, in total and by partition, and of a
 //! restart that waits for them.
 
+use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ThreadState;
 
 use super::{ProducerView, QueueView};
 
 impl ProducerView {
+    /// The cause and start time of the longest wait among the application's threads.
+    pub(crate) fn longest_wait(&self) -> Option<(BlockedOn, SimTime)> {
+        let waits = self.threads.iter().filter_map(|thread| match thread.state {
+            ThreadState::Blocked { on, since } => Some((on, since)),
+            _ => None,
+        });
+        waits.min_by_key(|(_, since)| *since)
+    }
+
     /// The age of the oldest record without an outcome.
     pub(crate) fn oldest_age(&self) -> Option<SimSpan> {
         self.queue

@@ -7,6 +7,8 @@ pub(crate) struct Unsent {
     pub(crate) skipped: u64,
     /// They still wait in the application, or in a blocked `send()`.
     pub(crate) backlog: u64,
+    /// The part of `backlog` that a closed load with a fixed number of records has yet to generate.
+    pub(crate) postponed: u64,
 }
 
 impl Unsent {
@@ -20,6 +22,7 @@ impl std::iter::Sum for Unsent {
         all.fold(Self::default(), |sum, other| Self {
             skipped: sum.skipped + other.skipped,
             backlog: sum.backlog + other.backlog,
+            postponed: sum.postponed + other.postponed,
         })
     }
 }

@@ -132,7 +132,10 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
             _ if !scene.is_first_to_say(Pane::Warnings, Statement::of_warning(first)) => {
                 return None;
             }
-            _ => headline(&scene.settled(Part::Headline(group[0]), first.headline().to_owned())),
+            _ => headline(&scene.settled(
+                Part::Headline(group[0]),
+                warnings.headline(group[0]).to_owned(),
+            )),
         };
         Some(Block {
             key: RowKey::Warning(group[0]),

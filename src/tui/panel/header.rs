@@ -160,6 +160,12 @@ fn state(scene: &Scene<'_>) -> Line<'static> {
 /// The play state, or the verdict on the expectations once the run has ended.
 fn run_state(scene: &Scene<'_>) -> Line<'static> {
     let styles = scene.theme().styles;
+    if let Some(status) = scene.session.settling_status()
+        && scene.model.pace.motion != Motion::Paused
+    {
+        let text = format!("settling pending records {:.0}%", status.share() * 100.0);
+        return Span::styled(text, styles.tone.warn).into();
+    }
     if scene.model.life == Life::Going {
         let mut state = match scene.model.pace.motion {
             Motion::Running => Line::from(Span::styled("running", styles.tone.good)),

@@ -15,6 +15,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
+use crate::tui::state::model::Notice;
 use crate::tui::state::model::Sheet;
 use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Motion;
@@ -226,6 +227,13 @@ pub(super) fn settle(run: &mut Run) {
         let is_plain = run.model.view().front_end.is_some() && run.model.dialog().is_none();
         let text = is_plain.then(|| panel::what_if::text(&run.scene()));
         run.send(WhatIfMsg::Compared(text));
+        let before = run
+            .other
+            .as_ref()
+            .filter(|it| it.is_edited_in(run.session.loaded()));
+        if let Some(text) = before.and_then(|it| it.overridden_edit(run.session.loaded())) {
+            run.notify(Notice::Failed(Trouble::new(text)));
+        }
     }
 }
 

@@ -2,8 +2,8 @@
 //! the debrief.
 
 use super::{Action, BEFORE_ENTER, Director, READING, Style};
-use crate::app::recording::Request;
 use crate::app::recording::journal::Journal;
+use crate::app::recording::request::Request;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::result_note::ResultNote;
 use crate::secrets::Syntax;

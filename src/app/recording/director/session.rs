@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use super::{Director, Style};
 use crate::app::recording::journal::Journal;
+use crate::app::recording::request::{FPS, Request};
 use crate::app::recording::script::Action;
-use crate::app::recording::{FPS, Request, moment};
 use crate::scenario::Loaded;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::{Patience, Run};
@@ -31,7 +31,7 @@ impl Director {
         run.patience = Patience::Whole;
         Self {
             style: Style::Session,
-            to: request.to.map_or(SimTime::NEVER, moment),
+            to: request.to.map_or(SimTime::NEVER, |it| SimTime::ZERO + it),
             scripted: None,
             loads: RefCell::new(loads.into()),
             ..Self::of(run, Journal::new(), request)
@@ -47,7 +47,7 @@ impl Director {
             )
         });
         match next {
-            Some(Action::At(at)) => moment(*at),
+            Some(Action::At(at)) => SimTime::ZERO + *at,
             _ => SimTime::NEVER,
         }
     }
@@ -114,7 +114,9 @@ impl Director {
     pub(super) fn is_session_over(&self) -> bool {
         let now = self.run.session.now();
         match self.script.actions.front() {
-            Some(Action::At(at)) => now < moment(*at) && self.to.min(self.run.session.end()) <= now,
+            Some(Action::At(at)) => {
+                now < SimTime::ZERO + *at && self.to.min(self.run.session.end()) <= now
+            }
             next => next.is_none(),
         }
     }

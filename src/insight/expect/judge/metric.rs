@@ -5,15 +5,18 @@ mod text;
 use std::collections::BinaryHeap;
 
 use super::breach::{Breach, Concern};
+use super::proof::latency::LatencyLimit;
 use super::track::{Ordered, Track};
 use super::{Decision, Outcome, wording};
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
 use crate::insight::expect::spec::{Across, Spec};
+use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::{MetricId, pattern};
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::metric_name::MetricUnit;
+use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -64,6 +67,12 @@ pub(super) struct Observation<'a> {
     pub(super) gap: Option<(MetricId, SimTime)>,
     /// By how much a count may still rise, if it has an upper bound until the end of the run.
     pub(super) headroom: Option<u64>,
+    /// Whether the window lasts to the end of the run, and the bound allows zero and no more than a
+    /// limit.
+    pub(super) is_final_limit: bool,
+    /// The value with which a counter broke the bound, before a new client reset it.
+    pub(super) reset_from: Option<f64>,
+    pub(super) latency_limits: &'a [LatencyLimit],
 }
 
 impl MetricState {
@@ -114,6 +123,7 @@ impl MetricState {
             top: BinaryHeap::new(),
             top_max: top_max as usize,
             by_record: None,
+            latency_limits: LatencyLimit::all(ids, check.bound, config),
         });
         let is_rate = metrics.iter().copied().any(is_rate);
         let is_average = matches!(
@@ -280,9 +290,16 @@ impl MetricState {
                         || headroom.is_some()
                             && matches!(metric.subject.client(config), Some(Peer::Producer(_)))
                 };
+                let is_total =
+                    reduce == Reduce::Last && track.ids[0].definition().name.ends_with("-total");
                 let mut gaps = track.gaps.iter().copied();
                 Observation {
                     metrics: &track.ids,
+                    reset_from: track
+                        .reduced(Reduce::Max)
+                        .filter(|&it| is_total && !self.bound.holds(it)),
+                    is_final_limit: end <= to && is_open && headroom.is_some(),
+                    latency_limits: if is_open { &track.latency_limits } else { &[] },
                     gap: gaps.find(|&(metric, _)| is_open && counts(metric)),
                     headroom: headroom.filter(|_| is_open && is_final).map(|it| it as u64),
                 }
@@ -362,16 +379,44 @@ impl MetricState {
         track.unwrap_or(&self.tracks[0])
     }
 
-    /// The producers, if this is an upper bound on their latency by record until the end of the
-    /// run.
-    pub(super) fn latency_limited_producers(&self) -> Option<Vec<ProducerIndex>> {
-        if !self.reads_end || matches!(self.bound, Bound::Above(_)) {
+    /// Decides a window that has just closed again, without the spare producers that have no value.
+    pub(super) fn drop_spares(&mut self, simulation: &Simulation) -> Option<Decision> {
+        let is_spare = |track: &Track| {
+            track.seen.is_empty()
+                && track
+                    .latency_limits
+                    .iter()
+                    .any(|it| it.is_spare(simulation))
+        };
+        if self.tracks.iter().all(is_spare) {
             return None;
         }
-        let metrics = self.tracks.iter().flat_map(|it| it.ids.iter());
-        metrics
-            .map(|it| it.timed_producer().filter(|_| it.is_by_record()))
-            .collect()
+        self.tracks.retain(|it| !is_spare(it));
+        Some(self.finish(simulation.now()))
+    }
+
+    pub(super) fn latency_limited(&self) -> impl Iterator<Item = ProducerIndex> {
+        self.tracks
+            .iter()
+            .flat_map(|it| &it.latency_limits)
+            .map(|it| it.producer)
+    }
+
+    pub(super) fn sample_latency_limits(
+        &mut self,
+        latencies: &RecordLatencies,
+        simulation: &Simulation,
+    ) {
+        if self.reduce() == Reduce::Last && !self.is_closed {
+            return;
+        }
+        let sampled = self
+            .tracks
+            .iter_mut()
+            .filter(|it| it.sampled_at == simulation.now());
+        for limit in sampled.flat_map(|it| &mut it.latency_limits) {
+            limit.sample(latencies, simulation);
+        }
     }
 
     /// What the series that has failed is about.

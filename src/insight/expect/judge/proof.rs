@@ -3,10 +3,12 @@
 //!
 //! The rule is the same for a `no` list, a metric and an event that count the same records.
 
+pub(super) mod latency;
+
 use std::cell::OnceCell;
 use std::sync::Arc;
 
-use super::metric::{MetricState, Observation};
+use super::metric::{MetricState, Observation, number};
 use super::settlement::{self, Unfinished};
 use super::{Records, State, wording};
 use crate::insight::events::message::count;
@@ -17,10 +19,12 @@ use crate::insight::outcome::RecordOutcome;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::MetricUnit;
 use crate::kafka::rdkafka_error::RdkafkaError;
+use crate::os::interrupt;
 use crate::sim::config::Peer;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::text::pattern;
+use latency::LatencyLimit;
 
 pub(super) struct Proof<'a> {
     records: Records<'a>,
@@ -57,23 +61,67 @@ impl<'a> Proof<'a> {
             (State::Metric(state), _) => self.of_metric(state, spec.options.across),
             (State::Event(state), Check::Event(check)) => self.of_event(spec, check, state.count),
             _ => self
-                .unsettled(&spec.forbidden, &|_| true)
-                .map(|it| it.reason)
-                .or_else(|| self.nothing_stored()),
+                .unsettled_beyond(0, &spec.forbidden, &|_| true)
+                .or_else(|| {
+                    self.nothing_stored(&spec.forbidden, &|it| {
+                        spec.only.is_none_or(|only| only == it)
+                    })
+                }),
         }
     }
 
     /// No record can be lost or stored wrongly if none is stored.
-    fn nothing_stored(&self) -> Option<String> {
+    fn nothing_stored(
+        &self,
+        outcomes: &[RecordOutcome],
+        producers: Producers<'_>,
+    ) -> Option<String> {
+        use RecordOutcome as O;
         let simulation = self.records.simulation;
-        let has_producer = simulation.exact_producers().next().is_some();
-        let is_empty = simulation
-            .exact_producers()
-            .all(|it| simulation.producer_totals(it).records_acked == 0)
+        let own = || simulation.exact_producers().filter(|&it| producers(it));
+        own().next()?;
+        if own().all(|it| simulation.producer_totals(it).records_acked == 0)
             && simulation
                 .partitions()
-                .all(|it| simulation.partition_state(it).records_in == 0);
-        (has_producer && is_empty).then(|| "no record was stored".to_owned())
+                .all(|it| simulation.partition_state(it).records_in == 0)
+        {
+            return Some("no record was stored".to_owned());
+        }
+        // The records of other producers do not show that one which could send none has no failure.
+        let is_held_up = |&it: &ProducerIndex| {
+            simulation.producer_totals(it).records_sent == 0
+                && simulation.records_unsent(it).total() + self.records.ledger.of(it).refused > 0
+        };
+        let name = names::producer(simulation.config(), own().find(is_held_up)?);
+        let is_about_failure = outcomes
+            .iter()
+            .any(|it| matches!(it, O::Failed | O::Refused | O::Unwritten));
+        (is_about_failure || own().count() == 1)
+            .then(|| format!("no record of {} was stored", names::shown(name)))
+    }
+
+    fn of_latency(&self, limit: &LatencyLimit, is_final: bool) -> Option<String> {
+        let simulation = self.records.simulation;
+        if let Some(counts) = limit.unproved {
+            return Some(limit.reason(counts, simulation.config()));
+        }
+        if !is_final || limit.last.allows(limit.last.waiting) {
+            return None;
+        }
+        // Without pending records to follow, the application waits for its coordinator.
+        let own = self
+            .unfinished()
+            .iter()
+            .find(|it| it.producer == limit.producer);
+        let is_delivered = own.is_some_and(|it| it.is_delivered_within(limit.limit));
+        let name = names::shown(names::producer(simulation.config(), limit.producer));
+        let waiting = count(limit.last.waiting, "late record");
+        (!is_delivered).then(|| unsettled_text(&format!("{waiting} of {name}")))
+    }
+
+    fn unfinished(&self) -> &[Unfinished] {
+        self.unfinished
+            .get_or_init(|| settlement::follow(self.records))
     }
 
     fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {
@@ -96,15 +144,43 @@ impl<'a> Proof<'a> {
                 wording::time(since)
             ));
         }
-        let headroom = series.headroom?;
+        let mut limits = series.latency_limits.iter();
+        if let Some(reason) = limits.find_map(|it| self.of_latency(it, series.is_final_limit)) {
+            return Some(reason);
+        }
         let definition = series.metrics.first()?.definition();
         let is_about = |producer| {
             let mut clients = series.metrics.iter().map(|it| it.subject.client(config));
             clients.any(|client| client.is_none_or(|it| it == Peer::Producer(producer)))
         };
-        let unsettled = self.unsettled(&RecordOutcome::counted_by(definition.name), &is_about)?;
-        let fits = definition.unit == MetricUnit::Records && unsettled.records <= headroom;
-        (!fits).then_some(unsettled.reason)
+        let outcomes = RecordOutcome::counted_by(definition.name);
+        let headroom = match definition.unit {
+            MetricUnit::Records => series.headroom,
+            _ => series.headroom.map(|_| 0),
+        };
+        if outcomes.is_empty() || !series.is_final_limit {
+            return None;
+        }
+        if let Some(value) = series.reset_from {
+            return Some(format!(
+                "it had reached {} before a new client reset it",
+                number(value)
+            ));
+        }
+        headroom
+            .and_then(|it| self.unsettled_beyond(it, &outcomes, &is_about))
+            .or_else(|| self.nothing_stored(&outcomes, &is_about))
+    }
+
+    /// The reason, if more than `headroom` records may still get one of the outcomes.
+    fn unsettled_beyond(
+        &self,
+        headroom: u64,
+        outcomes: &[RecordOutcome],
+        producers: Producers<'_>,
+    ) -> Option<String> {
+        let unsettled = self.unsettled(outcomes, producers)?;
+        (unsettled.records > headroom).then_some(unsettled.reason)
     }
 
     fn of_event(&self, spec: &Spec, check: &EventCheck, seen: u64) -> Option<String> {
@@ -112,7 +188,7 @@ impl<'a> Proof<'a> {
             .at_most
             .filter(|_| check.at_least == 0)?
             .saturating_sub(seen);
-        let outcomes = outcomes_of(&check.event);
+        let outcomes = Some(outcomes_of(&check.event)).filter(|it| !it.is_empty())?;
         let is_about = |producer| {
             let name = names::producer(self.records.simulation.config(), producer);
             check.producer.is_none_or(|it| it == producer)
@@ -122,8 +198,11 @@ impl<'a> Proof<'a> {
                     .as_ref()
                     .is_none_or(|it| pattern::matches(it, name))
         };
-        let unsettled = self.unsettled(&outcomes, &is_about)?;
-        (unsettled.records > headroom).then_some(unsettled.reason)
+        // Which exception a scripted call throws is observed whether or not it stores a record.
+        let producers = &self.records.simulation.config().producers;
+        let has_load = |it: ProducerIndex| !producers[it.index()].loads.is_empty();
+        self.unsettled_beyond(headroom, &outcomes, &is_about)
+            .or_else(|| self.nothing_stored(&outcomes, &|it| is_about(it) && has_load(it)))
     }
 
     /// The records of these producers that may still get one of the outcomes.
@@ -152,19 +231,14 @@ impl<'a> Proof<'a> {
         let id = ids.find(|id| all.iter().any(|it| **it == **id))?;
         Some(Unsettled {
             records: u32::MAX.into(),
-            reason: format!(
-                "the run ended before the transaction of {} had settled; try a later --until",
-                names::shown(id)
-            ),
+            reason: unsettled_text(&format!("the transaction of {}", names::shown(id))),
         })
     }
 
     fn pending(&self, outcome: RecordOutcome, producers: Producers<'_>) -> Option<Unsettled> {
         let simulation = self.records.simulation;
-        let all = self
-            .unfinished
-            .get_or_init(|| settlement::follow(self.records));
-        let open = all
+        let open = self
+            .unfinished()
             .iter()
             .filter(|it| it.at_stake(outcome) > 0 && producers(it.producer));
         let open: Vec<_> = open.collect();
@@ -183,10 +257,15 @@ impl<'a> Proof<'a> {
         };
         Some(Unsettled {
             records: open.iter().map(|it| it.at_stake(outcome)).sum(),
-            reason: format!(
-                "the run ended before {waiting} of {owners} had settled; try a later --until"
-            ),
+            reason: unsettled_text(&format!("{waiting} of {owners}")),
         })
+    }
+}
+
+fn unsettled_text(subject: &str) -> String {
+    match interrupt::check() {
+        Ok(()) => format!("the run ended before {subject} had settled; try a later --until"),
+        Err(_) => format!("kdrill was interrupted before {subject} had settled"),
     }
 }
 

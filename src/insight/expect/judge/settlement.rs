@@ -8,8 +8,11 @@ use super::Records;
 use crate::insight::ledger::Tally;
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::transaction::TransactionState;
+use crate::os::interrupt::{self, Status};
+use crate::sim::Progress;
 use crate::sim::Simulation;
 use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -20,6 +23,8 @@ pub(crate) const STUCK: SimSpan = SimSpan::from_seconds(5);
 /// The longest that the copy continues, for a backlog that keeps draining.
 const CONTINUATION_MAX: SimSpan = SimSpan::from_seconds(60);
 const STEP: SimSpan = SimSpan::from_millis(100);
+/// The events between two checkpoints.
+const SLICE_EVENTS: u64 = 20_000;
 
 /// What became of the work that one producer had unfinished at the end.
 pub(super) struct Unfinished {
@@ -35,6 +40,8 @@ pub(super) struct Unfinished {
     after: Tally,
     /// The `send()` calls that were refused while those of `at_end` were blocked.
     refusals: u64,
+    /// The highest latency of a record that was acknowledged meanwhile.
+    slowest: SimSpan,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -86,11 +93,37 @@ impl Unfinished {
         }
     }
 
+    pub(super) fn is_delivered_within(&self, limit: SimSpan) -> bool {
+        self.at_stake(RecordOutcome::Unwritten) == 0 && self.slowest < limit
+    }
+
     /// Whether something waits, and has not yet stalled.
     fn is_draining(&self, copy: &Simulation) -> bool {
         let patience = copy.client_settings(self.producer).linger() + STUCK;
         self.left != Waiting::default() && copy.now().since(self.progressed) < patience
     }
+}
+
+/// Advances the copy of a run that ended at `end` by one step. Returns `false` if its time is up or
+/// the user interrupts; whatever waits then has not settled.
+fn step(copy: &mut Simulation, end: SimTime) -> bool {
+    let until = end + CONTINUATION_MAX;
+    let target = copy.now() + STEP;
+    while copy.now() < until {
+        let status = Status {
+            activity: "settling pending records",
+            from: end,
+            now: copy.now(),
+            until,
+        };
+        if interrupt::checkpoint(status).is_err() {
+            break;
+        }
+        if copy.advance_to(target, SLICE_EVENTS).progress != Progress::BudgetSpent {
+            return true;
+        }
+    }
+    false
 }
 
 /// Follows the unfinished work of each producer until it is done or stalls.
@@ -111,6 +144,7 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
             before: ledger.of(producer),
             after: ledger.of(producer),
             refusals: 0,
+            slowest: SimSpan::ZERO,
         })
     };
     let mut all: Vec<_> = simulation
@@ -125,12 +159,20 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
 
     let mut batch = EventBatch::default();
     let mut draining: Vec<_> = all.iter_mut().collect();
-    while !draining.is_empty() && copy.now() < end + CONTINUATION_MAX {
-        let _reached = copy.advance_to(copy.now() + STEP, u64::MAX);
+    while !draining.is_empty() && step(&mut copy, end) {
         copy.drain_batch(&mut batch);
         ledger.begin_batch(&batch);
         ledger.take(&batch.flows);
         ledger.count();
+        for group in batch
+            .latencies
+            .iter()
+            .filter(|it| it.state == RecordState::Acknowledged)
+        {
+            if let Ok(index) = draining.binary_search_by_key(&group.producer, |it| it.producer) {
+                draining[index].slowest = draining[index].slowest.max(group.latency);
+            }
+        }
 
         draining.retain_mut(|it| {
             if it.left.calls > 0 {
@@ -167,8 +209,7 @@ pub(super) fn uncommitted(simulation: &Simulation) -> Vec<Arc<str>> {
     let mut aborted = Vec::new();
     let mut copy = simulation.prolonged(CONTINUATION_MAX);
     let mut batch = EventBatch::default();
-    while !open.is_empty() && copy.now() < simulation.now() + CONTINUATION_MAX {
-        let _reached = copy.advance_to(copy.now() + STEP, u64::MAX);
+    while !open.is_empty() && step(&mut copy, simulation.now()) {
         copy.drain_batch(&mut batch);
         for stamped in batch.facts() {
             let Fact::TransactionChanged {

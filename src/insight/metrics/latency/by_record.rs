@@ -1,6 +1,7 @@
 //! The latency that records experience, from the call of `send()` to its result, and which of them
 //! were late. Records that failed or still wait count at their age.
 
+use super::unmeasured::Unmeasured;
 use super::windowed::{Period, Windowed, micros};
 use crate::insight::metrics::series::Series;
 use crate::kafka::histogram::Union;
@@ -40,6 +41,7 @@ pub(crate) struct ProducerLatency {
     /// The last sample at which a record was late, and the highest latency at such a sample.
     pub(crate) last_late: Option<SimTime>,
     pub(crate) peak: SimSpan,
+    unmeasured: Option<Box<Unmeasured>>,
 }
 
 /// Records that were acknowledged late, or are pending and already late.
@@ -92,6 +94,15 @@ impl<'a> Distribution<'a> {
         self.histogram.count() + self.queued
     }
 
+    /// The number of records with at least this latency.
+    pub(crate) fn count_from(&self, least: SimSpan) -> u64 {
+        let queued = self
+            .long_queues
+            .iter()
+            .map(|it| it.count(&|age| least <= age));
+        self.histogram.count_from(micros(least)) + queued.sum::<u64>()
+    }
+
     /// `None` without records.
     pub(crate) fn quantile(&self, quantile: f64) -> Option<SimSpan> {
         let max = micros(self.max);
@@ -131,11 +142,27 @@ impl RecordLatencies {
         self.0.get(producer.index())
     }
 
+    /// Counts the unmeasured records of these producers from now on.
+    pub(crate) fn count_unmeasured(&mut self, producers: impl Iterator<Item = ProducerIndex>) {
+        for index in producers {
+            if let Some(producer) = self.0.get_mut(index.index()) {
+                producer.unmeasured.get_or_insert_default();
+            }
+        }
+    }
+
+    pub(crate) fn unmeasured(&self, producer: ProducerIndex) -> Option<&Unmeasured> {
+        self.producer(producer)?.unmeasured.as_deref()
+    }
+
     pub(crate) fn observe(&mut self, groups: &[RecordLatency]) {
         for group in groups {
             let Some(producer) = self.0.get_mut(group.producer.index()) else {
                 continue;
             };
+            if let Some(unmeasured) = &mut producer.unmeasured {
+                unmeasured.observe(group);
+            }
             if group.state == RecordState::Backlogged {
                 producer.backlog.add(Late::of(group));
                 producer.interval_backlog = producer.interval_backlog.max(group.latency);
@@ -181,6 +208,10 @@ impl RecordLatencies {
                 producer.last_late = Some(now);
                 producer.peak = producer.peak.max(slowest);
             }
+            if let Some(unmeasured) = &mut producer.unmeasured {
+                let late = (producer.last_late == Some(now)).then_some(slowest);
+                unmeasured.sample(&views[index.index()], late.unwrap_or_default(), simulation);
+            }
             let millis = (slowest > SimSpan::ZERO).then(|| slowest.as_seconds() * 1e3);
             producer.slowest.get_or_insert_with(new_series).push(millis);
         }
@@ -189,6 +220,9 @@ impl RecordLatencies {
     pub(super) fn roll(&mut self) {
         for producer in &mut self.0 {
             producer.completed.roll();
+            if let Some(unmeasured) = &mut producer.unmeasured {
+                unmeasured.roll();
+            }
         }
     }
 
@@ -227,7 +261,9 @@ impl RecordLatencies {
 
     pub(super) fn bytes(&self) -> usize {
         let of = |it: &ProducerLatency| {
-            it.completed.bytes() + it.slowest.as_ref().map_or(0, Series::bytes_copied)
+            it.completed.bytes()
+                + it.unmeasured.as_deref().map_or(0, Unmeasured::bytes)
+                + it.slowest.as_ref().map_or(0, Series::bytes_copied)
         };
         self.0.iter().map(of).sum::<usize>() + size_of_val(self.0.as_slice())
     }

@@ -41,7 +41,7 @@ pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> 
         ));
     }
     for note in notes {
-        world.findings.note(Problem::new(note).at(place, ""));
+        world.diagnostics.note(Problem::new(note).at(place, ""));
     }
     world.take_entries(list.keys.len(), place).then(|| Texts {
         keys: list.keys,

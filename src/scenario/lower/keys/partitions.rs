@@ -63,7 +63,7 @@ pub(in crate::scenario::lower) fn keys(
         let note = Problem::new(
             "`partition-weights` has no effect: the partitioner does not reach every partition by key",
         );
-        world.findings.note(note.at(place, ""));
+        world.diagnostics.note(note.at(place, ""));
         return Some(KeyConfig {
             keys: generated().collect(),
             ..super::none()

@@ -35,6 +35,9 @@ impl Cluster {
         let Some((topic, _)) = self.existing(ctx.config).find(|(_, it)| *it == name) else {
             return;
         };
+        for index in self.topics[topic.index()].iter() {
+            self.records_deleted += self.partitions[index.index()].records_kept();
+        }
         let mut image = self.remove_partitions(ctx, topic);
         image.topics[topic.index()].deletions += 1;
         self.topic_configs_mut(topic).clear();

@@ -115,6 +115,16 @@ impl Application {
         self.source.is_none() && self.loads.iter().any(|it| it.is_unpaced(now))
     }
 
+    /// Whether a load has records left that no rate schedules, so that none counts as unsent.
+    pub(in crate::sim::producer) fn has_unscheduled_work(&self, now: SimTime) -> bool {
+        let is_at_max = |it: &Load| {
+            it.config.replay.is_none()
+                && it.left() > 0
+                && it.pace.records_between(now, now).is_none()
+        };
+        self.source.is_some() || self.loads.iter().any(is_at_max)
+    }
+
     /// For each thread, the records that still wait for it and are late, with the age of the
     /// oldest.
     pub(in crate::sim::producer) fn backlog(
@@ -164,7 +174,11 @@ impl Application {
             let behind = (due as u64).saturating_sub(load.begun).min(load.left());
             match (load.config.pacing, load.config.records_max) {
                 (Pacing::Closed, None) => unsent.skipped += behind,
-                _ => unsent.backlog += behind,
+                (Pacing::Closed, Some(_)) => {
+                    unsent.backlog += behind;
+                    unsent.postponed += behind;
+                }
+                (Pacing::Open, _) => unsent.backlog += behind,
             }
         }
         unsent

@@ -8,7 +8,7 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::finding::SATURATED;
+use crate::insight::condition::SATURATED;
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::names;
 use crate::insight::obstacle::DISK_BOUND;

@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::Cluster;
-use crate::insight::finding::RECENT;
+use crate::insight::condition::RECENT;
 use crate::insight::metrics::sampler::pressure::Load;
 use crate::sim::command::operation::Address;
 use crate::sim::config::Peer;

@@ -9,9 +9,7 @@ use crate::compact::SortedSet;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
-use crate::insight::obstacle::{
-    Awaited, Bottleneck, Obstacle, Route, is_disk_slowed, longest_wait,
-};
+use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::pipeline::{Pipeline, restart_text};
 use crate::insight::statement::Statement;
 use crate::sim::config::{OnFailed, OnRefused};
@@ -140,7 +138,10 @@ fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
             restart_text(scene.session.simulation(), view)?,
         );
     }
-    if let Some((on, since)) = longest_wait(view).filter(|it| LONG_WAIT <= now.since(it.1)) {
+    if let Some((on, since)) = view
+        .longest_wait()
+        .filter(|it| LONG_WAIT <= now.since(it.1))
+    {
         let text = match on {
             BlockedOn::Memory { .. } | BlockedOn::Room => format!("{call} is blocked"),
             BlockedOn::Metadata { .. } => format!("{call} waits for metadata"),

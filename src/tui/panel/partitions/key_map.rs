@@ -142,7 +142,7 @@ impl<'a> KeyMap<'a> {
     /// no key is split.
     pub(super) fn short(&self, width: u16, lines: usize) -> Vec<Line<'static>> {
         let mut rows: Vec<_> = self.placements.rows.iter().collect();
-        let is_flagged = |row: &&Row<'_>| wording::tone(row.finding) > Tone::Remark;
+        let is_flagged = |row: &&Row<'_>| wording::tone(row.status) > Tone::Remark;
         if !rows.iter().any(is_flagged) {
             return Vec::new();
         }

@@ -4,7 +4,7 @@ use super::super::notes::{Note, Tone};
 use super::super::segments::key_text;
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::placing::key_map::{Cell, Era, Finding, Placements, Route, Row, Rule};
+use crate::insight::placing::key_map::{Cell, Era, KeyStatus, Placements, Route, Row, Rule};
 use crate::kafka::serializer::KeySerializer;
 use crate::sim::ids::TopicIndex;
 use crate::text::number::{self, plural};
@@ -12,9 +12,9 @@ use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-pub(super) const fn tone(finding: Finding) -> Tone {
-    match finding {
-        Finding::Whole | Finding::SubKeys(_) => Tone::Remark,
+pub(super) const fn tone(status: KeyStatus) -> Tone {
+    match status {
+        KeyStatus::Whole | KeyStatus::SubKeys(_) => Tone::Remark,
         _ => Tone::Warning,
     }
 }
@@ -126,30 +126,30 @@ pub(super) fn note(scene: &Scene<'_>, all: &Placements<'_>, row: &Row<'_>) -> Op
     let is_compacted = row
         .topic
         .is_some_and(|topic| scene.session.simulation().is_compacted(topic));
-    let (headline, detail) = match row.finding {
-        Finding::Whole => {
+    let (headline, detail) = match row.status {
+        KeyStatus::Whole => {
             let mut used = row.cells.iter().filter(|cell| **cell != Cell::default());
             let first = used.next()?;
             let second = used.next()?;
             (first == second && used.all(|other| other == first)).then_some(())?;
             ("same".to_owned(), None)
         }
-        Finding::SubKeys(keys) => (format!("{keys} sub-keys"), Some("each keeps its order")),
-        Finding::Unaligned => ("differs".to_owned(), Some("a join would miss it")),
-        Finding::Salted(keys) if is_compacted => (
+        KeyStatus::SubKeys(keys) => (format!("{keys} sub-keys"), Some("each keeps its order")),
+        KeyStatus::Unaligned => ("differs".to_owned(), Some("a join would miss it")),
+        KeyStatus::Salted(keys) if is_compacted => (
             format!("{keys} salts"),
             Some("compaction keeps a value for each"),
         ),
-        Finding::Salted(keys) => (format!("{keys} salts"), Some("order is lost")),
-        Finding::Serialized(keys) => (format!("{keys} keys"), Some("the bytes differ")),
-        Finding::Split => match row.topic.filter(|_| all.topics.len() > 1) {
+        KeyStatus::Salted(keys) => (format!("{keys} salts"), Some("order is lost")),
+        KeyStatus::Serialized(keys) => (format!("{keys} keys"), Some("the bytes differ")),
+        KeyStatus::Split => match row.topic.filter(|_| all.topics.len() > 1) {
             Some(topic) => {
                 let topic = names::topic(scene.config(), topic);
                 (format!("split in {topic}"), Some("order is lost"))
             }
             None => ("split".to_owned(), Some("order is lost")),
         },
-        Finding::Stale(number) => (
+        KeyStatus::Stale(number) => (
             format!("stale value on {number}"),
             Some("compaction keeps it"),
         ),
@@ -157,21 +157,21 @@ pub(super) fn note(scene: &Scene<'_>, all: &Placements<'_>, row: &Row<'_>) -> Op
     let detail = detail.map(str::to_owned);
     Some(Note::new(
         scene.theme(),
-        tone(row.finding),
+        tone(row.status),
         &headline,
         detail,
     ))
 }
 
-/// The most important finding of the map, with its cause.
+/// The most important status of the map, with its cause.
 pub(super) fn summary(scene: &Scene<'_>, all: &Placements<'_>) -> (Tone, String) {
     let config = scene.config();
     let simulation = scene.session.simulation();
-    let Some(worst) = all.rows.iter().max_by_key(|row| row.finding) else {
+    let Some(worst) = all.rows.iter().max_by_key(|row| row.status) else {
         return (Tone::Remark, empty_text(scene, all).to_owned());
     };
-    let is_alike = |row: &&Row<'_>| match (row.finding, worst.finding) {
-        (Finding::Split | Finding::Stale(_), Finding::Split | Finding::Stale(_)) => true,
+    let is_alike = |row: &&Row<'_>| match (row.status, worst.status) {
+        (KeyStatus::Split | KeyStatus::Stale(_), KeyStatus::Split | KeyStatus::Stale(_)) => true,
         (one, other) => std::mem::discriminant(&one) == std::mem::discriminant(&other),
     };
     let alike = all.rows.iter().filter(is_alike).count() as u64;
@@ -195,28 +195,24 @@ pub(super) fn summary(scene: &Scene<'_>, all: &Placements<'_>) -> (Tone, String)
         .topics
         .iter()
         .filter_map(|&it| Some((it, simulation.split_keys(it)?)));
-    let mut tone = tone(worst.finding);
-    let text = match (
-        counts.find(|(_, split)| *split > 0),
-        worst.finding,
-        all.join,
-    ) {
+    let mut tone = tone(worst.status);
+    let text = match (counts.find(|(_, split)| *split > 0), worst.status, all.join) {
         (Some((topic, split)), ..) => {
             tone = Tone::Warning;
             let some = share(split, simulation.tracked_key_count(topic) as u64, "");
             split_text(scene, all, &some, topic)
         }
-        (None, Finding::Split | Finding::Stale(_), _) => {
+        (None, KeyStatus::Split | KeyStatus::Stale(_), _) => {
             split_text(scene, all, &some, worst.topic.unwrap_or(all.topics[0]))
         }
-        (None, Finding::Serialized(_), _) => {
+        (None, KeyStatus::Serialized(_), _) => {
             format!("{some} written with different serializers, and partitioners hash the bytes")
         }
-        (None, Finding::Salted(_), _) => format!("{some} salted with a random suffix"),
-        (None, Finding::SubKeys(_), _) => {
+        (None, KeyStatus::Salted(_), _) => format!("{some} salted with a random suffix"),
+        (None, KeyStatus::SubKeys(_), _) => {
             format!("{some} divided into sub-keys, and none is split")
         }
-        (None, Finding::Unaligned, Some(group)) => format!(
+        (None, KeyStatus::Unaligned, Some(group)) => format!(
             "{} are not co-partitioned for group {}: {some} on different partitions",
             names.join(" and "),
             names::group(config, group),
@@ -253,8 +249,8 @@ fn split_text(scene: &Scene<'_>, all: &Placements<'_>, some: &str, topic: TopicI
     let before = routes().find(|route| route.era == Era::Before);
     let partitions = scene.session.simulation().partitions_of(topic);
     let scatters = |index: usize| {
-        let mut cells = all.rows.iter().map(|row| (row.finding, &row.cells[index]));
-        cells.any(|(it, cell)| it == Finding::Split && (cell.is_any || cell.partitions.len() > 1))
+        let mut cells = all.rows.iter().map(|row| (row.status, &row.cells[index]));
+        cells.any(|(it, cell)| it == KeyStatus::Split && (cell.is_any || cell.partitions.len() > 1))
     };
     let mut scattering = all
         .routes

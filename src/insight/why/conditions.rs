@@ -1,9 +1,9 @@
-//! Root-cause analysis of infrastructure findings, such as failed authentication, saturated threads
-//! or a full disk or heap, and of brokers that halted because of them.
+//! Root-cause analysis of infrastructure conditions, such as failed authentication, saturated
+//! threads or a full disk or heap, and of brokers that halted because of them.
 
 use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link};
-use crate::insight::finding::Observed;
+use crate::insight::condition::Observed;
 use crate::insight::warning::{Subject, WarningKind};
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command};
@@ -12,41 +12,47 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 impl<'a> Context<'a> {
-    pub(super) fn findings(self, subject: Subject) -> Vec<Effect> {
-        let findings = WarningKind::findings(subject, self.simulation);
-        findings
-            .map(|finding| Effect::Finding(finding, subject))
+    pub(super) fn conditions(self, subject: Subject) -> Vec<Effect> {
+        let conditions = WarningKind::conditions(subject, self.simulation);
+        conditions
+            .map(|condition| Effect::Condition(condition, subject))
             .collect()
     }
 
-    pub(super) fn producer_finding(self, producer: ProducerIndex) -> Option<Cause> {
-        self.first_finding(Subject::Producer(producer))
+    pub(super) fn producer_condition(self, producer: ProducerIndex) -> Option<Cause> {
+        self.first_condition(Subject::Producer(producer))
     }
 
-    pub(super) fn broker_finding(self, broker: BrokerIndex) -> Option<Cause> {
-        self.first_finding(Subject::Broker(broker))
+    pub(super) fn broker_condition(self, broker: BrokerIndex) -> Option<Cause> {
+        self.first_condition(Subject::Broker(broker))
     }
 
-    /// The first finding about a subject that can delay it, as a cause.
-    fn first_finding(self, subject: Subject) -> Option<Cause> {
+    /// The first condition about a subject that can delay it, as a cause.
+    fn first_condition(self, subject: Subject) -> Option<Cause> {
         // These hold nothing up by themselves.
         let harmless = [
             WarningKind::ClientChurn,
             WarningKind::LateRequests,
             WarningKind::DiskFilling,
         ];
-        let finding =
-            WarningKind::findings(subject, self.simulation).find(|it| !harmless.contains(it))?;
-        Some(Cause::Effect(Effect::Finding(finding, subject)))
+        let condition =
+            WarningKind::conditions(subject, self.simulation).find(|it| !harmless.contains(it))?;
+        Some(Cause::Effect(Effect::Condition(condition, subject)))
     }
 
-    pub(super) fn finding(self, finding: WarningKind, subject: Subject) -> (Link, Cause) {
-        let definition = finding.definition();
-        let (link, seen) = match finding.observe(subject, self.simulation) {
-            Some(Observed { at, text, seen }) => (Link { at, text }, seen),
+    pub(super) fn condition(self, condition: WarningKind, subject: Subject) -> (Link, Cause) {
+        let definition = condition.definition();
+        let (link, seen) = match condition.observe(subject, self.simulation) {
+            Some(Observed { at, message, seen }) => (
+                Link {
+                    at,
+                    text: message.text,
+                },
+                seen,
+            ),
             None => (Link::now(definition.summary.to_owned()), None),
         };
-        let cause = match (finding, subject) {
+        let cause = match (condition, subject) {
             (WarningKind::DiskFull | WarningKind::DiskFilling, Subject::Broker(broker)) => {
                 self.filled_disk(broker)
             }
@@ -89,14 +95,14 @@ impl<'a> Context<'a> {
                 .heap_share(broker)
                 .is_some_and(|it| it >= 1.0)
         };
-        let finding = match last.symptom.kind {
+        let condition = match last.symptom.kind {
             SymptomKind::LogDirectoryFailed => Some(WarningKind::DiskFull),
             _ => is_heap_full().then_some(WarningKind::HeapPressure),
         };
         let subject = Subject::Broker(broker);
-        let holding = finding.filter(|it| it.observe(subject, self.simulation).is_some());
+        let holding = condition.filter(|it| it.observe(subject, self.simulation).is_some());
         Some(match holding {
-            Some(finding) => Cause::Effect(Effect::Finding(finding, subject)),
+            Some(condition) => Cause::Effect(Effect::Condition(condition, subject)),
             None => Cause::Effect(Effect::Halted(broker, last.symptom.kind)),
         })
     }
@@ -132,16 +138,16 @@ impl<'a> Context<'a> {
             kind == SymptomKind::LogRecovery && Some(it.last) > change.map(|it| it.applied.at)
         });
         let setting = || {
-            let finding = match kind {
+            let condition = match kind {
                 SymptomKind::LogDirectoryFailed => WarningKind::DiskFull,
                 SymptomKind::OutOfMemory => WarningKind::HeapPressure,
                 _ => return Cause::Unknown,
             };
-            let churn = match finding {
+            let churn = match condition {
                 WarningKind::HeapPressure => self.churning_producer(),
                 _ => Cause::Unknown,
             };
-            churn.or_else(|| Cause::Root(Link::now(finding.definition().cause.to_owned())))
+            churn.or_else(|| Cause::Root(Link::now(condition.definition().cause.to_owned())))
         };
         let cause = crash.map_or_else(
             || attribute_to(change).or_else(setting),
@@ -173,7 +179,7 @@ impl<'a> Context<'a> {
                 .is_some()
         });
         churning.map_or(Cause::Unknown, |it| {
-            Cause::Effect(Effect::Finding(WarningKind::ClientChurn, it))
+            Cause::Effect(Effect::Condition(WarningKind::ClientChurn, it))
         })
     }
 }

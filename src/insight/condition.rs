@@ -1,10 +1,11 @@
 //! Detects infrastructure problems of clients and brokers: failed authentication, unreachable
 //! addresses, TCP windows, and saturated threads, networks, disks and heaps.
 //!
-//! Each finding is a warning, and also a link in `why` chains.
+//! Each condition is a warning, and also a link in `why` chains.
 
 use super::events::symptom::client_name;
 use super::names;
+use crate::insight::message::Message;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Credential;
 use crate::sim::config::DURATION_MAX;
@@ -29,25 +30,25 @@ const QUEUE_TIME_LONG: SimSpan = SimSpan::from_millis(20);
 /// The number of clients created by one application that counts as churn.
 const CLIENTS_MANY: u64 = 100;
 
-/// A finding that holds now.
+/// A condition that holds now.
 pub(crate) struct Observed {
     pub(crate) at: Option<SimTime>,
-    pub(crate) text: String,
-    /// The symptom on which the finding is based, if any.
+    pub(crate) message: Message,
+    /// The symptom on which the condition is based, if any.
     pub(crate) seen: Option<Seen>,
 }
 
 impl Observed {
-    const fn now(text: String) -> Self {
+    fn now(message: impl Into<Message>) -> Self {
         Self {
             at: None,
-            text,
+            message: message.into(),
             seen: None,
         }
     }
 }
 
-/// The first finding that stops or slows a producer, in the order of the warnings.
+/// The first condition that stops or slows a producer, in the order of the warnings.
 pub(super) fn holding_up(producer: ProducerIndex, simulation: &Simulation) -> Option<Observed> {
     let checks = [
         authentication_failing,
@@ -64,7 +65,7 @@ pub(super) fn holding_up(producer: ProducerIndex, simulation: &Simulation) -> Op
     checks.iter().find_map(|check| check(producer, simulation))
 }
 
-/// The first finding that slows a running broker, in the order of the warnings.
+/// The first condition that slows a running broker, in the order of the warnings.
 pub(super) fn overloading(broker: BrokerIndex, simulation: &Simulation) -> Option<Observed> {
     let checks = [
         heap_pressure,
@@ -91,10 +92,10 @@ pub(super) fn authentication_failing(
     let seen = simulation.symptoms(kind, Some(client));
     Some(Observed {
         at: None,
-        text: format!(
+        message: Message::new(format!(
             "{name} lost its InitProducerId request to a failed authentication, and sends \
              nothing until it is restarted"
-        ),
+        )),
         seen: seen.max_by_key(|it| it.last).cloned(),
     })
 }
@@ -104,7 +105,7 @@ fn with_expired_certificate(mut observed: Observed) -> Observed {
     if let Some(seen) = &observed.seen
         && let Detail::AuthenticationFailed { credential, .. } = &seen.symptom.detail
     {
-        observed.text.push_str(match credential {
+        observed.message.text.push_str(match credential {
             Credential::BrokerCertificate(_) => "; the broker's certificate expired",
             Credential::ClientCertificate(_) => "; the client's certificate expired",
             Credential::Sasl(_) => "",
@@ -162,16 +163,17 @@ pub(super) fn transactional_id_expired(
 ) -> Option<Observed> {
     let id = simulation.client_settings(producer).transactional_id()?;
     let (at, after) = simulation.id_expiry(id)?;
-    let text = format!(
-        "transactional.id {} of producer {} has expired (transactional.id.expiration.ms={}): \
-         the coordinator rejects its producer id",
+    let headline = format!(
+        "transactional.id {} of producer {} has expired (transactional.id.expiration.ms={})",
         names::shown(id),
         names::producer(simulation.config(), producer),
         after.as_millis()
     );
+    let detail = ": the coordinator rejects its producer id";
+    let message = Message::new(headline).and(detail);
     Some(Observed {
         at: Some(at),
-        ..Observed::now(text)
+        ..Observed::now(message)
     })
 }
 
@@ -216,11 +218,9 @@ pub(super) fn socket_buffer_bound(
 pub(super) fn client_churn(producer: ProducerIndex, simulation: &Simulation) -> Option<Observed> {
     let clients = Some(simulation.clients_created(producer)).filter(|&it| it >= CLIENTS_MANY)?;
     let name = names::producer(simulation.config(), producer);
-    Some(Observed::now(format!(
-        "{name} has created {} clients; each idempotent one leaves a producer id in the brokers' \
-         heaps",
-        count(clients)
-    )))
+    let headline = format!("{name} has created {} clients", count(clients));
+    let detail = "; each idempotent one leaves a producer id in the brokers' heaps";
+    Some(Observed::now(Message::new(headline).and(detail)))
 }
 
 pub(super) fn consumers_locked_out(group: GroupIndex, simulation: &Simulation) -> Option<Observed> {
@@ -336,7 +336,7 @@ fn recent(
     };
     (simulation.now().since(seen.last) <= within).then(|| Observed {
         at: Some(seen.last),
-        text: seen.symptom.text(simulation.config()) + &times,
+        message: seen.symptom.message(simulation.config()).and(times),
         seen: Some(seen.clone()),
     })
 }

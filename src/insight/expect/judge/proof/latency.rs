@@ -1,0 +1,177 @@
+//! An upper limit on a producer's latency is unproved if the records that were not delivered could
+//! break it. A p99 allows 1% of the records to be slow, failed, refused or unsent, all together.
+
+use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::latency::by_record::RecordLatencies;
+use crate::insight::metrics::latency::unmeasured::Missing;
+use crate::insight::metrics::latency::windowed::Period;
+use crate::insight::names;
+use crate::kafka::metric_name::MetricUnit;
+use crate::sim::Simulation;
+use crate::sim::config::{Config, Peer};
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
+use crate::sim::view::MemberStage;
+use crate::text::number;
+
+/// The parts of a metric's name that make it a latency of records, batches or requests.
+const LATENCIES: [&str; 3] = ["latency", "record-queue-time", "rtt."];
+
+#[derive(Clone, Debug)]
+pub(in crate::insight::expect::judge) struct LatencyLimit {
+    pub(crate) producer: ProducerIndex,
+    pub(super) limit: SimSpan,
+    allowance: Allowance,
+    period: Period,
+    /// Whether the metric itself counts the records that are slow and not acknowledged.
+    is_by_record: bool,
+    /// The counts at the last sample, and at the last one that left the limit unproved.
+    pub(super) last: Counts,
+    pub(super) unproved: Option<Counts>,
+}
+
+/// How many records may exceed the limit.
+#[derive(Clone, Copy, Debug)]
+enum Allowance {
+    AboveQuantile(f64),
+    /// The metric counts late records, so the limit is the producer's own.
+    LateRecords(u64),
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Counts {
+    missing: Missing,
+    /// How many records could be missing without breaking the limit.
+    headroom: u64,
+    /// The records that are late, and still wait.
+    pub(super) waiting: u64,
+}
+
+impl LatencyLimit {
+    /// Empty unless `bound` is an upper limit on latencies of producers.
+    pub(crate) fn all(metrics: &[MetricId], bound: Bound, config: &Config) -> Vec<Self> {
+        metrics
+            .iter()
+            .filter_map(|&it| Self::of(it, bound, config))
+            .collect()
+    }
+
+    fn of(metric: MetricId, bound: Bound, config: &Config) -> Option<Self> {
+        let definition = metric.definition();
+        let name = definition.name;
+        let Peer::Producer(producer) = metric.subject.client(config)? else {
+            return None;
+        };
+        let (Bound::Below(limit) | Bound::Between(_, limit) | Bound::Equals(limit)) = bound else {
+            return None;
+        };
+        let counts_late = name == "kdrill-records-late";
+        let micros = match definition.unit {
+            _ if counts_late && bound.holds(0.0) => 0.0,
+            _ if !LATENCIES.iter().any(|it| name.contains(it)) => return None,
+            MetricUnit::Milliseconds => limit * 1e3,
+            MetricUnit::Microseconds => limit,
+            _ => return None,
+        };
+        let own = name.strip_prefix("kdrill-");
+        let quantile = match own.and_then(|it| it.rsplit('-').nth(1)) {
+            Some("p95") => 0.95,
+            Some("p99") => 0.99,
+            Some("p999") => 0.999,
+            Some("max") => 1.0,
+            // A client's own metrics make no statement on a share of the records.
+            _ => 0.5,
+        };
+        Some(Self {
+            producer,
+            limit: SimSpan::from_nanos((micros * 1e3) as u64),
+            allowance: match bound {
+                _ if !counts_late => Allowance::AboveQuantile(quantile),
+                Bound::Below(_) => Allowance::LateRecords((limit.ceil() - 1.0) as u64),
+                _ => Allowance::LateRecords(limit as u64),
+            },
+            period: match own {
+                Some(name) if !name.contains("-recent-") => Period::Run,
+                _ => Period::Recent,
+            },
+            is_by_record: metric.is_by_record(),
+            last: Counts::default(),
+            unproved: None,
+        })
+    }
+
+    /// Whether the producer has no work, because other members read all partitions of its source.
+    pub(crate) fn is_spare(&self, simulation: &Simulation) -> bool {
+        let consumer = simulation.source_consumer(self.producer);
+        consumer.is_some_and(|it| it.stage == MemberStage::Stable && it.assigned.is_empty())
+    }
+
+    /// Call this at each sample that counts for the expectation.
+    pub(crate) fn sample(&mut self, latencies: &RecordLatencies, simulation: &Simulation) {
+        let Some(unmeasured) = latencies.unmeasured(self.producer) else {
+            return;
+        };
+        if let Allowance::LateRecords(_) = self.allowance {
+            self.limit = simulation.latency_limit(self.producer).latency;
+        }
+        let measured = latencies.read(simulation, [self.producer], self.period);
+        let counted_from = self.is_by_record.then_some(self.limit);
+        let mut missing = unmeasured.missing(self.period, self.limit, counted_from);
+        let mut waiting = measured.late.pending;
+        for group in simulation.backlogged_records(self.producer) {
+            if self.limit <= group.latency {
+                missing.unsent += u64::from(group.records);
+            } else {
+                waiting += u64::from(group.records);
+            }
+        }
+        let headroom = match self.allowance {
+            Allowance::AboveQuantile(quantile) => {
+                let all = measured.records() + missing.unsent;
+                let needed = (quantile * all as f64).ceil() as u64;
+                let slow = counted_from.map_or(0, |it| measured.count_from(it));
+                all.saturating_sub(needed + slow)
+            }
+            Allowance::LateRecords(allowed) => {
+                // The metric has counted them.
+                waiting -= measured.late.pending;
+                allowed.saturating_sub(measured.late.records)
+            }
+        };
+        self.last = Counts {
+            missing,
+            headroom,
+            waiting,
+        };
+        if !self.last.allows(0) {
+            self.unproved = Some(self.last);
+        }
+    }
+
+    pub(super) fn reason(&self, counts: Counts, config: &Config) -> String {
+        let kinds = [
+            (counts.missing.unsent, "not sent when due"),
+            (counts.missing.undelivered, "not acknowledged"),
+            (counts.missing.sent_late, "held up before send()"),
+        ];
+        let found = kinds.iter().filter(|(records, _)| *records > 0);
+        let texts: Vec<_> = found
+            .map(|(records, kind)| format!("{} {kind}", number::count(*records)))
+            .collect();
+        format!(
+            "records of {} could break the limit, which allows {} more: {}",
+            names::shown(names::producer(config, self.producer)),
+            number::count(counts.headroom),
+            texts.join(", ")
+        )
+    }
+}
+
+impl Counts {
+    /// Whether the limit holds if all missing records and this many `more` break it.
+    pub(super) const fn allows(self, more: u64) -> bool {
+        let missing = self.missing;
+        missing.unsent + missing.undelivered + missing.sent_late + more <= self.headroom
+    }
+}

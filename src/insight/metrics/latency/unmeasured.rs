@@ -1,0 +1,158 @@
+//! Counts the records whose latency says nothing about their delivery: those that failed or were
+//! refused, and those that were held up before `send()`.
+
+use super::windowed::{Period, Windowed, micros};
+use crate::kafka::histogram::Union;
+use crate::sim::Simulation;
+use crate::sim::config::AwaitAcks;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::latency::{RecordLatency, RecordState};
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{MemberStage, ProcessState, ProducerView, ThreadState};
+
+/// The records that an application skips in a wait this much longer than usual break any limit.
+const STALL: SimSpan = SimSpan::from_seconds(1);
+/// An ordinary rebalance takes less, since members learn of it from a heartbeat every 3 s.
+const REBALANCE: SimSpan = SimSpan::from_seconds(5);
+/// The wait of such records, and of those that a stopped process skips.
+const ENDLESS: SimSpan = SimSpan::from_seconds(1_000_000);
+/// A commit flushes, and then has round trips of its own. It usually takes less than this many
+/// times the limit for late records.
+const USUAL_WAIT_LIMITS: u64 = 2;
+
+/// Kept only for a producer whose latency an expectation limits.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Unmeasured {
+    /// Failed, refused and abandoned records, by their latency.
+    undelivered: Windowed,
+    /// The records that an open load sent late, by their wait before `send()`.
+    backlogged: Windowed,
+    /// The records that a closed load did not send, by how long it had been held up.
+    skipped: Windowed,
+    /// The producer's counts at the last sample.
+    sent: u64,
+    behind: u64,
+    /// The last sample at which it had sent a record, or no thread was waiting.
+    progressed: SimTime,
+    /// The last sample at which the consumer of its `source`, if any, was not rebalancing.
+    joined: SimTime,
+}
+
+/// The records that could break a limit on latency, although no measured latency does.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Missing {
+    /// These two are among the measured records.
+    pub(crate) undelivered: u64,
+    pub(crate) sent_late: u64,
+    pub(crate) unsent: u64,
+}
+
+impl Unmeasured {
+    pub(super) fn observe(&mut self, group: &RecordLatency) {
+        match group.state {
+            RecordState::Failed => self.undelivered.add(group.latency, group.records),
+            RecordState::Backlogged => self.backlogged.add(group.latency, group.records),
+            RecordState::Unsent | RecordState::Pending | RecordState::Acknowledged => {}
+        }
+    }
+
+    /// `late` is the highest latency of a record that has been late since the last sample.
+    pub(super) fn sample(&mut self, view: &ProducerView, late: SimSpan, simulation: &Simulation) {
+        let now = simulation.now();
+        let sent = view.totals.records_sent;
+        let is_free = view
+            .threads
+            .iter()
+            .all(|it| matches!(it.state, ThreadState::Working | ThreadState::Done));
+        let has_sent = std::mem::replace(&mut self.sent, sent) < sent;
+        if has_sent || (is_free && view.state == ProcessState::Running) {
+            self.progressed = now;
+        }
+        if has_sent
+            || simulation
+                .source_consumer(view.index)
+                .is_none_or(|it| it.stage == MemberStage::Stable)
+        {
+            self.joined = now;
+        }
+        let unsent = simulation.records_unsent(view.index);
+        let skipped = (unsent.skipped + unsent.postponed).saturating_sub(self.behind);
+        self.behind += skipped;
+
+        let limit = simulation.latency_limit(view.index);
+        let usual = limit.latency.times(USUAL_WAIT_LIMITS);
+        let since = view
+            .longest_wait()
+            .map_or(now, |(_, since)| since)
+            .min(self.progressed);
+        let blocked = now.since(since.max(limit.from));
+        let is_stopped = view.state != ProcessState::Running;
+        let interval = simulation.config().sample;
+        let is_stalled = usual + STALL < blocked || REBALANCE < now.since(self.joined);
+        if (is_stopped || is_stalled) && simulation.has_unscheduled_work(view.index) {
+            // Without a schedule, the rate so far stands for the records that were due.
+            let samples = self.progressed.min(self.joined).as_nanos() / interval.as_nanos().max(1);
+            self.skip(sent.div_ceil(samples.max(1)), ENDLESS);
+        }
+        let wait = blocked.max(late);
+        let keeps_pace = limit.from + interval < now && !waits_for_results(view.index, simulation);
+        if is_stopped || keeps_pace || usual + STALL < wait {
+            self.skip(skipped, ENDLESS);
+        } else if usual < wait {
+            self.skip(skipped, wait);
+        }
+    }
+
+    fn skip(&mut self, records: u64, wait: SimSpan) {
+        if records > 0 {
+            self.skipped
+                .add(wait, u32::try_from(records).unwrap_or(u32::MAX));
+        }
+    }
+
+    /// The records of `period` that could break `limit`. Undelivered ones count if their latency is
+    /// below `counted_from`.
+    pub(crate) fn missing(
+        &self,
+        period: Period,
+        limit: SimSpan,
+        counted_from: Option<SimSpan>,
+    ) -> Missing {
+        let from = |all: &Windowed, least| Union::of(all.over(period)).count_from(micros(least));
+        let counted = counted_from.map_or(0, |it| from(&self.undelivered, it));
+        Missing {
+            undelivered: from(&self.undelivered, SimSpan::ZERO) - counted,
+            sent_late: from(&self.backlogged, limit),
+            unsent: from(&self.skipped, limit.min(ENDLESS)),
+        }
+    }
+
+    pub(super) fn roll(&mut self) {
+        self.undelivered.roll();
+        self.backlogged.roll();
+        self.skipped.roll();
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.undelivered.bytes() + self.backlogged.bytes() + self.skipped.bytes()
+    }
+}
+
+/// Whether an application falls behind its rate even on a healthy cluster: it waits for its
+/// acknowledgements, its commits or its new clients.
+fn waits_for_results(producer: ProducerIndex, simulation: &Simulation) -> bool {
+    let loads = &simulation.config().producers[producer.index()].loads;
+    let host = simulation
+        .environment()
+        .clients
+        .get(&ClientIndex::Producer(producer));
+    loads
+        .iter()
+        .any(|it| it.await_acks != AwaitAcks::None || it.transaction.is_some())
+        || host.is_some_and(|host| {
+            host.loads
+                .values()
+                .any(|it| it.records_per_client.is_some())
+        })
+}
