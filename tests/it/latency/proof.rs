@@ -44,7 +44,9 @@ impl Shop {
 
     /// Each command of `timeline` follows its time, as in `2s broker kill 1`.
     fn text(&self, timeline: &[&str], expectations: &[&str]) -> String {
-        let commands = timeline.iter().map(|it| it.split_once(' ').unwrap());
+        let commands = timeline
+            .iter()
+            .map(|it| it.split_once(' ').expect("a time"));
         let commands: Vec<_> = commands
             .map(|(at, line)| format!("{{ at = '{at}', do = '{line}' }}"))
             .collect();
@@ -126,7 +128,10 @@ fn check_generated(cases: usize) {
     let mut runner = TestRunner::deterministic();
     let mut tested = 0;
     for _ in 0..cases {
-        let (shop, harm) = (shop(), harm()).new_tree(&mut runner).unwrap().current();
+        let (shop, harm) = (shop(), harm())
+            .new_tree(&mut runner)
+            .expect("a case")
+            .current();
         let healthy = shop.outcomes(&[], &SPELLINGS);
         assert!(
             !healthy.contains(&Outcome::Inconclusive),

@@ -5,7 +5,7 @@ mod text;
 use std::collections::BinaryHeap;
 
 use super::breach::{Breach, Concern};
-use super::proof::latency::LatencyLimit;
+use super::proof::latency::LatencyBound;
 use super::track::{Ordered, Track};
 use super::{Decision, Outcome, wording};
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
@@ -72,7 +72,7 @@ pub(super) struct Observation<'a> {
     pub(super) is_final_limit: bool,
     /// The value with which a counter broke the bound, before a new client reset it.
     pub(super) reset_from: Option<f64>,
-    pub(super) latency_limits: &'a [LatencyLimit],
+    pub(super) latency_limits: &'a [LatencyBound],
 }
 
 impl MetricState {
@@ -123,7 +123,7 @@ impl MetricState {
             top: BinaryHeap::new(),
             top_max: top_max as usize,
             by_record: None,
-            latency_limits: LatencyLimit::all(ids, check.bound, config),
+            latency_limits: LatencyBound::all(ids, check.bound, config),
         });
         let is_rate = metrics.iter().copied().any(is_rate);
         let is_average = matches!(

@@ -24,7 +24,7 @@ use crate::sim::config::Peer;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::text::pattern;
-use latency::LatencyLimit;
+use latency::LatencyBound;
 
 pub(super) struct Proof<'a> {
     records: Records<'a>,
@@ -100,7 +100,7 @@ impl<'a> Proof<'a> {
             .then(|| format!("no record of {} was stored", names::shown(name)))
     }
 
-    fn of_latency(&self, limit: &LatencyLimit, is_final: bool) -> Option<String> {
+    fn of_latency(&self, limit: &LatencyBound, is_final: bool) -> Option<String> {
         let simulation = self.records.simulation;
         if let Some(counts) = limit.unproved {
             return Some(limit.reason(counts, simulation.config()));

@@ -5,7 +5,7 @@ use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use super::Outcome;
-use super::proof::latency::LatencyLimit;
+use super::proof::latency::LatencyBound;
 use crate::compact::Sort;
 use crate::insight::expect::expectation::{Bound, Reduce};
 use crate::insight::expect::spec::Across;
@@ -40,7 +40,7 @@ pub(super) struct Track {
     /// The same series by record, for a latency that counts batches.
     pub(super) by_record: Option<Box<Self>>,
     /// One for each of `ids`, if the bound is an upper limit on a latency.
-    pub(super) latency_limits: Vec<LatencyLimit>,
+    pub(super) latency_limits: Vec<LatencyBound>,
 }
 
 /// An `f64` with a total order.

@@ -19,7 +19,7 @@ use crate::text::number;
 const LATENCIES: [&str; 3] = ["latency", "record-queue-time", "rtt."];
 
 #[derive(Clone, Debug)]
-pub(in crate::insight::expect::judge) struct LatencyLimit {
+pub(in crate::insight::expect::judge) struct LatencyBound {
     pub(crate) producer: ProducerIndex,
     pub(super) limit: SimSpan,
     allowance: Allowance,
@@ -48,7 +48,7 @@ pub(super) struct Counts {
     pub(super) waiting: u64,
 }
 
-impl LatencyLimit {
+impl LatencyBound {
     /// Empty unless `bound` is an upper limit on latencies of producers.
     pub(crate) fn all(metrics: &[MetricId], bound: Bound, config: &Config) -> Vec<Self> {
         metrics
