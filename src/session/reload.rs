@@ -154,7 +154,13 @@ mod tests {
     fn flagged(cluster: &str) -> Loaded {
         let source = Source::Text {
             name: "flagged".to_owned(),
-            text: format!("scenario = {{ title = 't', duration = '9s' }}\n[cluster]\n{cluster}"),
+            text: format!(
+                "scenario = {{ title = 't', duration = '9s' }}
+                 topic = [{{ name = 't' }}]
+                 producer = [{{ name = 'app', load = [{{ topic = 't', rate = 1 }}] }}]
+                 [cluster]
+                 {cluster}"
+            ),
         };
         let flags = Overrides {
             seed: Some(4),
