@@ -208,12 +208,13 @@ fn no_spelling_of_no_failure_holds_if_nothing_is_stored() {
         "metric = 'ledger.records-failed', equals = 0",
         "metric = 'ledger.app.records-failed', below = 1, at = '20s'",
         "event = 'batch-failed', count.at-most = 0",
+        "event = 'TimeoutException', count.at-most = 0",
     ];
     let shop = Shop::new("", "rate = 50, transaction.every = '1s'");
-    assert_eq!(shop.outcomes(&[], &spellings), [Outcome::Held; 4]);
+    assert_eq!(shop.outcomes(&[], &spellings), [Outcome::Held; 5]);
     assert_eq!(
         shop.outcomes(&["0s link cut app *"], &spellings),
-        [Outcome::Inconclusive; 4]
+        [Outcome::Inconclusive; 5]
     );
 }
 

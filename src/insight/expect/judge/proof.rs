@@ -198,11 +198,13 @@ impl<'a> Proof<'a> {
                     .as_ref()
                     .is_none_or(|it| pattern::matches(it, name))
         };
-        // Which exception a scripted call throws is observed whether or not it stores a record.
-        let producers = &self.records.simulation.config().producers;
-        let has_load = |it: ProducerIndex| !producers[it.index()].loads.is_empty();
+        // A producer that made all its calls has shown which exceptions they throw.
+        let is_untested = |it| {
+            !matches!(check.event, EventKind::Exception(_))
+                || self.records.simulation.records_unsent(it).total() > 0
+        };
         self.unsettled_beyond(headroom, &outcomes, &is_about)
-            .or_else(|| self.nothing_stored(&outcomes, &|it| is_about(it) && has_load(it)))
+            .or_else(|| self.nothing_stored(&outcomes, &|it| is_about(it) && is_untested(it)))
     }
 
     /// The records of these producers that may still get one of the outcomes.
