@@ -189,7 +189,8 @@ mod tests {
             };
             let old = ages.iter().flatten().filter(|&&age| least <= age);
             prop_assert_eq!(queue.count(&|age| least <= age.as_nanos()), old.count() as u64);
-            prop_assert_eq!(Some(&queue.total().age_max.as_nanos()), ages.iter().flatten().max());
+            let oldest = queue.total().age_max.as_nanos();
+            prop_assert_eq!(Some(&oldest), ages.iter().flatten().max());
         }
     }
 }
