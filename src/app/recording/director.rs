@@ -213,12 +213,19 @@ impl Director {
     fn advance(&mut self, at_micros: u64) {
         let elapsed = Duration::from_micros(at_micros - self.before_micros);
         self.before_micros = at_micros;
+        let was_moving = self.run.is_moving();
+        let from = self.run.session.now();
         match self.style {
             _ if elapsed.is_zero() => {}
             Style::Session => self.pass_in_session(elapsed),
             _ => self.pass(elapsed),
         }
         self.run.measure(self.area);
+        // The user saw where the run stopped, however soon the next key followed.
+        let has_moved = was_moving || from != self.run.session.now();
+        if self.style == Style::Session && has_moved && !self.run.is_moving() {
+            return;
+        }
         let is_acting = !self.script.actions.is_empty() || !self.journal.is_empty();
         self.act(at_micros);
         if let Some(reached) = self.scripted.as_mut().filter(|_| is_acting) {

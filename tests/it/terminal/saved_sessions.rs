@@ -196,6 +196,21 @@ fn a_saved_script_reproduces_the_digest_and_each_paused_screen() {
 }
 
 #[test]
+fn a_pause_is_shown_even_if_a_key_follows_at_once() {
+    let sandbox = Sandbox::empty();
+    // The presenter's mark is at 10 s, and closing the controls removes its notice.
+    let script = "session speed=16\nat 5s press t\nat 10s press Esc\n";
+    sandbox.write("talk.keys", script);
+    sandbox.run(
+        "record dead-leader --presenter --keys talk.keys -o talk.cast",
+        0,
+    );
+    let screens = Recording::play(&sandbox.read("talk.cast")).screens;
+    let is_marked = |it: &String| it.contains("Controls") && it.contains("resumes from this mark");
+    assert!(screens.iter().any(is_marked));
+}
+
+#[test]
 fn a_short_name_is_saved_and_an_edit_needs_a_recording() {
     let sandbox = Sandbox::empty();
     sandbox.write("own.toml", "extends = 'hot-key'");
