@@ -13,6 +13,7 @@
 //! - A command given after a rewind discards the later journal entries.
 
 pub(crate) mod assumptions;
+mod background;
 mod caveats;
 pub(crate) mod challenge;
 mod compat;
@@ -142,7 +143,7 @@ pub struct Session {
     trials: Option<Trials>,
     /// Set once `kdrill serve` listens for real clients.
     real_clients: Option<Box<RealClients>>,
-    lookahead: replay::lookahead::Lookahead,
+    lookahead: background::Slot<replay::lookahead::Lookahead>,
     settling: settling::Settling,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
@@ -190,8 +191,8 @@ impl Session {
             unchanged: None,
             trials: None,
             real_clients: None,
-            lookahead: replay::lookahead::Lookahead::default(),
-            settling: settling::Settling::default(),
+            lookahead: background::Slot::empty(),
+            settling: background::Slot::empty(),
             output: EventBatch::default(),
             spec,
         };

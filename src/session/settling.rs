@@ -3,65 +3,32 @@
 //!
 //! Invariant: the verdicts are the same as without this.
 
-use std::fmt;
-use std::sync::{Mutex, PoisonError};
-
 use super::Session;
-use super::spec::RunSpec;
+use super::background::{Job, Slot};
 use crate::insight::expect::judge::Judge;
 use crate::os::interrupt::Status;
 use crate::os::task::Task;
 
-/// A clone starts without a worker. Dropping it stops the worker.
-#[derive(Default)]
-pub(super) struct Settling(Mutex<Option<Worker>>);
-
-struct Worker {
-    spec: RunSpec,
-    task: Task<Judge>,
-}
-
-impl Clone for Settling {
-    fn clone(&self) -> Self {
-        Self::default()
-    }
-}
-
-impl fmt::Debug for Settling {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Settling")
-    }
-}
+pub(super) type Settling = Slot<Task<Judge>>;
 
 impl Session {
-    /// The worker, unless the run has changed since it began.
-    fn settler(&mut self) -> &mut Option<Worker> {
-        let worker = self
-            .settling
-            .0
-            .get_mut()
-            .unwrap_or_else(PoisonError::into_inner);
-        worker.take_if(|it| !it.spec.is_same_run(&self.spec));
-        worker
-    }
-
     /// Has a copy finish the run. Returns whether that is still in progress when it `is_late`.
-    pub(super) fn is_settling(&mut self, is_late: &dyn Fn() -> bool) -> bool {
+    pub(super) fn is_settling(&self, is_late: &dyn Fn() -> bool) -> bool {
         if self.is_finished || self.is_live() || self.insight.judge().judgements().is_empty() {
             return false;
         }
-        if self.settler().is_none() {
+        let start = || {
             let mut copy = self.clone();
-            let task = Task::start(move || {
-                let _ended = copy.advance_to(copy.end(), u64::MAX);
-                copy.insight.judge().clone()
-            });
-            let spec = self.spec.clone();
-            *self.settler() = Some(Worker { spec, task });
-        }
-        self.settler()
-            .as_mut()
-            .is_some_and(|it| it.task.outlasts(is_late))
+            Job {
+                spec: self.spec.clone(),
+                work: Task::start(move || {
+                    let _ended = copy.advance_to(copy.end(), u64::MAX);
+                    copy.insight.judge().clone()
+                }),
+            }
+        };
+        let mut job = self.settling.of(&self.spec);
+        job.get_or_insert_with(start).work.outlasts(is_late)
     }
 
     /// The progress of the settling that the run waits for.
@@ -69,18 +36,14 @@ impl Session {
         if self.now() < self.last_stop() {
             return None;
         }
-        self.settling.0.lock().ok()?.as_ref()?.task.status
+        self.settling.of(&self.spec).as_ref()?.work.status
     }
 
     /// The verdicts of the copy, if this run has reached the same end.
-    pub(super) fn settled_judge(&mut self) -> Option<Judge> {
+    pub(super) fn settled_judge(&self) -> Option<Judge> {
         let is_at_end = self.end() <= self.now();
-        self.settler()
-            .take()
-            .filter(|_| is_at_end)?
-            .task
-            .wait()
-            .ok()
+        let job = self.settling.of(&self.spec).take();
+        job.filter(|_| is_at_end)?.work.wait().ok()
     }
 }
 
