@@ -65,6 +65,7 @@ use std::sync::LazyLock;
 
 use strum::VariantArray;
 
+use super::latency::windowed::Percentile;
 use super::reading::Reading;
 use super::subject::Subject;
 use crate::kafka::metric_name::MetricUnit;
@@ -174,6 +175,7 @@ pub(crate) struct Definition {
     pub(crate) is_served: bool,
     /// Whether [`super::metric::Metric`] can name it.
     pub(crate) is_released: bool,
+    pub(crate) percentile: Option<Percentile>,
     pub(super) derivation: Derivation,
     read: Box<ReadSubject>,
 }
@@ -194,6 +196,7 @@ impl Definition {
             origin: Origin::Other,
             is_served: scope.is_served(),
             is_released: true,
+            percentile: None,
             derivation: Derivation::None,
             read: Box::new(read),
         }
@@ -274,6 +277,7 @@ struct Entry<V> {
 /// How an entry is read and exported.
 struct Reader<V> {
     read: Read<V>,
+    percentile: Option<Percentile>,
     derivation: Derivation,
     origin: Origin,
     /// Whether its Prometheus name is its scope's default, whatever its origin.
@@ -294,6 +298,7 @@ const fn rate<V>(read: Read<V>) -> Reader<V> {
 const fn derived<V>(derivation: Derivation, read: Read<V>) -> Reader<V> {
     Reader {
         read,
+        percentile: None,
         derivation,
         origin: Origin::Other,
         is_renamed: false,
@@ -369,6 +374,7 @@ fn define<V: 'static>(
     let define = |entry: &Entry<V>| {
         let Reader {
             read,
+            percentile,
             derivation,
             origin,
             is_renamed,
@@ -384,6 +390,7 @@ fn define<V: 'static>(
             origin,
             is_served: is_served || default.is_served,
             is_released: entry.is_released,
+            percentile,
             derivation,
             ..default
         }

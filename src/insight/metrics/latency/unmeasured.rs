@@ -15,7 +15,7 @@ use crate::sim::view::{MemberStage, ProcessState, ProducerView, ThreadState};
 const STALL: SimSpan = SimSpan::from_seconds(1);
 /// An ordinary rebalance takes less, since members learn of it from a heartbeat every 3 s.
 const REBALANCE: SimSpan = SimSpan::from_seconds(5);
-/// The wait of such records, and of those that a stopped process skips.
+/// The wait of the records that a stalled or stopped process skips.
 const ENDLESS: SimSpan = SimSpan::from_seconds(1_000_000);
 /// A commit flushes, and then has round trips of its own. It usually takes less than this many
 /// times the limit for late records.

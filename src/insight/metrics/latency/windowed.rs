@@ -14,6 +14,23 @@ pub(crate) enum Period {
     Recent,
 }
 
+/// What one of kdrill's own latency metrics measures.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Percentile {
+    pub(crate) population: Population,
+    pub(crate) period: Period,
+    /// From 0 to 1, which is the maximum.
+    pub(crate) quantile: f64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Population {
+    /// Only those that were acknowledged.
+    Batches,
+    /// Also those that failed or still wait.
+    Records,
+}
+
 /// Snapshots share the windows that have ended.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Windowed {

@@ -1,14 +1,30 @@
 //! The metric registry's tables for producers: metrics that kdrill measures itself, and Java client
 //! metrics that the released enum lacks.
 
-use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
-use crate::insight::metrics::latency::windowed::Period::{self, Recent, Run};
+use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, value};
+use crate::insight::metrics::latency::windowed::{Percentile, Period, Population};
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::subject::Subject;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
+
+/// The reader of a latency percentile. `/metrics` always serves those of the whole run.
+macro_rules! percentile {
+    ($population:ident, $period:ident, $quantile:literal) => {{
+        const PERCENTILE: Percentile = Percentile {
+            population: Population::$population,
+            period: Period::$period,
+            quantile: $quantile,
+        };
+        Reader {
+            percentile: Some(PERCENTILE),
+            is_served: matches!(PERCENTILE.period, Period::Run),
+            ..value(|run, it: &ProducerView| latency_ms(run, it.index, PERCENTILE))
+        }
+    }};
+}
 
 table! {
     JAVA: ProducerIndex;
@@ -150,73 +166,70 @@ table! {
             });
         "kdrill-ack-latency-p50-ms" Milliseconds
             "Median send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.5));
+            => percentile!(Batches, Run, 0.5);
         "kdrill-ack-latency-p95-ms" Milliseconds
             "95th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.95));
+            => percentile!(Batches, Run, 0.95);
         "kdrill-ack-latency-p99-ms" Milliseconds
             "99th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.99));
+            => percentile!(Batches, Run, 0.99);
         "kdrill-ack-latency-p999-ms" Milliseconds
             "99.9th percentile send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, Run, 0.999));
+            => percentile!(Batches, Run, 0.999);
         "kdrill-ack-latency-max-ms" Milliseconds
             "Maximum send-to-ack latency of all batches."
-            => served(|run, it| run.latency.quantile_ms(it.index, Run, 1.0));
+            => percentile!(Batches, Run, 1.0);
         "kdrill-ack-latency-recent-p50-ms" Milliseconds
             "Median send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.5));
+            => percentile!(Batches, Recent, 0.5);
         "kdrill-ack-latency-recent-p95-ms" Milliseconds
             "95th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.95));
+            => percentile!(Batches, Recent, 0.95);
         "kdrill-ack-latency-recent-p99-ms" Milliseconds
             "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => value(|run, it| run.latency.quantile_ms(it.index, Recent, 0.99));
+            => percentile!(Batches, Recent, 0.99);
         "kdrill-record-latency-p50-ms" Milliseconds
             "Median latency of all records."
-            => served(|run, it| record_latency(run, it, Run, 0.5));
+            => percentile!(Records, Run, 0.5);
         "kdrill-record-latency-p95-ms" Milliseconds
             "95th percentile latency of all records."
-            => served(|run, it| record_latency(run, it, Run, 0.95));
+            => percentile!(Records, Run, 0.95);
         "kdrill-record-latency-p99-ms" Milliseconds
             "99th percentile latency of all records."
-            => served(|run, it| record_latency(run, it, Run, 0.99));
+            => percentile!(Records, Run, 0.99);
         "kdrill-record-latency-p999-ms" Milliseconds
             "99.9th percentile latency of all records."
-            => served(|run, it| record_latency(run, it, Run, 0.999));
+            => percentile!(Records, Run, 0.999);
         "kdrill-record-latency-max-ms" Milliseconds
             "Maximum latency of all records."
-            => served(|run, it| record_latency(run, it, Run, 1.0));
+            => percentile!(Records, Run, 1.0);
         "kdrill-record-latency-recent-p50-ms" Milliseconds
             "Median latency of records in the last 5 to 10 s."
-            => value(|run, it| record_latency(run, it, Recent, 0.5));
+            => percentile!(Records, Recent, 0.5);
         "kdrill-record-latency-recent-p95-ms" Milliseconds
             "95th percentile latency of records in the last 5 to 10 s."
-            => value(|run, it| record_latency(run, it, Recent, 0.95));
+            => percentile!(Records, Recent, 0.95);
         "kdrill-record-latency-recent-p99-ms" Milliseconds
             "99th percentile latency of records in the last 5 to 10 s."
-            => value(|run, it| record_latency(run, it, Recent, 0.99));
+            => percentile!(Records, Recent, 0.99);
         "kdrill-records-late" Records
             "Records that were acknowledged late, or are pending and already late."
             => value(|run, it| {
-                let latency = run.latency.by_record.read(run.simulation, [it.index], Run);
+                let latency = run.latency.by_record.read(run.simulation, [it.index], Period::Run);
                 Some(latency.late.records as f64)
             });
     }
 }
 
-const BY_RECORD: &str = "kdrill-record-latency-";
-
 impl MetricId {
-    pub(crate) fn is_by_record(self) -> bool {
-        self.definition().name.starts_with(BY_RECORD)
-    }
-
     /// The same percentile by record, if this one counts batches.
     pub(crate) fn by_record(self) -> Option<Self> {
-        let suffix = self.definition().name.strip_prefix("kdrill-ack-latency-")?;
+        let wanted = Percentile {
+            population: Population::Records,
+            ..self.definition().percentile?
+        };
         let mut all = self.scope.metrics(self.subject);
-        all.find(|it| it.definition().name.strip_prefix(BY_RECORD) == Some(suffix))
+        all.find(|&it| it != self && it.definition().percentile == Some(wanted))
     }
 
     /// The producer, if this is one of its latencies or waiting times.
@@ -232,15 +245,13 @@ fn sum(producer: &ProducerView, count: impl Fn(&ThreadView) -> u64) -> f64 {
     producer.threads.iter().map(count).sum::<u64>() as f64
 }
 
-fn record_latency(
-    run: &Reading<'_>,
-    producer: &ProducerView,
-    period: Period,
-    quantile: f64,
-) -> Option<f64> {
-    let records = run
-        .latency
+fn latency_ms(run: &Reading<'_>, producer: ProducerIndex, of: Percentile) -> Option<f64> {
+    let latency = run.latency;
+    if of.population == Population::Batches {
+        return latency.quantile_ms(producer, of.period, of.quantile);
+    }
+    let records = latency
         .by_record
-        .read(run.simulation, [producer.index], period);
-    records.quantile(quantile).map(millis)
+        .read(run.simulation, [producer], of.period);
+    records.quantile(of.quantile).map(millis)
 }

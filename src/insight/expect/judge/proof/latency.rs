@@ -5,7 +5,7 @@ use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::latency::unmeasured::Missing;
-use crate::insight::metrics::latency::windowed::Period;
+use crate::insight::metrics::latency::windowed::{Period, Population};
 use crate::insight::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::Simulation;
@@ -74,15 +74,9 @@ impl LatencyBound {
             MetricUnit::Microseconds => limit,
             _ => return None,
         };
-        let own = name.strip_prefix("kdrill-");
-        let quantile = match own.and_then(|it| it.rsplit('-').nth(1)) {
-            Some("p95") => 0.95,
-            Some("p99") => 0.99,
-            Some("p999") => 0.999,
-            Some("max") => 1.0,
-            // A client's own metrics make no statement on a share of the records.
-            _ => 0.5,
-        };
+        let percentile = definition.percentile;
+        // A client's own metrics make no statement on a share of the records.
+        let quantile = percentile.map_or(0.5, |it| it.quantile);
         Some(Self {
             producer,
             limit: SimSpan::from_nanos((micros * 1e3) as u64),
@@ -91,11 +85,12 @@ impl LatencyBound {
                 Bound::Below(_) => Allowance::LateRecords((limit.ceil() - 1.0) as u64),
                 _ => Allowance::LateRecords(limit as u64),
             },
-            period: match own {
-                Some(name) if !name.contains("-recent-") => Period::Run,
-                _ => Period::Recent,
+            period: match percentile {
+                Some(it) => it.period,
+                None if counts_late => Period::Run,
+                None => Period::Recent,
             },
-            is_by_record: metric.is_by_record(),
+            is_by_record: percentile.is_some_and(|it| it.population == Population::Records),
             last: Counts::default(),
             unproved: None,
         })
