@@ -95,6 +95,27 @@ pub struct Overrides {
     pub vary: Option<u64>,
 }
 
+/// A command-line flag and the `path=value` that it stands for.
+pub(crate) struct Flag {
+    pub(crate) name: &'static str,
+    pub(crate) set: String,
+}
+
+impl Overrides {
+    /// `--seed` and `--until`, if they are given.
+    pub(crate) fn flags(&self) -> impl Iterator<Item = Flag> {
+        let seed = self.seed.map(|it| Flag {
+            name: "--seed",
+            set: format!("scenario.seed={it}"),
+        });
+        let until = self.until.map(|it| Flag {
+            name: "--until",
+            set: format!("scenario.duration={}", show_duration(it)),
+        });
+        seed.into_iter().chain(until)
+    }
+}
+
 /// The Kafka experience that a scenario assumes (`[scenario] level`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
@@ -243,17 +264,14 @@ fn open_with(
             rendered: render::note(note, &sources, Paint::Plain),
         })
         .collect();
-    let overrides = &scenario.origin.overrides;
-    let seed = overrides.seed.map(|seed| format!("scenario.seed={seed}"));
-    let duration = show_duration(lowered.end.since(SimTime::ZERO));
-    let duration = overrides
-        .until
-        .map(|_| format!("scenario.duration={duration}"));
-    let flags: Vec<_> = seed.into_iter().chain(duration).collect();
+    let mut overrides = scenario.origin.overrides.clone();
+    // The document keeps the duration that its timeline needs.
+    overrides.until = overrides.until.map(|_| lowered.end.since(SimTime::ZERO));
+    let flags: Vec<_> = overrides.flags().map(|it| it.set).collect();
     let document = Document(whole.table).with(&flags);
     Ok(Loaded {
         changes: whole.ancestry.changes(&document, &lowered.setup),
-        guesses: guesses::of(&document.0, &sources, &overrides.set),
+        guesses: guesses::of(&document.0, &sources),
         routine_notes: notes.iter().map(|it| it.is_routine).collect(),
         document: Arc::new(document),
         snapshot: sources.snapshot.clone(),

@@ -4,7 +4,7 @@
 use super::secrets::redact_override;
 use super::shape::written;
 use super::sources::Sources;
-use super::tree::{Entry, Table, Value};
+use super::tree::{Entry, Node, Place, SourceId, Table, Value};
 
 /// It begins the comment on the line of such a value. On a line of its own, it names a guess that
 /// has no value, up to a semicolon.
@@ -16,8 +16,8 @@ struct Guess<'a> {
     value: Option<String>,
 }
 
-/// Each guessed key once, such as `partitions=12`. `sets` are the overrides, with full paths.
-pub(super) fn of(document: &Table, sources: &Sources, sets: &[String]) -> Vec<String> {
+/// Each guessed key once, such as `partitions=12`.
+pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
     if !sources.texts().any(|text| text.contains(MARK)) {
         return Vec::new();
     }
@@ -28,17 +28,36 @@ pub(super) fn of(document: &Table, sources: &Sources, sets: &[String]) -> Vec<St
         None => guess.key.to_owned(),
     };
     let mut all: Vec<_> = guesses.into_iter().map(shown).collect();
-    let lines = sources.texts().flat_map(str::lines);
-    for comment in
-        lines.filter_map(|it| it.strip_prefix(MARK)?.strip_prefix(": ")?.split(';').next())
-    {
-        let name = redact_override(comment);
-        let mut paths = sets.iter().filter_map(|it| it.split('=').next());
-        if !all.contains(&name) && !paths.any(|it| it.ends_with(&name)) {
-            all.push(name);
+    for (source, text) in (0..).map(SourceId).zip(sources.texts()) {
+        let prefix = format!("\n{MARK}: ");
+        for (offset, _) in text.match_indices(&prefix) {
+            let mut parts = text[offset + prefix.len()..].split([';', '\r', '\n']);
+            let name = redact_override(parts.next().unwrap_or_default());
+            let mark = Place::new(source, &(offset..offset));
+            // A value in the same file can be the translated default of a Python client.
+            let value = setting(document, mark, &name).filter(|it| it.place.source != source);
+            if value.is_none() && !all.contains(&name) {
+                all.push(name);
+            }
         }
     }
     all
+}
+
+/// The value of `config.KEY` in the table that contains `mark`, such as one `[[producer]]`.
+fn setting<'a>(document: &'a Table, mark: Place, name: &str) -> Option<&'a Node> {
+    let key = name.strip_prefix("config.")?;
+    let nodes = document.entries.iter().map(|it| &it.node);
+    let nodes = nodes.flat_map(|it| it.as_array().unwrap_or(std::slice::from_ref(it)));
+    let last_key_before = |table: &&Table| {
+        let places = table.entries.iter().map(|it| it.key_place);
+        let before = places.filter(|it| it.source == mark.source && it.start < mark.start);
+        before.map(|it| it.start).max()
+    };
+    let table = nodes
+        .filter_map(Node::as_table)
+        .max_by_key(last_key_before)?;
+    table.get("config")?.as_table()?.get(key)
 }
 
 fn collect<'a>(table: &Table, sources: &'a Sources, guesses: &mut Vec<Guess<'a>>) {

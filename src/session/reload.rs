@@ -3,10 +3,9 @@
 use super::narration::summarized;
 use super::spec::RunSpec;
 use super::{Memory, Session};
-use crate::command::units::show_duration;
 use crate::command::{Names, parse_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
-use crate::scenario::{Loaded, Overrides};
+use crate::scenario::{Flag, Loaded, Overrides};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
@@ -19,20 +18,11 @@ impl Session {
 
     /// Names a flag that undoes an edit from this run's files to those of `loaded`.
     pub(crate) fn overridden_edit(&self, loaded: &Loaded) -> Option<String> {
-        let flags = &loaded.origin.overrides;
-        let mut sets: Vec<_> = flags.set.iter().map(|it| ("--set", it.clone())).collect();
-        sets.extend(
-            flags
-                .seed
-                .map(|it| ("--seed", format!("scenario.seed={it}"))),
-        );
-        sets.extend(flags.until.map(|it| {
-            (
-                "--until",
-                format!("scenario.duration={}", show_duration(it)),
-            )
-        }));
-        if sets.is_empty() {
+        let overrides = &loaded.origin.overrides;
+        let sets = overrides.set.iter().cloned();
+        let sets = sets.map(|set| Flag { name: "--set", set });
+        let flags: Vec<_> = sets.chain(overrides.flags()).collect();
+        if flags.is_empty() {
             return None;
         }
         let old = self.spec.scenario.reopen(&Overrides::default()).ok()?;
@@ -42,13 +32,11 @@ impl Session {
             after.differences(&before, &new.config).len()
         };
         let all = edits(&[]);
-        let (flag, set) = sets
+        let flag = flags
             .iter()
-            .find(|(_, set)| edits(std::slice::from_ref(set)) < all)?;
-        Some(format!(
-            "{flag} overrides your edit of {}",
-            set.split('=').next()?
-        ))
+            .find(|it| edits(std::slice::from_ref(&it.set)) < all)?;
+        let path = flag.set.split('=').next()?;
+        Some(format!("{} overrides your edit of {path}", flag.name))
     }
 
     /// A new run of the edited scenario at time zero. It drops the earlier what-ifs, which could

@@ -107,9 +107,15 @@ fn a_value_that_the_inputs_leave_open_is_a_guess_until_it_is_set() {
             "version=2.3.0",
             "producer.app.version=3.0.0",
         ),
+        (
+            "--inline --properties p.py",
+            "from kafka import KafkaProducer\nKafkaProducer(acks=os.environ['A'], linger_ms=5)\n",
+            "config.acks",
+            "acks=all",
+        ),
     ] {
         let sandbox = Sandbox::empty();
-        sandbox.write(input.split_once(' ').unwrap().1, text);
+        sandbox.write(input.rsplit_once(' ').unwrap().1, text);
         sandbox.run(&format!("new {input} --rate 5 -o s.toml"), 0);
         let guesses = |flags: &str| {
             let line = format!("run s.toml --format json --replay-budget 0 {flags}");
@@ -117,5 +123,30 @@ fn a_value_that_the_inputs_leave_open_is_a_guess_until_it_is_set() {
         };
         assert!(guesses("").contains(guess), "{input}");
         assert!(!guesses(&format!("--set {set}")).contains(guess), "{input}");
+    }
+}
+
+#[test]
+fn a_setting_confirms_only_the_guess_of_its_own_producer() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("a.properties", "acks=${ACKS}\nlinger.ms=5\n");
+    sandbox.write("b.properties", "acks=${ACKS}\nlinger.ms=9\n");
+    sandbox.run(
+        "new --properties a.properties --properties b.properties --rate 5 -o s.toml",
+        0,
+    );
+    sandbox.write(
+        "child.toml",
+        "extends = 's.toml'\n[[producer]]\nname = 'a'\nconfig.acks = 1",
+    );
+    for (arguments, is_guessed) in [
+        ("s.toml --set producer.a.config.acks=1", true),
+        ("s.toml --set producer.b.config.acks=1", true),
+        ("child.toml", true),
+        ("child.toml --set producer.b.config.acks=1", false),
+    ] {
+        let line = format!("run {arguments} --format json --replay-budget 0");
+        let guesses = sandbox.run(&line, 0).json()["guesses"].to_string();
+        assert_eq!(guesses.contains("config.acks"), is_guessed, "{arguments}");
     }
 }

@@ -52,6 +52,35 @@ pub(super) fn partition_count(cluster: &Cluster, topic: &Topic) -> u32 {
         .unwrap_or(PARTITIONS_GUESS)
 }
 
+fn known_factor(topic: &Topic) -> Option<u32> {
+    let listed = topic.partitions.values().next();
+    listed.map(|it| it.replicas.len() as u32).or(topic.factor)
+}
+
+fn known_min_isr(cluster: &Cluster, topic: &Topic) -> Option<u32> {
+    let own = topic.configs.get("min.insync.replicas");
+    own.and_then(|it| it.parse().ok())
+        .or(broker_default(cluster, "min.insync.replicas"))
+}
+
+fn replication_factor(cluster: &Cluster, topic: &Topic) -> u32 {
+    let guess = broker_default(cluster, "default.replication.factor")
+        .or(kafka_default(cluster, topic))
+        .unwrap_or(REPLICAS_GUESS.max(known_min_isr(cluster, topic).unwrap_or(1)));
+    known_factor(topic).unwrap_or(guess.min(cluster.nodes.len() as u32))
+}
+
+/// The guess for a topic that may have a `min.insync.replicas` of its own.
+fn min_isr_guess(cluster: &Cluster, topic: &Topic) -> Option<u32> {
+    let factor = replication_factor(cluster, topic);
+    if known_factor(topic).is_none() {
+        return (factor > 2 && !cluster.has_broker_settings && topic.configs.is_empty())
+            .then_some(2);
+    }
+    let lacks_configs = !topic.partitions.is_empty() && !topic.lists_configs && !topic.is_declared;
+    (factor > 1 && lacks_configs && known_min_isr(cluster, topic).is_none()).then_some(1)
+}
+
 /// Writes the brokers and topics.
 pub(super) fn write(
     out: &mut Writer,
@@ -154,27 +183,24 @@ fn guess_settings(out: &mut Writer, cluster: &Cluster, shared: &Settings) {
             out.guess_default(Component::Broker, key);
         }
     }
+    let inherits_min_isr = |topic: &Topic| {
+        min_isr_guess(cluster, topic).is_none()
+            && replication_factor(cluster, topic) > 1
+            && !is_internal(&topic.name)
+            && !topic.lists_configs
+            && !topic.configs.contains_key("min.insync.replicas")
+    };
     if !cluster.has_broker_settings && cluster.topics.iter().any(inherits_min_isr) {
-        out.guess(
-            "config.min.insync.replicas",
-            1,
-            "Kafka's default; 2 is usual",
-        );
+        guess_min_isr(out, 1);
     }
 }
 
-/// Whether the brokers' `min.insync.replicas` matters to a topic, which gets no guess of its own.
-fn inherits_min_isr(topic: &Topic) -> bool {
-    let has_own_guess = if topic.partitions.is_empty() {
-        topic.factor.is_none() && topic.configs.is_empty()
-    } else {
-        !topic.is_declared
+fn guess_min_isr(out: &mut Writer, replicas: u32) {
+    let hint = match replicas {
+        1 => "Kafka's default; 2 is usual",
+        _ => "usual for 3 replicas",
     };
-    !has_own_guess
-        && !is_internal(&topic.name)
-        && !topic.lists_configs
-        && topic.factor != Some(1)
-        && !topic.configs.contains_key("min.insync.replicas")
+    out.guess("config.min.insync.replicas", replicas, hint);
 }
 
 fn write_disk(out: &mut Writer, bytes: Option<u64>) {
@@ -244,35 +270,20 @@ fn write_topic(out: &mut Writer, cluster: &Cluster, topic: &Topic) {
             "{name}: the inputs list more partitions than stated; using {count}"
         ));
     }
-    let factor = listed.map(|it| it as u32).or(topic.factor);
-    let min_isr = topic
-        .configs
-        .get("min.insync.replicas")
-        .and_then(|it| it.parse().ok());
-    let min_isr = min_isr.or(broker_default(cluster, "min.insync.replicas"));
-    let guess = broker_default(cluster, "default.replication.factor")
-        .or(kafka_default(cluster, topic))
-        .unwrap_or(REPLICAS_GUESS.max(min_isr.unwrap_or(1)))
-        .min(cluster.nodes.len() as u32);
+    let factor = replication_factor(cluster, topic);
     out.set_or_guess(
         "replication-factor",
-        factor.unwrap_or(guess),
-        factor.is_some(),
+        factor,
+        known_factor(topic).is_some(),
         "no input gives the replicas",
     );
     match listed {
         Some(factor) => write_replicas(out, cluster, topic, count, factor),
-        None => guess_replicas(out, cluster, count, factor.unwrap_or(guess) as usize),
+        None => guess_replicas(out, cluster, count, factor as usize),
     }
     write_settings(out, cluster, Component::Topic, &topic.name, &topic.configs);
-    if factor.is_none() && guess > 2 && !cluster.has_broker_settings && topic.configs.is_empty() {
-        out.guess("config.min.insync.replicas", 2, "usual for 3 replicas");
-    } else if listed > Some(1) && min_isr.is_none() && !topic.lists_configs && !topic.is_declared {
-        out.guess(
-            "config.min.insync.replicas",
-            1,
-            "Kafka's default; 2 is usual",
-        );
+    if let Some(replicas) = min_isr_guess(cluster, topic) {
+        guess_min_isr(out, replicas);
     }
 }
 
