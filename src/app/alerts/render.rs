@@ -87,9 +87,10 @@ pub(super) fn text(coverage: &Coverage) -> String {
 fn doubts(coverage: &Coverage) -> Vec<String> {
     let doubt = |rule: &RuleResult| {
         let reason = rule.undecided.as_ref().or(rule.incident_doubt.as_ref())?;
-        (Some(reason) != rule.problem.as_ref()).then(|| format!("{}: {reason}", rule.name))
+        Some(format!("{}: {reason}", rule.name))
     };
-    coverage.rules.iter().filter_map(doubt).collect()
+    let unlisted = coverage.rules.iter().filter(|it| it.problem.is_none());
+    unlisted.filter_map(doubt).collect()
 }
 
 fn label_flags(coverage: &Coverage) -> Vec<String> {
