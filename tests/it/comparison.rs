@@ -3,7 +3,6 @@
 
 use crossterm::event::KeyCode::{End, Enter, Right, Up};
 use kdrill::session::Session;
-use kdrill::tui::Patience;
 use serde_json::{Value, json};
 
 use crate::sandbox::Sandbox;
@@ -13,7 +12,6 @@ use crate::support::printed;
 /// The scenario at `at` seconds, or at its end.
 fn stage(name: &str, at: Option<f64>) -> Stage {
     let mut stage = Stage::narrated(name, (120, 36));
-    stage.run.patience = Patience::Whole;
     match at {
         Some(at) => stage.at(at),
         None => stage.press(&[End]),
@@ -156,7 +154,6 @@ fn a_reload_compares_with_the_previous_file_and_not_with_a_dropped_what_if() {
     let sandbox = crate::sandbox::Sandbox::empty();
     sandbox.write("own.toml", "extends = 'acks-1-loss'");
     let mut first = Stage::opened(sandbox.open("own.toml", &[]), (120, 36)).at(30.0);
-    first.run.patience = kdrill::tui::Patience::Whole;
     let digest = first.run.session.digest();
     let mut stage = what_if(first, "acks=all");
     sandbox.write("own.toml", "extends = 'acks-1-loss'\nset = ['acks=all']");

@@ -5,7 +5,6 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, End, Enter, Esc, Home, Left, Right, Tab, Up};
 use kdrill::scenario::{Overrides, Source, load, open};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::Patience;
 use kdrill::tui::msg::Msg;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
@@ -14,16 +13,12 @@ use crate::stage::Stage;
 use crate::support::{seconds, written};
 
 fn stage(name: &str, at: f64) -> Stage {
-    let mut stage = Stage::new(name, (120, 36)).at(at);
-    stage.run.patience = Patience::Whole;
-    stage
+    Stage::new(name, (120, 36)).at(at)
 }
 
 fn of_text(text: &str, at: f64) -> Stage {
     let settings = Settings::new(Colors::True, Charset::Unicode);
-    let mut stage = Stage::of(written(text), (120, 36), settings).at(at);
-    stage.run.patience = Patience::Whole;
-    stage
+    Stage::of(written(text), (120, 36), settings).at(at)
 }
 
 trait Keys {

@@ -7,15 +7,12 @@ use crate::sandbox::Sandbox;
 use crossterm::event::KeyCode::{Down, PageDown, Right, Tab, Up};
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::Run;
-use kdrill::tui::model::Origin;
-use kdrill::tui::pace::Speed;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::preset::Preset;
 use kdrill::tui::settings::Settings;
 use ratatui::layout::Rect;
 
-use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
+use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage, run_of};
 use crate::support::seconds;
 
 /// Three services of four producers; each producer sends 20 records/s to partition 47 of 48.
@@ -56,7 +53,7 @@ fn open(text: String, size: (u16, u16), settings: Settings) -> Stage {
     let loaded = scenario::open(source, &Overrides::default()).expect("the fleet loads");
     let session = Session::open(loaded, Memory::Snapshots);
     Stage {
-        run: Run::new(session, settings, Speed::REAL, Origin::CommandLine),
+        run: run_of(session, settings),
         area: Rect::new(0, 0, size.0, size.1),
         load: Box::new(|name| Err(format!("{name} has no file"))),
         left: Vec::new(),
@@ -211,7 +208,6 @@ fn wide_tool_output_keeps_its_columns_and_scrolls_sideways() {
 fn a_chart_completes_its_metric_and_includes_the_past() {
     let path = "producer.fare-2.record-send-total";
     let mut stage = after(CUT, 3.0);
-    stage.run.patience = kdrill::tui::Patience::Whole;
     let digest = stage.run.session.digest();
     let stage = stage
         .type_in(":chart prod")

@@ -4,15 +4,13 @@
 use crossterm::event::KeyCode;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::model::{Layer, Origin};
+use kdrill::tui::model::Layer;
 use kdrill::tui::msg::Effect;
-use kdrill::tui::pace::Speed;
 use kdrill::tui::settings::Settings;
-use kdrill::tui::{Patience, Run};
 use regex::Regex;
 
 use crate::sandbox::Sandbox;
-use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
+use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage, run_of};
 use crate::support::{rejection, seconds};
 use crate::tier::Tier;
 
@@ -26,13 +24,7 @@ pub fn stage_of(source: Source, set: &[&str], size: (u16, u16)) -> Stage {
     let loaded = scenario::open(source, &overrides).expect("valid");
     let session = Session::open(loaded, Memory::Snapshots);
     let mut stage = Stage::new("acks-1-loss", size);
-    stage.run = Run::new(
-        session,
-        Settings::default(),
-        Speed::REAL,
-        Origin::CommandLine,
-    );
-    stage.run.patience = Patience::Whole;
+    stage.run = run_of(session, Settings::default());
     stage
 }
 

@@ -12,9 +12,9 @@ use kdrill::tui::Load;
 use kdrill::tui::model::Notice;
 use kdrill::tui::msg::Msg;
 use kdrill::tui::pace::Speed;
-use ratatui::layout::Rect;
 
-use crate::seek::{EVENTFUL, Stage};
+use crate::seek::EVENTFUL;
+use crate::stage::Stage;
 use crate::support::{embedded, run_to_end, seconds, written};
 
 const FORK: KeyCode = KeyCode::Char('F');
@@ -22,11 +22,10 @@ const FLIP: KeyCode = KeyCode::Char('f');
 
 /// A run forked at 3 s, with a command in B.
 fn split() -> Stage {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.type_in("goto 3s");
-    stage.press([FORK]);
-    stage.type_in("rate trips 100");
-    stage
+    Stage::monochrome(written(EVENTFUL))
+        .submit("goto 3s")
+        .press(&[FORK])
+        .submit("rate trips 100")
 }
 
 /// The digests of the branch in focus, and of the other.
@@ -39,7 +38,7 @@ fn digests(stage: &Stage) -> (u64, u64) {
 fn a_command_changes_only_the_active_branch() {
     let mut stage = split();
     assert_eq!(stage.run.model.fork, Some(Branch::B));
-    stage.type_in("goto end");
+    stage = stage.submit("goto end");
     let changed = format!("{EVENTFUL}[[timeline]]\nat = \"3s\"\ndo = \"rate trips 100\"\n");
     let (b, a) = digests(&stage);
     assert_eq!(a, run_to_end(written(EVENTFUL)).digest());
@@ -54,15 +53,15 @@ fn both_branches_stay_at_the_same_time_when_seeking_stepping_and_running() {
         assert_eq!(other, stage.now());
     };
     for line in ["goto 8s", "goto 1s", "goto +2.5s"] {
-        stage.type_in(line);
+        stage = stage.submit(line);
         same(&stage);
     }
     for key in [',', ',', '.', '.', ']', '['] {
-        stage.press([KeyCode::Char(key)]);
+        stage = stage.press(&[KeyCode::Char(key)]);
         same(&stage);
     }
     stage.run.model.pace.speed = Speed::Max;
-    stage.press([KeyCode::Char(' ')]);
+    stage = stage.press(&[KeyCode::Char(' ')]);
     let load: Load = Box::new(|_| Err(String::new()));
     let frame = Msg::Frame(Duration::from_millis(50));
     let _left = stage.run.apply(frame, &load);
@@ -75,28 +74,26 @@ fn stepping_one_event_advances_to_the_next_event_of_either_branch() {
     for _ in 0..20 {
         let other = stage.run.other.as_ref().expect("two branches");
         let expected = stage.run.session.next_at().min(other.next_at());
-        stage.press([KeyCode::Char('.')]);
+        stage = stage.press(&[KeyCode::Char('.')]);
         assert_eq!(stage.now(), expected);
     }
 }
 
 #[test]
 fn the_flip_key_switches_the_branch_that_receives_commands() {
-    let mut stage = split();
-    stage.press([FLIP]);
+    let mut stage = split().press(&[FLIP]);
     assert_eq!(stage.run.model.fork, Some(Branch::A));
     assert!(stage.run.session.journal().is_empty());
-    stage.type_in("rate fares 50");
+    stage = stage.submit("rate fares 50");
     assert_eq!(stage.run.session.journal().len(), 1);
-    stage.press([FLIP]);
+    stage = stage.press(&[FLIP]);
     assert_eq!(stage.run.session.journal()[0].line, "rate trips 100");
 }
 
 #[test]
 fn dropping_either_branch_keeps_the_other_as_the_only_run() {
     for (line, left) in [("drop b", 0), ("drop a", 1)] {
-        let mut stage = split();
-        stage.type_in(line);
+        let stage = split().submit(line);
         assert!(stage.run.other.is_none());
         assert_eq!(stage.run.model.fork, None);
         assert_eq!(stage.run.session.journal().len(), left, "{line}");
@@ -105,13 +102,13 @@ fn dropping_either_branch_keeps_the_other_as_the_only_run() {
 
 #[test]
 fn forking_twice_or_dropping_a_branch_of_an_unforked_run_is_an_error() {
-    let mut stage = split();
-    stage.type_in("fork");
+    let mut stage = split().submit("fork");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
     assert_eq!(trouble.text, "the run is already forked");
-    stage.press([KeyCode::Esc]);
-    stage.type_in("drop a");
-    stage.type_in("drop b");
+    stage = stage
+        .press(&[KeyCode::Esc])
+        .submit("drop a")
+        .submit("drop b");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
     assert_eq!(trouble.text, "the run is not forked");
 }
@@ -120,11 +117,10 @@ fn forking_twice_or_dropping_a_branch_of_an_unforked_run_is_an_error() {
 fn a_saved_branch_replays_to_the_same_digest() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("branch.toml");
-    let mut stage = split();
-    stage.type_in(&format!("save {}", path.display()));
+    let mut stage = split().submit(&format!("save {}", path.display()));
     let said = stage.run.model.notice.clone();
     assert!(matches!(said, Some(Notice::Done(words)) if words.starts_with("saved")));
-    stage.type_in("goto end");
+    stage = stage.submit("goto end");
     let read = load(Source::Path(path), &Overrides::default()).expect("a scenario");
     assert_eq!(run_to_end(Arc::new(read)).digest(), digests(&stage).0);
 }
@@ -141,13 +137,12 @@ fn restarting_the_run_discards_the_fork() {
 // === Rendering ===
 
 fn filling(size: (u16, u16)) -> Stage {
-    let mut stage = Stage::of(embedded("full-buffer"));
-    stage.area = Rect::new(0, 0, size.0, size.1);
-    stage.type_in("goto 3s");
-    stage.press([FORK]);
-    stage.type_in("rate trips 4000");
-    stage.type_in("goto 9s");
-    stage
+    Stage::monochrome(embedded("full-buffer"))
+        .resized(size)
+        .submit("goto 3s")
+        .press(&[FORK])
+        .submit("rate trips 4000")
+        .submit("goto 9s")
 }
 
 #[test]
@@ -159,8 +154,7 @@ fn a_forked_dashboard_matches_its_snapshots_at_three_sizes() {
 
 #[test]
 fn an_expanded_pane_shows_both_branches_side_by_side_at_the_same_scale() {
-    let mut stage = filling((120, 36));
-    stage.press([KeyCode::Char('2'), KeyCode::Char('e')]);
+    let stage = filling((120, 36)).press(&[KeyCode::Char('2'), KeyCode::Char('e')]);
     let text = stage.text();
     // Only A waits, but B's empty chart has the same scale.
     let axis = text.lines().find(|line| line.contains("0.50┤"));
@@ -183,11 +177,11 @@ fn a_forked_dashboard_draws_at_any_terminal_size_without_a_panic() {
         (300, 100),
     ];
     for _ in ["dashboard", "one pane"] {
-        for (width, height) in sizes {
-            stage.area = Rect::new(0, 0, width, height);
+        for size in sizes {
+            stage = stage.resized(size);
             let _text = stage.text();
         }
-        stage.press([KeyCode::Char('e')]);
+        stage = stage.press(&[KeyCode::Char('e')]);
     }
     assert_eq!(stage.now(), seconds(9.0));
 }

@@ -7,7 +7,6 @@ use std::fs;
 use std::path::Path;
 
 use crossterm::event::KeyCode;
-use kdrill::tui::Patience;
 use regex::Regex;
 
 use crate::docs::{pages, root};
@@ -143,7 +142,6 @@ impl Reader {
         let printed = self.printed.take().filter(|_| block.adjacent);
         if let Some(name) = block.marked("dashboard ") {
             let mut stage = Stage::narrated(name, (80, 24));
-            stage.run.patience = Patience::Whole;
             self.stage = Some(stage);
         } else if let Some(arguments) = block.marked("prompt ") {
             self.stage = None;

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use crossterm::event::MouseEventKind::{Down, Drag, ScrollDown};
 use crossterm::event::{KeyCode, KeyModifiers, MouseButton::Left, MouseEvent, MouseEventKind};
-use kdrill::tui::Patience;
 use kdrill::tui::mouse::Grip;
 use kdrill::tui::msg::{Effect, Msg};
 use kdrill::tui::pace::Speed;
@@ -120,7 +119,6 @@ fn a_display_setting_takes_effect_while_the_settings_menu_is_open() {
 fn a_presenter_pauses_at_each_mark_at_any_speed() {
     let mut stage = Stage::new("full-buffer", MEDIUM).type_in("P");
     stage.run.model.pace.speed = Speed::Max;
-    stage.run.patience = Patience::Whole;
     for mark in [7.6, 60.0] {
         stage
             .run
@@ -147,7 +145,6 @@ fn a_rehearsal_can_be_forked_only_after_its_debrief_and_keeps_its_result() {
 fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> Stage {
     let mut stage = Stage::new("hot-key", SMALL);
     let mut grip = Grip::Free;
-    stage.run.patience = Patience::Whole;
     for &(kind, column, row) in events {
         for msg in grip.meaning(
             MouseEvent {
@@ -236,7 +233,6 @@ fn a_tool_times_out_when_no_broker_is_reachable() {
 fn the_debrief_is_the_same_however_far_a_seek_goes_past_the_verdict() {
     let after = |line| {
         let mut stage = Stage::rehearsal(MEDIUM);
-        stage.run.patience = Patience::Whole;
         stage
             .type_in(line)
             .press(&[ENTER])

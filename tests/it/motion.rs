@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use kdrill::scenario::library;
 use kdrill::sim::fact::Fact;
-use kdrill::tui::Patience;
 use kdrill::tui::msg::Msg;
 use regex::Regex;
 
@@ -40,7 +39,6 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
 impl Stage {
     /// Plays one frame, and returns its time in seconds.
     fn play(&mut self) -> f64 {
-        self.run.patience = Patience::Whole;
         self.run.apply(Msg::Frame(FRAME), &self.load);
         self.run.session.now().as_seconds()
     }

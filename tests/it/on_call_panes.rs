@@ -10,17 +10,14 @@ use kdrill::headless::rehearse::begin;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
-use kdrill::tui::Run;
-use kdrill::tui::model::Origin;
 use kdrill::tui::number;
-use kdrill::tui::pace::Speed;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::panel;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::serve::get;
-use crate::stage::{MEDIUM, SMALL, Stage};
+use crate::stage::{MEDIUM, SMALL, Stage, run_of};
 use crate::support::seconds;
 
 /// A slow disk fills the buffers. Then `shop` crashes, and broker 2 dies with its only replica.
@@ -76,7 +73,7 @@ fn stage(profile: &str, size: (u16, u16)) -> Stage {
 fn stage_of(session: Session, size: (u16, u16)) -> Stage {
     let mut stage = Stage::new("full-buffer", size);
     let settings = stage.run.model.settings.clone();
-    stage.run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    stage.run = run_of(session, settings);
     stage
 }
 

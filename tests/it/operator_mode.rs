@@ -13,15 +13,11 @@ use kdrill::session::{Memory, Session};
 use kdrill::sim::fact::BrokerState;
 use kdrill::sim::ids::BrokerIndex;
 use kdrill::sim::time::SimSpan;
-use kdrill::tui::Run;
-use kdrill::tui::model::Origin;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::run::Patience;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 
 use crate::sandbox::Sandbox;
-use crate::stage::Stage;
+use crate::stage::{Stage, run_of};
 use crate::support::rejection;
 
 /// Broker 2 dies, and a firewall cuts a second application off, which no goal is about.
@@ -114,8 +110,7 @@ fn costs(lines: &[&str]) -> Vec<(u32, String)> {
 fn stage(session: Session, size: (u16, u16)) -> Stage {
     let settings = || Settings::new(Colors::True, Charset::Unicode);
     let mut stage = Stage::of(crate::support::embedded("full-buffer"), size, settings());
-    stage.run = Run::new(session, settings(), Speed::REAL, Origin::CommandLine);
-    stage.run.patience = Patience::Whole;
+    stage.run = run_of(session, settings());
     stage.run.measure(stage.area);
     stage
 }

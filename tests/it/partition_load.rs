@@ -5,7 +5,6 @@ use kdrill::insight::why::{Question, why};
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::scenario::library;
 use kdrill::session::Session;
-use kdrill::tui::Patience;
 use kdrill::tui::panel::partitions::Partitions;
 use kdrill::tui::scene::Scene;
 use kdrill::tui::settings::Settings;
@@ -21,9 +20,7 @@ use crate::support::{embedded, seconds, written};
 use crate::tier::Tier;
 
 fn stage(name: &str, at: f64) -> Stage {
-    let mut stage = Stage::new(name, MEDIUM).at(at);
-    stage.run.patience = Patience::Whole;
-    stage
+    Stage::new(name, MEDIUM).at(at)
 }
 
 /// Three brokers, a topic `events` of six partitions, and these tables.
@@ -35,9 +32,7 @@ fn of_text(tables: &str, at: f64) -> Stage {
         {tables}"#
     );
     let settings = Settings::new(Colors::True, Charset::Unicode);
-    let mut stage = Stage::of(written(&text), MEDIUM, settings).at(at);
-    stage.run.patience = Patience::Whole;
-    stage
+    Stage::of(written(&text), MEDIUM, settings).at(at)
 }
 
 fn command(stage: Stage, line: &str) -> Stage {

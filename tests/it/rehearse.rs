@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
+use crate::stage::run_of;
 use crate::support::{messages, run_to, seconds, written};
 
 use std::sync::Arc;
@@ -13,9 +14,8 @@ use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
 use kdrill::scenario::{Overrides, Paint, Source, load};
 use kdrill::session::Session;
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::tui::model::{Layer, Origin, Sheet};
+use kdrill::tui::model::{Layer, Sheet};
 use kdrill::tui::msg::Msg;
-use kdrill::tui::pace::Speed;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{Load, Run};
@@ -260,7 +260,7 @@ fn frames(run: &mut Run, load: &Load, count: usize) {
 fn the_dashboard_pauses_for_the_briefing_hides_the_cause_and_opens_the_debrief() {
     let settings = Settings::new(Colors::None, Charset::Unicode);
     let load: Load = Box::new(|_| Err(String::new()));
-    let run = Run::new(session(SMALL), settings, Speed::REAL, Origin::CommandLine);
+    let run = run_of(session(SMALL), settings);
     let mut run = run.briefed();
     assert!(!run.is_moving());
     assert!(screen(&run).contains("Trips are sent."));
@@ -293,7 +293,7 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let scenario = load_rehearsal(&source, None).unwrap();
     let settings = Settings::new(Colors::None, Charset::Unicode);
     let session = Session::new(Arc::new(scenario));
-    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    let mut run = run_of(session, settings);
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
     run.model.focus = kdrill::tui::pane::Pane::Cluster;

@@ -4,14 +4,14 @@
 
 use crate::agreement::disagreements;
 use crate::narration::caption_problems;
+use crate::stage::run_of;
 use crate::support::{assert_kept, report_of};
 use crate::tier::Tier;
 use kdrill::insight::judge::Outcome;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::tui::model::{Detail, Origin};
-use kdrill::tui::pace::Speed;
+use kdrill::tui::model::Detail;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::{Run, text};
@@ -57,12 +57,7 @@ fn lines_with_nan(run: &mut Run) -> Vec<String> {
 /// comparing its views about every sixth of its duration.
 fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
     let session = open(name, &Overrides::default());
-    let mut run = Run::new(
-        session,
-        Settings::default(),
-        Speed::REAL,
-        Origin::CommandLine,
-    );
+    let mut run = run_of(session, Settings::default());
     let end = run.session.end();
     problems.extend(lines_with_nan(&mut run));
     // Warnings are checked at whole seconds.

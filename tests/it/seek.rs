@@ -1,23 +1,18 @@
 //! Tests seeking and stepping back: any path through a run reaches the same state as playing it
 //! straight.
 
-use std::sync::Arc;
-
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
+use crossterm::event::KeyCode;
+use kdrill::scenario::{self, Overrides, Paint, Source};
 use kdrill::session::{SNAPSHOT_BYTES_MAX, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::tui::model::{Notice, Origin};
+use kdrill::tui::Patience;
+use kdrill::tui::model::Notice;
 use kdrill::tui::msg::{Life, Msg};
-use kdrill::tui::pace::{Motion, Speed};
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{Load, Patience, Run};
+use kdrill::tui::pace::Motion;
 use proptest::prelude::*;
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 
-use crate::support::{embedded, report_of, run_to, run_to_end, seconds, written};
+use crate::stage::Stage;
+use crate::support::{report_of, run_to, run_to_end, seconds, written};
 
 /// A buffer that fills, a cut link, and loads that use several random streams.
 pub(crate) const EVENTFUL: &str = r#"
@@ -151,70 +146,18 @@ fn later_marks_survive_a_rewind_until_a_new_command_is_entered() {
 
 // === On the screen ===
 
-pub(crate) struct Stage {
-    pub(crate) run: Run,
-    load: Load,
-    pub(crate) area: Rect,
-}
-
-impl Stage {
-    pub(crate) fn of(scenario: Arc<Scenario>) -> Self {
-        let settings = Settings::new(Colors::None, Charset::Unicode);
-        let session = Session::new(scenario);
-        let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
-        run.patience = Patience::Whole;
-        let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
-        let area = Rect::new(0, 0, 120, 36);
-        Self { run, load, area }
-    }
-
-    pub(crate) fn press(&mut self, keys: impl IntoIterator<Item = KeyCode>) {
-        for code in keys {
-            self.run.measure(self.area);
-            let key = KeyEvent::new(code, KeyModifiers::NONE);
-            if let Some(msg) = self.run.meaning(&key) {
-                let _left = self.run.apply(msg, &self.load);
-            }
-        }
-    }
-
-    pub(crate) fn type_in(&mut self, line: &str) {
-        let keys = format!(":{line}");
-        self.press(keys.chars().map(KeyCode::Char).collect::<Vec<_>>());
-        self.press([KeyCode::Enter]);
-    }
-
-    pub(crate) fn text(&mut self) -> String {
-        self.run.measure(self.area);
-        let mut buffer = Buffer::empty(self.area);
-        let _cursor = self.run.draw(&mut buffer);
-        let width = self.area.width;
-        let height = self.area.height;
-        let line = |y| (0..width).map(move |x| (x, y));
-        let line = |y| line(y).map(|at| buffer[at].symbol()).collect::<String>();
-        (0..height)
-            .map(|y| line(y).trim_end().to_owned() + "\n")
-            .collect()
-    }
-
-    pub(crate) fn now(&self) -> SimTime {
-        self.run.session.now()
-    }
-}
-
 #[test]
 fn goto_seeks_to_absolute_and_relative_times_and_is_not_journaled() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.type_in("goto 5.5s");
+    let mut stage = Stage::monochrome(written(EVENTFUL)).submit("goto 5.5s");
     assert_eq!(stage.now(), seconds(5.5));
     assert_eq!(stage.run.model.pace.motion, Motion::Paused);
-    stage.type_in("goto -2.25s");
+    stage = stage.submit("goto -2.25s");
     assert_eq!(stage.now(), seconds(3.25));
     let text = stage.text();
     assert!(text.contains("paused, rewound"), "{text}");
-    stage.type_in("goto +1s");
+    stage = stage.submit("goto +1s");
     assert_eq!(stage.now(), seconds(4.25));
-    stage.type_in("goto end");
+    stage = stage.submit("goto end");
     assert_eq!(
         (stage.now(), stage.run.model.life),
         (seconds(12.0), Life::Over)
@@ -224,18 +167,17 @@ fn goto_seeks_to_absolute_and_relative_times_and_is_not_journaled() {
 
 #[test]
 fn seeking_back_shows_how_many_later_commands_will_be_replayed() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.type_in("goto 3s");
-    stage.type_in("rate fares 30");
-    stage.type_in("goto 2s");
+    let stage = Stage::monochrome(written(EVENTFUL))
+        .submit("goto 3s")
+        .submit("rate fares 30")
+        .submit("goto 2s");
     let words = "at 2.000s; 1 later command will be replayed unless you enter a new one";
     assert_eq!(stage.run.model.notice, Some(Notice::Done(words.to_owned())));
 }
 
 #[test]
 fn a_mistyped_goto_is_recognised() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.type_in("gto 5s");
+    let stage = Stage::monochrome(written(EVENTFUL)).submit("gto 5s");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
     assert_eq!(trouble.hint.as_deref(), Some("did you mean `goto`?"));
     assert_eq!(stage.now(), SimTime::ZERO);
@@ -243,26 +185,25 @@ fn a_mistyped_goto_is_recognised() {
 
 #[test]
 fn tab_completes_goto_and_its_argument() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.press(":got".chars().map(KeyCode::Char));
-    stage.press([KeyCode::Tab]);
-    stage.press("st".chars().map(KeyCode::Char));
-    stage.press([KeyCode::Tab]);
+    let stage = Stage::monochrome(written(EVENTFUL))
+        .type_in(":got")
+        .press(&[KeyCode::Tab])
+        .type_in("st")
+        .press(&[KeyCode::Tab]);
     assert_eq!(stage.run.model.prompt.line.text(), "goto start ");
 }
 
 #[test]
 fn brackets_jump_from_mark_to_mark() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.press([KeyCode::Char(']')]);
+    let mut stage = Stage::monochrome(written(EVENTFUL)).press(&[KeyCode::Char(']')]);
     assert_eq!(stage.now(), seconds(4.0));
-    stage.press([KeyCode::Char(']')]);
+    stage = stage.press(&[KeyCode::Char(']')]);
     assert_eq!(stage.now(), seconds(7.0));
     // The errors in between have now been simulated, so they have marks.
     let mut marks = Vec::new();
     while marks.last() != Some(&stage.now()) {
         marks.push(stage.now());
-        stage.press([KeyCode::Char('[')]);
+        stage = stage.press(&[KeyCode::Char('[')]);
     }
     assert!(marks.is_sorted_by(|one, next| next < one), "{marks:?}");
     assert!(
@@ -278,10 +219,9 @@ fn brackets_jump_from_mark_to_mark() {
 
 #[test]
 fn home_and_end_seek_to_the_start_and_end_of_the_run() {
-    let mut stage = Stage::of(written(EVENTFUL));
-    stage.press([KeyCode::End]);
+    let mut stage = Stage::monochrome(written(EVENTFUL)).press(&[KeyCode::End]);
     assert_eq!(stage.now(), seconds(12.0));
-    stage.press([KeyCode::Home]);
+    stage = stage.press(&[KeyCode::Home]);
     assert_eq!(
         (stage.now(), stage.run.session.furthest()),
         (SimTime::ZERO, seconds(12.0))
@@ -292,9 +232,9 @@ fn home_and_end_seek_to_the_start_and_end_of_the_run() {
 #[test]
 fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     let long = EVENTFUL.replace("\"12s\"", "\"24h\"");
-    let mut stage = Stage::of(written(&long));
+    let mut stage = Stage::monochrome(written(&long));
     stage.run.patience = Patience::Frame;
-    stage.press([KeyCode::End]);
+    stage = stage.press(&[KeyCode::End]);
     let to = SimTime::ZERO + SimSpan::from_seconds(86_400);
     assert_eq!(stage.run.model.pace.motion, Motion::Seeking(to));
     let frame = Msg::Frame(std::time::Duration::from_millis(50));
@@ -304,7 +244,7 @@ fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     let text = stage.text();
     assert!(text.contains("seeking to 86400.000s"), "{text}");
     assert!(text.contains("Esc stop here"), "{text}");
-    stage.press([KeyCode::Esc]);
+    stage = stage.press(&[KeyCode::Esc]);
     assert_eq!(stage.run.model.pace.motion, Motion::Paused);
     assert!(stage.now() < to);
 }

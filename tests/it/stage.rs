@@ -6,12 +6,13 @@ use std::sync::Arc;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use kdrill::scenario::{Overrides, Scenario, Source};
 use kdrill::session::Session;
+use kdrill::sim::time::SimTime;
 use kdrill::tui::model::Origin;
 use kdrill::tui::msg::{Effect, Life};
 use kdrill::tui::pace::Speed;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{Load, Run};
+use kdrill::tui::{Load, Patience, Run};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
@@ -26,14 +27,17 @@ pub struct Stage {
     pub left: Vec<Effect>,
 }
 
+/// A run whose seeks and frames always reach their target, however slow the machine is. A test of
+/// an interruption sets [`Patience::Frame`].
+pub fn run_of(session: Session, settings: Settings) -> Run {
+    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    run.patience = Patience::Whole;
+    run
+}
+
 impl Stage {
     pub fn of(scenario: Arc<Scenario>, size: (u16, u16), settings: Settings) -> Self {
-        let run = Run::new(
-            Session::new(scenario),
-            settings,
-            Speed::REAL,
-            Origin::CommandLine,
-        );
+        let run = run_of(Session::new(scenario), settings);
         let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
         let mut stage = Self {
             run,
@@ -53,6 +57,15 @@ impl Stage {
         )
     }
 
+    /// A dashboard of medium size without colours.
+    pub fn monochrome(scenario: Arc<Scenario>) -> Self {
+        Self::of(
+            scenario,
+            MEDIUM,
+            Settings::new(Colors::None, Charset::Unicode),
+        )
+    }
+
     /// A library scenario with its opening view and captions.
     pub fn narrated(name: &str, size: (u16, u16)) -> Self {
         let source = Source::Embedded(name.to_owned());
@@ -62,12 +75,8 @@ impl Stage {
 
     pub fn opened(scenario: kdrill::scenario::Loaded, size: (u16, u16)) -> Self {
         let mut stage = Self::new("zombie", size);
-        stage.run = Run::new(
-            Session::open(scenario, kdrill::session::Memory::Snapshots),
-            stage.run.model.settings,
-            Speed::REAL,
-            Origin::CommandLine,
-        );
+        let session = Session::open(scenario, kdrill::session::Memory::Snapshots);
+        stage.run = run_of(session, stage.run.model.settings);
         stage
     }
 
@@ -104,6 +113,21 @@ impl Stage {
     pub fn type_in(self, text: &str) -> Self {
         let keys: Vec<KeyCode> = text.chars().map(KeyCode::Char).collect();
         self.press(&keys)
+    }
+
+    /// Enters a line at the prompt.
+    pub fn submit(self, line: &str) -> Self {
+        self.type_in(":").type_in(line).press(&[ENTER])
+    }
+
+    pub fn resized(mut self, (width, height): (u16, u16)) -> Self {
+        self.area = Rect::new(0, 0, width, height);
+        self.run.measure(self.area);
+        self
+    }
+
+    pub fn now(&self) -> SimTime {
+        self.run.session.now()
     }
 
     pub fn buffer(&self) -> Buffer {

@@ -23,7 +23,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 /// The timeout of every wait; reached only when a test fails.
-const PATIENCE: Duration = Duration::from_secs(30);
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Set for a test that is run as the program in the pseudo-terminal.
 const HOLDS_TERMINAL: &str = "KDRILL_TEST_HOLDS_TERMINAL";
@@ -166,14 +166,19 @@ impl Pty {
         panic!("it goes on");
     }
 
+    /// Reads the rest of the output, after the process has exited.
+    fn read_to_end(&mut self) {
+        while let Ok(bytes) = self.output.recv_timeout(PATIENCE) {
+            self.seen.push_str(&String::from_utf8_lossy(&bytes));
+        }
+    }
+
     /// Waits for the exit with `code`, and asserts that the terminal was restored.
     fn assert_given_back(mut self, code: u32) {
         self.wait_for(LEAVE_SCREEN);
         self.wait_for(SHOW_CURSOR);
         let status = self.child.wait().expect("it ends");
-        while let Ok(bytes) = self.output.recv_timeout(Duration::from_millis(200)) {
-            self.seen.push_str(&String::from_utf8_lossy(&bytes));
-        }
+        self.read_to_end();
         assert_eq!(status.exit_code(), code, "after it left: {:?}", self.seen);
         for again in [ENTER_SCREEN, HIDE_CURSOR] {
             assert!(!self.seen.contains(again), "{:?}", self.seen);
@@ -536,9 +541,7 @@ fn a_run_from_the_list_is_served_with_the_given_naming_and_labels() {
 fn a_scenario_that_cannot_run_never_takes_the_terminal() {
     let mut pty = Pty::run(&["no-such-scenario"]);
     let status = pty.child.wait().expect("it ends");
-    while let Ok(bytes) = pty.output.recv_timeout(Duration::from_millis(200)) {
-        pty.seen.push_str(&String::from_utf8_lossy(&bytes));
-    }
+    pty.read_to_end();
     assert_eq!(status.exit_code(), 2);
     assert!(!pty.seen.contains(ENTER_SCREEN), "{:?}", pty.seen);
     assert_eq!(mode_of(pty.master.as_ref()), pty.mode);

@@ -13,7 +13,7 @@ use kdrill::session::Session;
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::sim::time::{SimSpan, SimTime};
 
-use crate::seek::Stage;
+use crate::stage::Stage;
 use crate::support::embedded;
 
 const FIRST: Question = Question::Producer(ProducerIndex(0));
@@ -77,9 +77,9 @@ fn stalled_consumers_are_traced_to_the_hanging_transaction() {
 
 #[test]
 fn a_digit_in_the_why_view_seeks_to_the_time_of_that_step() {
-    let mut stage = Stage::of(embedded("full-buffer"));
-    stage.type_in("goto 100s");
-    stage.press(['w', '2'].map(KeyCode::Char));
+    let stage = Stage::monochrome(embedded("full-buffer"))
+        .submit("goto 100s")
+        .press(&['w', '2'].map(KeyCode::Char));
     let filled = SimTime::from_nanos(7_598_500_000);
     let apart = stage.now().since(filled).max(filled.since(stage.now()));
     assert!(apart < SimSpan::from_millis(2), "{}", stage.now());

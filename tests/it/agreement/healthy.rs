@@ -4,8 +4,7 @@ use kdrill::scenario::{Overrides, library};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;
 use kdrill::sim::view::{GroupState, ProcessState};
-use kdrill::tui::model::{Detail, Origin};
-use kdrill::tui::pace::Speed;
+use kdrill::tui::model::Detail;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
@@ -15,6 +14,7 @@ use ratatui::layout::Rect;
 use regex::Regex;
 
 use crate::scenarios::open;
+use crate::stage::run_of;
 use crate::support::{open_text, seconds};
 
 /// The panes that show the present. The others list events and expectations.
@@ -30,7 +30,7 @@ const PANES: [Pane; 7] = [
 
 fn on_screen(session: Session) -> Run {
     let settings = Settings::new(Colors::True, Charset::Unicode);
-    Run::new(session, settings, Speed::REAL, Origin::CommandLine)
+    run_of(session, settings)
 }
 
 /// The active warnings, and the lines with an alert sign or with words in the colour of a warning

@@ -4,15 +4,13 @@ use crossterm::event::KeyCode;
 use kdrill::tui::msg::Msg;
 
 use super::Shell;
-use crate::stage::{ENTER, ESC, SMALL, Stage};
+use crate::stage::{ENTER, ESC, SMALL, Stage, run_of};
 use crate::support::seconds;
 
 fn stage() -> Stage {
     let mut stage = Stage::new("full-buffer", SMALL);
     let settings = stage.run.model.settings.clone();
-    let speed = stage.run.model.pace.speed;
-    let origin = stage.run.model.origin;
-    stage.run = kdrill::tui::Run::new(Shell::new().0, settings, speed, origin);
+    stage.run = run_of(Shell::new().0, settings);
     stage.at(40.0)
 }
 

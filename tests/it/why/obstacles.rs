@@ -6,25 +6,19 @@ use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::swarm::draw;
 use kdrill::tui::Run;
-use kdrill::tui::model::Origin;
-use kdrill::tui::pace::Speed;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::settings::Settings;
 
 use crate::agreement::{disagreements, inspect, joined};
 use crate::sandbox::fixtures;
+use crate::stage::run_of;
 use crate::support::seconds;
 use crate::tier::Tier;
 
 fn open(source: Source, time: f64) -> Run {
     let loaded = scenario::open(source, &Overrides::default()).expect("a valid scenario");
     let session = Session::open(loaded, Memory::ForwardsOnly);
-    let mut run = Run::new(
-        session,
-        Settings::default(),
-        Speed::REAL,
-        Origin::CommandLine,
-    );
+    let mut run = run_of(session, Settings::default());
     run.go_to(seconds(time));
     run
 }

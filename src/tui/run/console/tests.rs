@@ -7,7 +7,7 @@ use ratatui::layout::{Rect, Size};
 
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
-use crate::tui::run::Run;
+use crate::tui::run::{Patience, Run};
 use crate::tui::state::console::{Console, Kind};
 use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::pace::Speed;
@@ -18,10 +18,17 @@ const AREA: Rect = Rect::new(0, 0, 80, 24);
 
 fn on_call() -> Run {
     let file = Source::Path("tests/fixtures/incidents/slow-acks.toml".into());
-    let loaded = scenario::open(file, &Overrides::default()).unwrap();
+    on_call_in(file)
+}
+
+fn on_call_in(source: Source) -> Run {
+    let loaded = scenario::open(source, &Overrides::default()).unwrap();
     let mut session = Session::open(loaded, Memory::Snapshots);
     assert!(session.go_on_call());
-    Run::new(session, Settings::default(), Speed::REAL, Origin::Picker)
+
+    let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
+    run.patience = Patience::Whole;
+    run
 }
 
 /// Types the keys, and returns the screen.
@@ -144,10 +151,7 @@ fn the_note_on_quiet_alerts_follows_the_alerts_of_a_wait() {
     "#;
     let name = "t".to_owned();
     let text = text.to_owned();
-    let loaded = scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap();
-    let mut session = Session::open(loaded, Memory::Snapshots);
-    assert!(session.go_on_call());
-    let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
+    let mut run = on_call_in(Source::Text { name, text });
     run.open_console();
     press(&mut run, ":wait 40s\n");
     let console = run.model.settings.view.console.as_mut().unwrap();
