@@ -234,7 +234,7 @@ mod tests {
 
         #[test]
         fn mutated_fixtures_never_panic(
-            text in select(fixtures(&["format-1", "import", "import/java", "import/librdkafka"])),
+            text in select(fixtures(&["release-0.1", "import", "import/java", "import/librdkafka"])),
             edits in prop::collection::vec((any::<Index>(), 0..9_usize, "[ -~\n\té]{0,3}"), 1..4),
         ) {
             let mut chars: Vec<_> = text.chars().collect();

@@ -12,7 +12,7 @@ pub const NOT_YET_MODELLED: &[&str] = &[
     // A JAAS login may come from outside the configuration, and is assumed to exist.
     "java-config/sasl-without-jaas",
     // No metadata log is kept, so its offset, the elections before the first record and the
-    // recorded cluster's id cannot match. `tests/it/operator/inside.rs` compares all the rest.
+    // recorded cluster's id cannot match. `tests/it/tools/operator/inside.rs` compares all the rest.
     "tools/101-quorum-status",
     "tools/102-features",
     // Kafka 4.3's tools, other than those built on argparse4j, refuse flag prefixes. kdrill accepts

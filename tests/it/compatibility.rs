@@ -5,6 +5,7 @@
 
 mod demos;
 mod keys;
+mod released_paths;
 mod results;
 mod twists;
 mod variants;
@@ -18,20 +19,20 @@ use kdrill::home::State;
 use kdrill::tui::settings::{Settings, file};
 use serde_json::Value;
 
-use crate::plays::{Play, Way};
-use crate::sandbox::{Sandbox, fixtures};
-use crate::tier::Tier;
+use crate::support::plays::{Play, Way};
+use crate::support::sandbox::{Sandbox, fixtures};
+use crate::support::tier::Tier;
 
 /// The fixtures of 0f09e35.
-const FIRST: &str = "format-1";
+const FIRST: &str = "release-0.1";
 /// The fixtures of 06968a0.
-const EXTENDED: &str = "format-1-extended";
+const EXTENDED: &str = "release-0.2";
 /// The fixtures of b360fd26.
-const VARIANTS: &str = "format-1-variants";
+const VARIANTS: &str = "release-0.3";
 /// The fixtures of 66cfac8c.
-const TWISTS: &str = "format-1-twists";
+const TWISTS: &str = "release-0.4";
 /// The fixtures of 47ddd33a.
-const DEMOS: &str = "format-1-demos";
+const DEMOS: &str = "release-0.5";
 
 /// Commands whose JSON fields, CSV columns and metric names are part of the interface.
 const FIRST_REPORTS: &[&str] = &[

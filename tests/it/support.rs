@@ -1,6 +1,11 @@
 //! Shared helpers of the integration tests: loading and running scenarios, running the binary, and
 //! checking expectations and error messages.
 
+pub mod plays;
+pub mod sandbox;
+pub mod stage;
+pub mod tier;
+
 use std::process::Command;
 use std::sync::Arc;
 

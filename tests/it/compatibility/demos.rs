@@ -2,7 +2,7 @@
 //! saved after a reload, and an attempt that was quit.
 
 use super::{DEMOS, json};
-use crate::sandbox::Sandbox;
+use crate::support::sandbox::Sandbox;
 
 #[test]
 fn a_saved_key_script_reaches_its_digest_with_the_command_in_its_first_line() {

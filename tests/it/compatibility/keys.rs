@@ -4,7 +4,7 @@ use crossterm::event::KeyEvent;
 use kdrill::tui::keymap::{self, ACTIONS, Context, KEYMAP, Keymap};
 use kdrill::tui::msg::Msg;
 
-use crate::stage::{MEDIUM, Stage};
+use crate::support::stage::{MEDIUM, Stage};
 
 /// The bindings that send `Msg::Jump(128)`, `Msg::Jump(129)` and so on at 66cfac8c.
 const NUMBERED: [(Context, &str); 22] = [

@@ -2,7 +2,7 @@
 //! together with new runs. Files of unknown versions are refused.
 
 use super::EXTENDED;
-use crate::sandbox::Sandbox;
+use crate::support::sandbox::Sandbox;
 
 /// The command that wrote the fixture `sweep.jsonl`.
 pub const SWEEP: &str = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB \

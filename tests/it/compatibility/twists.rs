@@ -2,8 +2,8 @@
 //! twist, results files of version 0.4.0 and the fault suite.
 
 use super::{TWISTS, check_games, json};
-use crate::sandbox::{Sandbox, fixtures};
-use crate::tier::Tier;
+use crate::support::sandbox::{Sandbox, fixtures};
+use crate::support::tier::Tier;
 
 #[test]
 fn a_session_saved_after_an_end_card_fix_keeps_the_fix() {
@@ -91,7 +91,7 @@ fn a_suite_fault_runs_and_the_report_keeps_its_fields() {
 
     use serde_json::Value;
 
-    use crate::suite::{produce, suite};
+    use crate::serve::suite::{produce, suite};
 
     let sandbox = Sandbox::of(TWISTS);
     let options = "--fault policy.toml --only policy,lost-acknowledgement,fencing --format json";

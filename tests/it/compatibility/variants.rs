@@ -2,8 +2,8 @@
 //! saved attempts, variants and `serve`.
 
 use super::{VARIANTS, check_games, json, table};
-use crate::sandbox::{Sandbox, fixtures};
-use crate::tier::Tier;
+use crate::support::sandbox::{Sandbox, fixtures};
+use crate::support::tier::Tier;
 
 #[test]
 fn a_saved_session_keeps_its_what_ifs_commands_and_focus() {
@@ -80,7 +80,7 @@ fn a_report_of_serve_keeps_its_fields() {
     let line = format!("serve served.toml --format json -o report.json -- sh -c '{application}'");
     let mut serve = sandbox.command(&line).spawn().unwrap();
     let mut lines = BufReader::new(serve.stdout.take().unwrap()).lines();
-    crate::real_clients::produce(&lines.next().unwrap().unwrap());
+    crate::serve::real_clients::produce(&lines.next().unwrap().unwrap());
     sandbox.write("done", "");
     serve.wait_with_output().unwrap();
 

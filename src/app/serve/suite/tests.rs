@@ -1,4 +1,4 @@
-//! Tests of the suite's verdicts and aims, on constructed observations. `tests/it/suite.rs` runs it
+//! Tests of the suite's verdicts and aims, on constructed observations. `tests/it/serve/suite.rs` runs it
 //! with a client.
 
 mod letters;

@@ -1,0 +1,158 @@
+//! Tests the dashboard's charts and transaction timeline through text screenshots.
+
+use std::process::Command;
+
+use crossterm::event::KeyCode;
+
+use crate::support::stage::Stage;
+
+fn shot(arguments: &str) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
+    let output = command
+        .arg("shot")
+        .args(arguments.split(' '))
+        .output()
+        .expect("kdrill runs");
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+/// The first row of a pane that starts with `name`, without the name.
+fn row<'a>(screen: &'a str, name: &str) -> &'a str {
+    let mut rows = screen
+        .lines()
+        .map(|line| line.trim_start_matches(['│', '|', ' ']));
+    rows.find_map(|row| row.strip_prefix(name)?.strip_prefix(' '))
+        .unwrap_or_else(|| panic!("no row {name} in\n{screen}"))
+}
+
+fn assert_in_order(text: &str, parts: &str) {
+    parts.split(' ').fold(text, |rest, part| {
+        rest.split_once(part)
+            .unwrap_or_else(|| panic!("{part} of `{parts}` is missing in\n{text}"))
+            .1
+    });
+}
+
+#[test]
+fn the_timeline_shows_a_takeover_in_every_lane() {
+    for size in ["80x24", "200x55"] {
+        let screen = shot(&format!("zombie --at 42s --pane markers --size {size}"));
+        assert_in_order(row(&screen, "a"), "● paused ABORT FENCED error fenced by b");
+        assert_in_order(row(&screen, "b"), "init ● COMMIT idle");
+        assert_in_order(row(&screen, "txn.id fares"), "open ABORT COMMIT committed");
+        assert_in_order(row(&screen, "fares-2"), "● ░ ABORT ● COMMIT not blocked");
+        for key in ["━ open", "╌ paused", "░ blocks read_committed", "● write"] {
+            assert!(screen.contains(key), "{key}\n{screen}");
+        }
+    }
+}
+
+#[test]
+fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
+    let screen = shot("zombie --at 20s --pane markers --ascii --colors none");
+    assert_in_order(
+        row(&screen, "fares-2"),
+        "* ## blocks read_committed ## blocked, 1 offset behind",
+    );
+    // The log starts at 40.
+    assert!(screen.contains("is blocked at offset 40"), "{screen}");
+    assert!(row(&screen, "b").contains("not started"), "{screen}");
+}
+
+#[test]
+fn a_fault_does_not_displace_a_tick_label() {
+    // The faults at 1.2 s and 41 s fall on the labels 0s and 40s.
+    let screen = shot("zombie --at 42s --pane wait --size 80x24");
+    assert_in_order(row(&screen, "0s"), "10s 20s 30s 40s 50s");
+    let axis = screen.lines().find(|line| line.contains('└'));
+    assert_eq!(axis.map(|axis| axis.matches('▼').count()), Some(2));
+}
+
+#[test]
+fn both_wait_ratios_are_named_in_the_plot() {
+    let screen = shot("full-buffer --at 20s --pane wait");
+    let (_, plot) = screen.split_once('┤').expect("an axis");
+    // The reported ratio lags behind, so it is the lower line.
+    assert_in_order(plot, "actual reported └");
+}
+
+#[test]
+fn the_accumulator_history_is_stacked_and_scaled_to_its_peak() {
+    // 32 MiB fill in 7.7 s, so 8.3 MiB in 2 s; the next power of two is 16. Five rows are
+    // 40 eighths, of which the 960 KiB in flight take 40 × 0.94 / 16 = 2.3.
+    let screen = shot("full-buffer --at 2s --pane fill --size 200x55");
+    assert_in_order(&screen, "16.0 MiB┤ ▓ 0┤ ▂▂▂▂ └");
+}
+
+#[test]
+fn a_producer_without_a_client_has_no_axis() {
+    for pane in ["fill", "wait"] {
+        let screen = shot(&format!(
+            "full-buffer --set producer.trips.start=5s --at 1s --pane {pane}"
+        ));
+        assert!(screen.contains("not started"), "{screen}");
+        assert!(!screen.contains("0┤"), "{screen}");
+    }
+}
+
+#[test]
+fn frequent_commits_are_folded_and_counted() {
+    // 200 transactions of one record and one marker each.
+    let screen = shot("marker-cost --at 10s --pane markers");
+    assert_in_order(row(&screen, "each-0"), "✓✓✓✓ commits ✓✓✓✓ 200 commits");
+}
+
+#[test]
+fn the_first_page_has_the_worst_lane_of_each_kind() {
+    let screen = shot("shard-ids --at 15s --pane markers --size 80x24");
+    assert_in_order(&screen, "shard-3 crashed shard-0 fares-3 ABORT more");
+    assert_in_order(row(&screen, "fares-0"), "ABORT 1 abort");
+}
+
+#[test]
+fn a_wildcard_charts_every_match() {
+    Stage::new("zombie", (120, 36))
+        .at(20.0)
+        .type_in(":chart topic.fares.*.LastStableOffsetLag")
+        .press(&[KeyCode::Enter])
+        .at(25.0)
+        .shows("fares.0 LastStableOffsetLag 0")
+        .shows("fares.2 LastStableOffsetLag 1");
+}
+
+#[test]
+fn lingering_batches_of_many_producers_are_not_flagged() {
+    let screen = shot("ten-quiet-producers --at 30.1s --pane load --size 120x36");
+    assert!(
+        screen.contains("KiB") && !screen.contains("▲10."),
+        "{screen}"
+    );
+}
+
+#[test]
+fn a_narrow_ledger_pane_names_each_outcome_and_has_no_equation() {
+    let screen = shot("stalled-fleet --at 80s --size 200x55");
+    let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
+    assert_in_order(ledger, "unsent acknowledged pending");
+    assert!(!ledger.contains(" + "), "{screen}");
+}
+
+#[test]
+fn timeline_lanes_and_labels_agree_with_the_transaction_state() {
+    for (arguments, parts) in [
+        ("hanging-lost-state --at 17.5s", "1 hanging payer hanging"),
+        (
+            "three-blocks --at 13s",
+            "lost open txn.id lost partition yet",
+        ),
+        ("zombie-tv1 --at 2s", "version 1 open"),
+        ("shared-id --at 3s", "replica-1 exited on error replica-2"),
+    ] {
+        assert_in_order(&shot(&format!("{arguments} --pane markers")), parts);
+    }
+    assert!(!shot("zombie --at 2s --pane markers").contains("version 1"));
+    let screen = shot("marker-cost --at key --size 80x24");
+    let lane = screen.lines().find(|line| line.contains("txn.id fares-e"));
+    assert!(lane.is_some_and(|lane| !lane.contains("━··")), "{screen}");
+}

@@ -1,0 +1,63 @@
+//! Tests what a report's opening leads with, and that its details say each thing once.
+
+use serde::Deserialize;
+
+use crate::library::demos::words;
+use crate::support::sandbox::Sandbox;
+
+/// A row of `cases.toml`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Case {
+    run: String,
+    says: Vec<String>,
+    #[serde(default)]
+    omits: Vec<String>,
+    #[serde(default)]
+    is_large: bool,
+}
+
+fn check_cases(is_large: bool) {
+    let sandbox = Sandbox::of("answers");
+    let file: toml::Table = sandbox.read("cases.toml").parse().expect("well-formed");
+    let cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
+    let mut misses = Vec::new();
+    for case in cases.iter().filter(|it| it.is_large == is_large) {
+        let mut command = sandbox.command(&format!("run --headless {}", case.run));
+        let report = String::from_utf8(command.output().expect("it runs").stdout).expect("text");
+        let opening = words(report.split("\n\n").next().unwrap_or_default());
+        let mut phrases = case.says.iter();
+        let rest = phrases.try_fold(&*opening, |rest, it| Some(rest.split_once(it)?.1));
+        if rest.is_none() || case.omits.iter().any(|it| opening.contains(it)) {
+            misses.push(format!("{}: {opening}", case.run));
+        }
+    }
+    assert!(misses.is_empty(), "{}", misses.join("\n"));
+}
+
+#[test]
+fn an_opening_leads_with_the_worst_harm_or_says_that_there_is_none() {
+    check_cases(false);
+}
+
+#[test]
+fn the_details_have_one_chain_one_fix_and_one_message_for_each_warning() {
+    let report = Sandbox::empty().run("dead-leader --headless", 0).out;
+    let details = words(report.split_once("\nDiagnosis\n").expect("a diagnosis").1);
+    for phrase in [
+        "← broker 1 killed",
+        "replication-factor=3 on topic events: failed",
+        "is filling its buffer",
+        "records due, but never sent",
+    ] {
+        assert_eq!(details.matches(phrase).count(), 1, "{phrase}: {report}");
+    }
+}
+
+mod slow {
+    #[test]
+    #[ignore = "runs of millions of events with their replays"]
+    fn the_opening_of_a_large_run_leads_with_its_worst_harm() {
+        super::check_cases(true);
+    }
+}

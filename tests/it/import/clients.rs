@@ -1,0 +1,252 @@
+//! Tests importing client configurations from the file formats that teams keep them in, with
+//! `lint`, `new` and `config-file`.
+
+mod frameworks;
+mod moving;
+mod python;
+mod refusals;
+
+use kdrill::kafka::settings::Acks;
+use kdrill::sim::config::ClientConfig;
+
+use crate::support::sandbox::{Printed, SECRET, Sandbox, fixtures};
+
+fn client(sandbox: &Sandbox, file: &str) -> ClientConfig {
+    let set = [
+        &format!("producer.p.config-file={file}"),
+        "producer.p.load=[]",
+    ];
+    let loaded = sandbox.open("base.toml", &set);
+    assert!(!format!("{loaded:?}").contains(SECRET), "{file}");
+    loaded.config.producers[0].client.clone()
+}
+
+/// The client of a file with one producer, on which `lint`, `new` and `config-file` must agree.
+#[track_caller]
+fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
+    let sandbox = Sandbox::of("import");
+    sandbox.write(name, text);
+    let client = client(&sandbox, name);
+    for (flag, file) in [("", "refers.toml"), ("--inline", "copies.toml")] {
+        sandbox.run(&format!("new --properties {name} {flag} -o {file}"), 0);
+        let loaded = sandbox.open(file, &[]);
+        let clients = loaded
+            .config
+            .producers
+            .iter()
+            .map(|it| &it.client)
+            .collect::<Vec<_>>();
+        assert_eq!(clients, [&client], "{file}");
+    }
+    let acks = match client.acks() {
+        Some(Acks::None) => "acks=0:",
+        Some(Acks::Leader) => "acks=1:",
+        _ => "acks=all:",
+    };
+    (client, sandbox.run(&format!("lint {name}"), 0).has(acks))
+}
+
+/// Every file in these two folders sets acks=1 and linger.ms=40, beside decoys.
+#[test]
+fn every_format_gives_the_same_client_in_lint_new_and_config_file() {
+    for folder in ["import/java", "import/librdkafka"] {
+        for file in fixtures(folder).read_dir().unwrap() {
+            let sandbox = Sandbox::of(folder);
+            let name = file.unwrap().file_name().into_string().unwrap();
+            let client = client(&sandbox, &name);
+            let read = match &client {
+                ClientConfig::Java(it) => ("import/java", it.linger_ms),
+                ClientConfig::Rdkafka(it) => ("import/librdkafka", it.linger_us / 1_000),
+            };
+            assert_eq!(
+                (read, client.acks()),
+                ((folder, 40), Some(Acks::Leader)),
+                "{name}"
+            );
+            sandbox
+                .run(&format!("lint {name}"), 0)
+                .has("acks=1:")
+                .has("40 ms");
+            // A pipe has no extension to go by, and its settings are copied.
+            sandbox.pipe(sandbox.read(&name), "new --properties - -o new.toml", 0);
+            assert_eq!(
+                sandbox.open("new.toml", &[]).config.producers[0].client,
+                client,
+                "{name}"
+            );
+            sandbox.run("run new.toml --until 1s", 3);
+            sandbox.run(&format!("check {name}"), 2);
+        }
+    }
+}
+
+#[test]
+fn sizes_are_binary_and_other_clients_timeouts_are_ignored() {
+    let sandbox = Sandbox::of("import/java");
+    for file in [
+        "spring.yml",
+        "spring.properties",
+        "connect.properties",
+        "client.log",
+        "compose.log",
+    ] {
+        let client = client(&sandbox, file);
+        let it = client.java().unwrap();
+        assert_eq!(
+            (
+                it.batch_size,
+                it.buffer_memory,
+                it.request_timeout_ms,
+                client.transactional_id()
+            ),
+            (64 << 10, 8 << 20, 10_000, None),
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn lint_says_what_it_detected_assumed_and_ignored() {
+    let sandbox = Sandbox::of("import/java");
+    sandbox
+        .run("lint spring.yml", 0)
+        .has("read as Spring Boot YAML")
+        .has("retries=4")
+        .has("`spring.kafka.producer.linger-ms` does not reach the client");
+    sandbox.run("lint compose.log", 0).has("Java client 3.6.1");
+    sandbox
+        .run("lint quarkus.properties", 0)
+        .has("`new-orders` of new-orders, audit (")
+        .has("Quarkus itself sets acks=1");
+    sandbox
+        .run("lint service.env", 0)
+        .has("not settings of this producer: DB_RETRIES");
+    assert_eq!(
+        sandbox
+            .run("lint placeholders.properties", 0)
+            .out
+            .matches("has a placeholder")
+            .count(),
+        4
+    );
+    assert!(
+        !sandbox
+            .pipe("compression.type=lz4", "lint -", 0)
+            .out
+            .contains("note")
+    );
+    sandbox
+        .pipe(
+            b"# gr\xf6\xdfe\nacks=1",
+            "lint - --rate 20k --value-bytes 2KiB",
+            0,
+        )
+        .has("acks=1:")
+        .has("20000 records/s with values of 2048 bytes");
+}
+
+#[test]
+fn flags_override_detection() {
+    let sandbox = Sandbox::of("import/java");
+    sandbox
+        .run("lint quarkus.properties --profile dev", 0)
+        .has("acks=0:");
+    sandbox
+        .run("lint quarkus.properties --section audit", 0)
+        .has("linger.ms (5 ms)");
+    sandbox
+        .run("lint streams.properties --config-format properties", 0)
+        .has("linger.ms (1 ms)");
+    sandbox
+        .run("lint service.env --client librdkafka", 0)
+        .has("with librdkafka");
+}
+
+#[test]
+fn profiles_come_from_documents_and_neighbouring_files() {
+    let sandbox = Sandbox::of("import");
+    sandbox
+        .run("lint application.yml", 0)
+        .has("batches of 16.0 KiB")
+        .has("transactional.id shop-0");
+    sandbox
+        .run("lint application.yml --profile prod,eu", 0)
+        .has("batches of 128 KiB")
+        .has("retries=7");
+    sandbox
+        .run("lint application.yml --profile prod,test", 0)
+        .has("batches of 16.0 KiB");
+    sandbox
+        .run("lint application.yml --profile prd", 2)
+        .has("unknown profile `prd`");
+}
+
+#[test]
+fn lint_rejects_a_file_without_producer_settings() {
+    let sandbox = Sandbox::of("import");
+    assert_eq!(
+        sandbox
+            .run("lint server.properties", 2)
+            .has("a broker's configuration")
+            .out,
+        ""
+    );
+    assert_eq!(
+        sandbox
+            .pipe("lingerms=3", "lint -", 2)
+            .has("did you mean linger.ms?")
+            .out,
+        ""
+    );
+    sandbox
+        .run(
+            "run base.toml --set producer.p.config-file=server.properties",
+            0,
+        )
+        .has("NOT APPLIED");
+}
+
+#[test]
+fn values_of_older_clients_get_a_hint_at_the_version() {
+    let sandbox = Sandbox::of("import");
+    for (line, version) in [
+        (
+            "partitioner.class=org.apache.kafka.clients.producer.internals.DefaultPartitioner",
+            "3.9",
+        ),
+        ("client.dns.lookup=default", "2.8"),
+    ] {
+        sandbox
+            .pipe(line, "new --properties -", 2)
+            .has(&format!("--version {version}"));
+        sandbox.pipe(line, &format!("new --properties - --version {version}"), 0);
+    }
+}
+
+#[test]
+fn keys_that_are_not_simulated_get_a_note_in_files_and_in_commands() {
+    let sandbox = Sandbox::of("import");
+    for set in [
+        "topic.t.config.segment.jitter.ms=0",
+        "topic.t.config.message.timestamp.before.max.ms=1",
+        "cluster.config.num.network.threads=1",
+        "cluster.config.background.threads=2",
+        "cluster.config.log.dirs=/data",
+        "producer.p.config.bootstrap.servers=a:1",
+        r#"timeline=[{at="1s",do="broker config 1 max.connections=9"}]"#,
+    ] {
+        sandbox
+            .run(&format!("run base.toml --set '{set}'"), 0)
+            .has("accepted, but not simulated");
+    }
+    let unlimited = sandbox.open("base.toml", &["topic.t.config.retention.bytes=-2"]);
+    assert_eq!(
+        unlimited.config.topics[0]
+            .existing
+            .as_ref()
+            .unwrap()
+            .settings
+            .retention_bytes,
+        None
+    );
+}

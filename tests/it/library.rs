@@ -1,0 +1,9 @@
+//! Tests of the built-in scenarios, their captions and demos, the course and the manual.
+
+mod changed;
+pub mod demos;
+mod docs;
+pub mod guides;
+mod learn;
+mod narration;
+pub mod scenarios;
