@@ -80,7 +80,7 @@ use problem::Diagnostics;
 use read::Fields;
 use shape::{Completeness, Shape};
 use sources::{Location, Sources};
-use tree::Place;
+use tree::Span;
 
 /// Command-line overrides of a scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -326,7 +326,7 @@ fn read(
     for set in &mut origin.overrides.set {
         *set = set::apply(&mut whole.table, set, sources, diagnostics);
     }
-    let place = Place::new(main, &(0..0));
+    let place = Span::new(main, &(0..0));
     if !whole.torn.is_empty() {
         shape_of_torn(&whole, place, sources, diagnostics);
         return None;
@@ -395,7 +395,7 @@ fn check_until(overrides: &Overrides, diagnostics: &mut Diagnostics) {
 /// Checks the shape of a file with syntax errors, dropping errors on the lines already reported.
 fn shape_of_torn(
     whole: &extend::Whole,
-    place: Place,
+    place: Span,
     sources: &Sources,
     diagnostics: &mut Diagnostics,
 ) {
@@ -405,7 +405,7 @@ fn shape_of_torn(
         completeness: Completeness::Torn,
     };
     shape.table(&ROOT, &whole.table, place);
-    let line = |place: Place| {
+    let line = |place: Span| {
         (
             place.source,
             parse::line_of(sources.text(place.source), place),

@@ -25,7 +25,7 @@ use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use expectations::Breaches;
-pub(crate) use parts::Part;
+pub(crate) use parts::SymptomPart;
 use rank::Severity;
 pub(crate) use symptom::{Amounts, Class, Symptom};
 
@@ -51,7 +51,7 @@ pub(crate) struct Finding {
     pub(crate) amount: u64,
     pub(crate) role: Role,
     /// Never empty.
-    pub(crate) parts: Vec<Part>,
+    pub(crate) parts: Vec<SymptomPart>,
     /// The index of the largest part that no earlier problem covers.
     pub(crate) main: usize,
     /// Statements on how the problem spread or ended, without a full stop.
@@ -67,7 +67,7 @@ pub(crate) struct Triage {
 }
 
 impl Finding {
-    pub(crate) fn main(&self) -> &Part {
+    pub(crate) fn main(&self) -> &SymptomPart {
         &self.parts[self.main]
     }
 
@@ -170,23 +170,23 @@ impl Triage {
         self.findings.iter().filter(|it| it.role == Role::Problem)
     }
 
-    fn add(&mut self, symptom: Symptom, parts: Vec<Part>, now: SimTime) {
+    fn add(&mut self, symptom: Symptom, parts: Vec<SymptomPart>, now: SimTime) {
         let amount = self.amounts.of(symptom);
-        let is_covered = |part: &Part| self.problems().any(|it| it.covers(symptom, part));
-        let is_incidental = |part: &Part| {
+        let is_covered = |part: &SymptomPart| self.problems().any(|it| it.covers(symptom, part));
+        let is_incidental = |part: &SymptomPart| {
             self.findings
                 .iter()
                 .any(|it| match (symptom.class(), it.role) {
                     // Beside a real problem, a risk that has passed is negligible.
                     (Class::Risk, Role::Problem) => part.last < now,
                     (Class::Sign, Role::Intended) => true,
-                    (Class::Expectation, _) => it.parts.iter().any(Part::fails_expectation),
+                    (Class::Expectation, _) => it.parts.iter().any(SymptomPart::fails_expectation),
                     _ => false,
                 })
         };
         let notable = parts.iter().filter(|it| !it.is_intended && !it.is_minor());
         let largest = notable.map(|it| it.amount).max();
-        let role = |part: &Part| {
+        let role = |part: &SymptomPart| {
             let is_negligible =
                 part.is_minor() || Some(part.amount * PARTS) < largest || is_incidental(part);
             if part.is_intended {
@@ -197,7 +197,7 @@ impl Triage {
                 Role::Problem
             }
         };
-        let order = |part: &Part| {
+        let order = |part: &SymptomPart| {
             (
                 role(part) != Role::Problem,
                 part.is_minor(),

@@ -25,7 +25,7 @@ use crate::insight::Insight;
 use crate::rehearsal::Rehearsal;
 use crate::secrets::Secrets;
 use crate::sim::Simulation;
-use crate::sim::command::property::Part;
+use crate::sim::command::property::PropertyOwner;
 
 pub(crate) use crate::sim::command::property::Property;
 pub(crate) use harm::{Harm, Risk};
@@ -124,7 +124,7 @@ pub(crate) struct Row {
     #[serde(skip)]
     pub(crate) entries: Vec<usize>,
     #[serde(skip)]
-    subject: Part,
+    subject: PropertyOwner,
     /// Whether the difference is still there.
     #[serde(skip)]
     is_lasting: bool,
@@ -138,7 +138,7 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    const fn new(standing: Standing, subject: Part, command: Option<String>) -> Self {
+    const fn new(standing: Standing, subject: PropertyOwner, command: Option<String>) -> Self {
         Self {
             standing,
             differences: Vec::new(),
@@ -262,7 +262,7 @@ impl Handover {
             let is_repeated = |other: &Row| {
                 row.standing == Standing::Disruption
                     && !row.is_lasting
-                    && row.subject != Part::Cluster
+                    && row.subject != PropertyOwner::Cluster
                     && other.subject == row.subject
                     && other.standing == row.standing
             };

@@ -9,7 +9,7 @@ use crate::compact::Sort;
 use crate::session::Session;
 use crate::session::fix::Fix;
 use crate::session::replay::findings::Problem;
-use crate::session::replay::fixes::Verdict;
+use crate::session::replay::fixes::FixVerdict;
 use crate::text::strings::escaped;
 
 /// All texts are escaped.
@@ -29,7 +29,7 @@ pub(crate) struct Proposal {
     pub(crate) fix: Fix,
     /// Its advice, and its effects if it was tested.
     pub(crate) evidence: String,
-    pub(crate) verdict: Verdict,
+    pub(crate) verdict: FixVerdict,
 }
 
 impl Assessment {
@@ -44,14 +44,14 @@ impl Assessment {
                 .trials
                 .iter()
                 .enumerate()
-                .filter(|(_, it)| it.verdict <= Verdict::Untested);
+                .filter(|(_, it)| it.verdict <= FixVerdict::Untested);
             trials.extend(useful.map(|(rank, trial)| (rank, problem, trial)));
         }
         trials.stable_sort_by_key(|&(rank, ..)| rank);
         let mut fixes: Vec<Proposal> = Vec::new();
         for (_, problem, trial) in trials {
             let evidence = match trial.verdict {
-                Verdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
+                FixVerdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
                 _ => unbound(&details.replays(problem).recommendation(trial, 1)),
             };
             if fixes.iter().all(|it| it.fix != trial.fix) {

@@ -12,7 +12,7 @@ use crate::insight::warning::WarningKind;
 use crate::session::faults::Fault;
 use crate::session::replay::causes::{Conclusion, Tested};
 use crate::session::replay::findings::Problem;
-use crate::session::replay::fixes::{Trial, UNDELIVERED, Verdict};
+use crate::session::replay::fixes::{FixVerdict, Trial, UNDELIVERED};
 use crate::text::number;
 use crate::text::strings::{append, escaped, listed};
 
@@ -309,12 +309,12 @@ impl Replays<'_> {
             trial
                 .changes
                 .iter()
-                .filter(|it| trial.verdict == Verdict::Helps && it.is_better())
+                .filter(|it| trial.verdict == FixVerdict::Helps && it.is_better())
         };
         let own = gains().filter(|it| is_timed && it.measure() == symptom.measure());
         let prices = trial.regressions().filter(|it| match trial.verdict {
-            Verdict::Postpones => UNDELIVERED.map(Some).contains(&it.measure()),
-            Verdict::Helps | Verdict::Harmful => trial.prices().any(|price| price == *it),
+            FixVerdict::Postpones => UNDELIVERED.map(Some).contains(&it.measure()),
+            FixVerdict::Helps | FixVerdict::Harmful => trial.prices().any(|price| price == *it),
             _ => false,
         });
         let others = gains()
@@ -325,12 +325,14 @@ impl Replays<'_> {
         let still_fails =
             failed > 0 && failed == fail && self.problem.finding.main().fails_expectation();
         effects.extend(
-            (trial.verdict == Verdict::Helps && failed != fail && symptom != Symptom::Expectations)
+            (trial.verdict == FixVerdict::Helps
+                && failed != fail
+                && symptom != Symptom::Expectations)
                 .then(|| format!("failed expectations {failed} → {fail}")),
         );
         let effects = with_prices(&effects, prices);
         match (trial.verdict, &trial.broken) {
-            (Verdict::Helps, _)
+            (FixVerdict::Helps, _)
                 if trial.stuck > 0 && symptom == Symptom::Records(Measure::Failed) =>
             {
                 format!(
@@ -338,19 +340,19 @@ impl Replays<'_> {
                     count(trial.stuck, "record")
                 )
             }
-            (Verdict::Helps, _) if still_fails => {
+            (FixVerdict::Helps, _) if still_fails => {
                 format!("{label}: {effects}. The expectation still fails.")
             }
-            (Verdict::Helps, _) => format!("{label}: {effects}."),
-            (Verdict::Harmful, Some(name)) => format!(
+            (FixVerdict::Helps, _) => format!("{label}: {effects}."),
+            (FixVerdict::Harmful, Some(name)) => format!(
                 "{label} fails the expectation \"{}\": {effects}.",
                 escaped(name)
             ),
-            (Verdict::Harmful, None) => format!("{label} does worse harm: {effects}."),
-            (Verdict::Postpones, _) => {
+            (FixVerdict::Harmful, None) => format!("{label} does worse harm: {effects}."),
+            (FixVerdict::Postpones, _) => {
                 format!("{label} leaves the records undelivered or the backlog growing: {effects}.")
             }
-            (Verdict::Inconclusive, _) => {
+            (FixVerdict::Inconclusive, _) => {
                 format!("{label} differs no more than another seed: {effects}.")
             }
             _ => format!("{label} does not help: {effects}."),
@@ -362,8 +364,8 @@ impl Replays<'_> {
         let mut tried = Vec::new();
         for trial in &self.problem.trials {
             let result = match trial.verdict {
-                Verdict::Postpones => " (only postpones the harm)",
-                Verdict::Harmful => " (does other harm)",
+                FixVerdict::Postpones => " (only postpones the harm)",
+                FixVerdict::Harmful => " (does other harm)",
                 _ => "",
             };
             crate::compact::push_new(&mut tried, escaped(&trial.fix.title()) + result);
@@ -377,7 +379,7 @@ impl Replays<'_> {
     /// What to do, what a replay showed, and the price that it cannot show.
     pub(super) fn recommendation(self, trial: &Trial, gains_max: usize) -> String {
         let result = self.trial(trial, gains_max);
-        if trial.verdict > Verdict::Untested {
+        if trial.verdict > FixVerdict::Untested {
             return result;
         }
         let advice = escaped(&trial.fix.advice());
@@ -405,7 +407,7 @@ impl Replays<'_> {
                 &head(if index == 0 { "Fixes" } else { "" }),
                 &self.recommendation(trial, GAINS_MAX),
             );
-            if trial.verdict == Verdict::Helps {
+            if trial.verdict == FixVerdict::Helps {
                 for set in trial.fix.overrides() {
                     // Not wrapped, so that it can be copied.
                     let set = escaped(&set);

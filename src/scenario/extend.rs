@@ -12,7 +12,7 @@ use super::problem::{Diagnostics, Problem};
 use super::relocate::Relocation;
 use super::secrets;
 use super::sources::{Location, Sources};
-use super::tree::{Entry, Node, Place, SourceId, Table, Value};
+use super::tree::{Entry, Node, SourceId, Span, Table, Value};
 use crate::compact::{Sort, SortedMap};
 use crate::os::input::FileKind;
 
@@ -23,7 +23,7 @@ pub const EXTENDS_DEPTH_MAX: usize = 8;
 pub(crate) struct Whole {
     pub(crate) table: Table,
     /// The spans of syntax errors, and of `extends` values that could not be resolved.
-    pub(crate) torn: Vec<Place>,
+    pub(crate) torn: Vec<Span>,
     pub(super) ancestry: Ancestry,
 }
 
@@ -290,7 +290,7 @@ fn duplicates(table: &Table, diagnostics: &mut Diagnostics) {
             .get(field.name)
             .and_then(Node::as_array)
             .unwrap_or(&[]);
-        let mut seen: SortedMap<String, Place> = SortedMap::new();
+        let mut seen: SortedMap<String, Span> = SortedMap::new();
         for item in items {
             let (Some(identity), Some(node)) = (
                 identity(item, key),

@@ -4,7 +4,7 @@
 use super::secrets::redact_override;
 use super::shape::written;
 use super::sources::Sources;
-use super::tree::{Entry, Node, Place, SourceId, Table, Value};
+use super::tree::{Entry, Node, SourceId, Span, Table, Value};
 
 /// It begins the comment on the line of such a value. On a line of its own, it names a guess that
 /// has no value, up to a semicolon.
@@ -33,7 +33,7 @@ pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
         for (offset, _) in text.match_indices(&prefix) {
             let mut parts = text[offset + prefix.len()..].split([';', '\r', '\n']);
             let name = redact_override(parts.next().unwrap_or_default());
-            let mark = Place::new(source, &(offset..offset));
+            let mark = Span::new(source, &(offset..offset));
             // A value in the same file can be the translated default of a Python client.
             let value = setting(document, mark, &name).filter(|it| it.place.source != source);
             if value.is_none() && !all.contains(&name) {
@@ -45,7 +45,7 @@ pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
 }
 
 /// The value of `config.KEY` in the table that contains `mark`, such as one `[[producer]]`.
-fn setting<'a>(document: &'a Table, mark: Place, name: &str) -> Option<&'a Node> {
+fn setting<'a>(document: &'a Table, mark: Span, name: &str) -> Option<&'a Node> {
     let key = name.strip_prefix("config.")?;
     let nodes = document.entries.iter().map(|it| &it.node);
     let nodes = nodes.flat_map(|it| it.as_array().unwrap_or(std::slice::from_ref(it)));

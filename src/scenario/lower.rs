@@ -41,7 +41,7 @@ use super::changes::Ancestry;
 use super::problem::{Diagnostics, Problem};
 use super::read::Fields;
 use super::sources::Sources;
-use super::tree::{Place, SourceId};
+use super::tree::{SourceId, Span};
 use super::view::View;
 use super::{Clients, Overrides, key_tracking};
 use crate::compact::SortedMap;
@@ -335,12 +335,12 @@ impl<'w> World<'w> {
     }
 
     /// The index of a topic. An undeclared name is added as a nonexistent topic, with a note.
-    fn topic(&mut self, name: &str, place: Place, dialect: Dialect) -> TopicIndex {
+    fn topic(&mut self, name: &str, place: Span, dialect: Dialect) -> TopicIndex {
         self.topic_that(name, place, dialect.of_unknown_topic())
     }
 
     /// Like `topic`, with `waits` as the note's label for the effect of a missing topic.
-    fn topic_that(&mut self, name: &str, place: Place, waits: &str) -> TopicIndex {
+    fn topic_that(&mut self, name: &str, place: Span, waits: &str) -> TopicIndex {
         if let Some(at) = self.topics.iter().position(|topic| topic.name == name) {
             return TopicIndex(at as u16);
         }
@@ -366,7 +366,7 @@ impl<'w> World<'w> {
     }
 
     /// Takes `count` from the shared budget of keys and sizes; `false` if it is exhausted.
-    fn take_entries(&mut self, count: usize, place: Place) -> bool {
+    fn take_entries(&mut self, count: usize, place: Span) -> bool {
         if count <= self.entries_left {
             self.entries_left -= count;
             return true;
@@ -382,7 +382,7 @@ impl<'w> World<'w> {
     }
 
     /// Reserves memory for keys before they are generated.
-    fn take_key_bytes(&mut self, bytes: usize, place: Place) -> Option<()> {
+    fn take_key_bytes(&mut self, bytes: usize, place: Span) -> Option<()> {
         let left = self.key_bytes_left.checked_sub(bytes);
         if left.is_none() {
             let problem = Problem::new(format!(
@@ -400,7 +400,7 @@ impl<'w> World<'w> {
     }
 
     /// The file against which a value's relative paths are resolved.
-    fn home(&self, place: Place) -> SourceId {
+    fn home(&self, place: Span) -> SourceId {
         if self.is_override(place) {
             self.main
         } else {
@@ -409,7 +409,7 @@ impl<'w> World<'w> {
     }
 
     /// Whether a value comes from `--set` or a `set` entry.
-    fn is_override(&self, place: Place) -> bool {
+    fn is_override(&self, place: Span) -> bool {
         self.sources.path(place.source) == super::set::SHOWN_AS
     }
 }
@@ -431,6 +431,6 @@ fn conflicts_with_at(fields: &Fields<'_>, key: &str) -> Problem {
 }
 
 /// The error for exceeding the maximum count of something.
-fn too_many(what: &str, most: usize, place: Place) -> Problem {
+fn too_many(what: &str, most: usize, place: Span) -> Problem {
     Problem::new(format!("too many {what}")).at(place, format!("the maximum is {most}"))
 }

@@ -107,7 +107,7 @@ pub(crate) fn checked_document(source: &Source) -> Result<Table, Problems> {
             let whole = extend::read(&mut sources, main, &mut diagnostics);
             super::shape_of_torn(
                 &whole,
-                tree::Place::new(main, &(0..0)),
+                tree::Span::new(main, &(0..0)),
                 &sources,
                 &mut diagnostics,
             );

@@ -8,7 +8,7 @@ use crate::text::pattern::pattern;
 use super::fields::{Kind, TableSpec};
 use super::problem::{Diagnostics, PROBLEMS_MAX, Problem};
 use super::sources::Sources;
-use super::tree::{Entry, Node, Place, SourceId, Table, Value, from_toml};
+use super::tree::{Entry, Node, SourceId, Span, Table, Value, from_toml};
 
 /// A text longer than this gets its first syntax error only: the parser keeps a copy of each.
 const RECOVER_BYTES_MAX: usize = 256 * 1024;
@@ -16,7 +16,7 @@ const RECOVER_BYTES_MAX: usize = 256 * 1024;
 pub(crate) struct Parsed {
     pub(crate) table: Table,
     /// The spans of syntax errors; empty when the file is well-formed.
-    pub(crate) torn: Vec<Place>,
+    pub(crate) torn: Vec<Span>,
 }
 
 /// Parses one text; dotted Kafka names come back as one key each.
@@ -41,7 +41,7 @@ pub(crate) fn parse(
     for error in errors.into_iter().take(4 * PROBLEMS_MAX) {
         let range = error.span().unwrap_or(0..0);
         let range = range.start.min(text.len())..range.end.clamp(range.start, text.len());
-        let place = Place::new(source, &range);
+        let place = Span::new(source, &range);
         if torn
             .last()
             .is_some_and(|last| line_of(text, *last) == line_of(text, place))
@@ -58,7 +58,7 @@ pub(crate) fn parse(
     Parsed { table: tree, torn }
 }
 
-fn syntax(message: &str, place: Place, text: &str) -> Problem {
+fn syntax(message: &str, place: Span, text: &str) -> Problem {
     let problem = Problem::new(format!("invalid TOML: {message}")).at(place, "");
     let line = text.lines().nth(line_of(text, place)).unwrap_or("");
     let is_clash = message.contains("dotted key") || message.contains("duplicate key");
@@ -82,7 +82,7 @@ fn syntax(message: &str, place: Place, text: &str) -> Problem {
 }
 
 /// The zero-based line on which a span starts.
-pub(crate) fn line_of(text: &str, place: Place) -> usize {
+pub(crate) fn line_of(text: &str, place: Span) -> usize {
     let before = text.get(..place.start as usize).unwrap_or(text);
     before.matches('\n').count()
 }
@@ -112,7 +112,7 @@ fn flatten_in(spec: &'static TableSpec, table: &mut Table) {
     }
 }
 
-fn flatten(prefix: &str, start: Option<Place>, table: Table, flat: &mut Table) {
+fn flatten(prefix: &str, start: Option<Span>, table: Table, flat: &mut Table) {
     for entry in table.entries {
         let key = match prefix {
             "" => entry.key,
@@ -120,7 +120,7 @@ fn flatten(prefix: &str, start: Option<Place>, table: Table, flat: &mut Table) {
         };
         let first = start.unwrap_or(entry.key_place);
         // A dotted key is underlined from its first part to its last, where they share a line.
-        let key_place = Place {
+        let key_place = Span {
             start: first.start,
             ..entry.key_place
         };

@@ -12,7 +12,7 @@ use crate::text::strings::{append, escaped};
 
 use super::render;
 use super::sources::Sources;
-use super::tree::Place;
+use super::tree::Span;
 
 pub use crate::os::Paint;
 
@@ -36,7 +36,7 @@ pub struct Problem {
 /// A labelled span to underline. A problem's first mark is its primary location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
-    pub(crate) place: Place,
+    pub(crate) place: Span,
     pub(crate) label: String,
 }
 
@@ -73,7 +73,7 @@ impl Problem {
 
     /// Underlines a span; the label may be empty.
     #[must_use]
-    pub(crate) fn at(mut self, place: Place, label: impl AsRef<str>) -> Self {
+    pub(crate) fn at(mut self, place: Span, label: impl AsRef<str>) -> Self {
         self.marks.push(Mark {
             place,
             label: escaped(label.as_ref()),

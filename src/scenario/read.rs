@@ -12,7 +12,7 @@ use crate::sim::time::SimSpan;
 use super::fields::{Kind, Presence, TableSpec};
 use super::instant;
 use super::shape::{is_valid, number, written};
-use super::tree::{Node, Place, Table, Value};
+use super::tree::{Node, Span, Table, Value};
 
 /// A TOML table together with its schema.
 #[derive(Clone, Copy)]
@@ -20,7 +20,7 @@ pub(crate) struct Fields<'a> {
     pub(crate) spec: &'static TableSpec,
     pub(crate) table: &'a Table,
     /// The span of the table's header or braces.
-    pub(crate) place: Place,
+    pub(crate) place: Span,
 }
 
 impl<'a> Fields<'a> {
@@ -45,7 +45,7 @@ impl<'a> Fields<'a> {
     }
 
     /// The span of a value, or of the table if the key is absent.
-    pub(crate) fn place_of(&self, name: &str) -> Place {
+    pub(crate) fn place_of(&self, name: &str) -> Span {
         self.node(name).map_or(self.place, |node| node.place)
     }
 

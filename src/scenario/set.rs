@@ -11,7 +11,7 @@ use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::problem::{Diagnostics, Problem};
 use super::read::table_spec;
 use super::sources::Sources;
-use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
+use super::tree::{Entry, Node, SourceId, Span, Table, Value, node};
 use super::{secrets, short_name};
 use crate::text::strings::{listed, nearest};
 
@@ -22,7 +22,7 @@ const SUGGESTIONS_MAX: usize = 4;
 
 pub(crate) struct Part {
     pub(crate) text: String,
-    pub(crate) place: Place,
+    pub(crate) place: Span,
 }
 
 /// Applies one override to a tree, and returns it with its full path. Errors point into its text.
@@ -63,12 +63,12 @@ fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, diagnostics: &
     let secret = secrets::in_override(set);
     sources.hide(source, secret.into_iter().collect());
     let Some((path, value)) = set.split_once('=') else {
-        let place = Place::new(source, &(0..set.len()));
+        let place = Span::new(source, &(0..set.len()));
         let problem = Problem::new("missing '=' in --set").at(place, "expected path=value");
         return diagnostics.problem(problem.hint("--set producer.trips.config.linger.ms=20"));
     };
     let Some(parts) = parts(path, source) else {
-        let place = Place::new(source, &(0..path.len()));
+        let place = Span::new(source, &(0..path.len()));
         let problem = Problem::of_path("invalid path in --set");
         return diagnostics.problem(problem.at(place, "expected dot-separated keys"));
     };
@@ -105,7 +105,7 @@ fn misplaced(root: &Table, parts: &[Part]) -> Option<Problem> {
         let is_in = |table: &str, part: &Part| table.split('.').any(|word| word == part.text);
         tables.retain(|table| before.iter().all(|part| is_in(table, part)));
         let paths = tables.iter().map(|table| format!("{table}.{key}"));
-        let place = Place {
+        let place = Span {
             end: parts.last()?.place.end,
             ..parts.first()?.place
         };
@@ -125,7 +125,7 @@ pub(crate) fn parts(path: &str, source: SourceId) -> Option<Vec<Part>> {
     let mut table = document.get_ref();
     loop {
         let (key, value) = table.iter().next()?;
-        let place = Place::new(source, &key.span());
+        let place = Span::new(source, &key.span());
         parts.push(Part {
             text: key.get_ref().to_string(),
             place,
@@ -148,7 +148,7 @@ pub(crate) fn set_value(text: &str) -> String {
 }
 
 fn value_node(text: &str, offset: usize, source: SourceId) -> Node {
-    let place = Place::new(source, &(offset..offset + text.len()));
+    let place = Span::new(source, &(offset..offset + text.len()));
     let value = match DeValue::parse(text.trim()) {
         Ok(value) => without_places(&value, place),
         Err(_) => Value::Text(text.trim().to_owned()),
@@ -157,8 +157,8 @@ fn value_node(text: &str, offset: usize, source: SourceId) -> Node {
 }
 
 /// Converts a TOML value, giving all its parts the span `place`.
-fn without_places(value: &Spanned<DeValue<'_>>, place: Place) -> Value {
-    fn move_to(node: &mut Node, place: Place) {
+fn without_places(value: &Spanned<DeValue<'_>>, place: Span) -> Value {
+    fn move_to(node: &mut Node, place: Span) {
         node.place = place;
         match &mut node.value {
             Value::Array(items) => items.iter_mut().for_each(|item| move_to(item, place)),
@@ -197,7 +197,7 @@ pub(crate) fn put(
     match spec.field(&first.text).map(|field| &field.kind) {
         Some(Kind::Kafka) => {
             let name: Vec<&str> = rest.iter().map(|part| part.text.as_str()).collect();
-            let key_place = Place {
+            let key_place = Span {
                 end: rest[rest.len() - 1].place.end,
                 ..rest[0].place
             };

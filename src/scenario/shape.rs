@@ -15,7 +15,7 @@ use crate::text::strings::{escaped, is_harmless, listed, nearest};
 use super::fields::{Field, Kind, Presence, TableSpec};
 use super::instant;
 use super::problem::{Diagnostics, Problem};
-use super::tree::{Node, Place, Table, Value};
+use super::tree::{Node, Span, Table, Value};
 
 /// The maximum number of configuration keys of one client, broker or topic.
 pub(super) const CONFIG_KEYS_MAX: usize = 1_000;
@@ -37,7 +37,7 @@ pub(crate) struct Shape<'f> {
 
 impl Shape<'_> {
     /// Checks one table and everything in it.
-    pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, place: Place) {
+    pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, place: Span) {
         for entry in &table.entries {
             if self.diagnostics.is_full() {
                 return;
@@ -163,7 +163,7 @@ impl Shape<'_> {
     }
 }
 
-fn unknown_key(spec: &TableSpec, table: &Table, key: &str, place: Place) -> Problem {
+fn unknown_key(spec: &TableSpec, table: &Table, key: &str, place: Span) -> Problem {
     let problem =
         Problem::unknown(format!("key `{key}` in {}", spec.name)).at(place, "unknown key");
     let near = nearest(key, spec.names());
@@ -336,7 +336,7 @@ fn is_fine_in_text(c: char) -> bool {
     is_harmless(c) || matches!(c, '\n' | '\u{fffe}' | '\u{ffff}')
 }
 
-fn name_problem(name: &str, text: &str, place: Place) -> Result<(), Problem> {
+fn name_problem(name: &str, text: &str, place: Span) -> Result<(), Problem> {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     let problem = if text.is_empty() {
         Problem::new(format!("`{name}` is empty"))
@@ -357,7 +357,7 @@ fn name_problem(name: &str, text: &str, place: Place) -> Result<(), Problem> {
     Err(problem.at(place, expected(&Kind::Name)))
 }
 
-fn version(name: &str, text: &str, place: Place) -> Result<(), Problem> {
+fn version(name: &str, text: &str, place: Span) -> Result<(), Problem> {
     match text.parse::<KafkaVersion>() {
         Ok(_) => Ok(()),
         Err(error) => {

@@ -16,7 +16,7 @@ use crate::text::strings::{escaped, nearest};
 
 use super::library;
 use super::problem::{Position, Problem};
-use super::tree::{Place, SourceId};
+use super::tree::{SourceId, Span};
 
 /// The size limit of a scenario file, in bytes.
 pub const FILE_BYTES_MAX: u64 = FileKind::Scenario.bytes_max();
@@ -147,7 +147,7 @@ impl Sources {
     }
 
     /// The line and column of a span, counted from 1.
-    pub(crate) fn position(&self, place: Place) -> Position {
+    pub(crate) fn position(&self, place: Span) -> Position {
         let before = &self.text(place.source)[..self.range(place).start];
         let line_start = before.rfind('\n').map_or(0, |at| at + 1);
         Position {
@@ -158,7 +158,7 @@ impl Sources {
     }
 
     /// The byte range of a span, clamped to its text and to character boundaries.
-    pub(crate) fn range(&self, place: Place) -> Range<usize> {
+    pub(crate) fn range(&self, place: Span) -> Range<usize> {
         let text = self.text(place.source);
         let boundary = |at: u32| {
             let at = (at as usize).min(text.len());

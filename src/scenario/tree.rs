@@ -18,13 +18,13 @@ pub(crate) struct SourceId(pub(crate) u16);
 
 /// A source span: a byte range of one text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place {
+pub(crate) struct Span {
     pub(crate) source: SourceId,
     pub(crate) start: u32,
     pub(crate) end: u32,
 }
 
-impl Place {
+impl Span {
     pub(crate) fn new(source: SourceId, range: &Range<usize>) -> Self {
         // Texts are far below 4 GiB (`FILE_BYTES_MAX`).
         Self {
@@ -41,7 +41,7 @@ impl Place {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    pub(crate) place: Place,
+    pub(crate) place: Span,
     pub(crate) value: Value,
 }
 
@@ -112,7 +112,7 @@ pub(crate) struct Table {
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) key: String,
-    pub(crate) key_place: Place,
+    pub(crate) key_place: Span,
     pub(crate) node: Node,
 }
 
@@ -167,7 +167,7 @@ pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
         .iter()
         .map(|(key, value)| Entry {
             key: key.get_ref().to_string(),
-            key_place: Place::new(source, &key.span()),
+            key_place: Span::new(source, &key.span()),
             node: node(value, source),
         })
         .collect();
@@ -177,7 +177,7 @@ pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
 
 /// Converts one value. The parser limits how deep values nest, so this may recurse.
 pub(crate) fn node(value: &Spanned<DeValue<'_>>, source: SourceId) -> Node {
-    let place = Place::new(source, &value.span());
+    let place = Span::new(source, &value.span());
     let array = |items: &DeArray<'_>| items.iter().map(|item| node(item, source)).collect();
     let value = match value.get_ref() {
         DeValue::String(text) => Value::Text(text.to_string()),

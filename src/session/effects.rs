@@ -15,7 +15,7 @@ const LARGE: f64 = 1.5;
 
 /// A value in two runs.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Effect {
+pub(crate) struct MeasuredChange {
     /// Escaped for a terminal.
     pub(crate) label: String,
     /// With their units.
@@ -48,7 +48,7 @@ pub(crate) struct Aim<'a> {
     pub(crate) problems: &'a [Symptom],
 }
 
-impl Effect {
+impl MeasuredChange {
     fn of(change: &Change) -> Self {
         use Measure::{
             Blocked, BufferFull, Commits, Consumed, Lag, Pending, Requests, Skew, Written,
@@ -97,7 +97,7 @@ fn is_large(amounts: [Option<f64>; 2]) -> bool {
 }
 
 /// All differences between two runs so far.
-pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<Effect> {
+pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
     of_changes(
         brief_changes(&runs[0].summary(), &runs[1].summary()),
         runs,
@@ -110,15 +110,15 @@ pub(crate) fn of_changes(
     mut changes: Vec<Change>,
     runs: [&Session; 2],
     aim: Aim<'_>,
-) -> Vec<Effect> {
+) -> Vec<MeasuredChange> {
     let mut lead = of_lesson(runs, aim.promised, &mut changes);
-    let mut take_gain = |is_wanted: &dyn Fn(&Effect) -> bool| {
+    let mut take_gain = |is_wanted: &dyn Fn(&MeasuredChange) -> bool| {
         let index = changes
             .iter()
-            .position(|it| it.is_better() && is_wanted(&Effect::of(it)))?;
-        Some(Effect {
+            .position(|it| it.is_better() && is_wanted(&MeasuredChange::of(it)))?;
+        Some(MeasuredChange {
             role: Role::Aim,
-            ..Effect::of(&changes.remove(index))
+            ..MeasuredChange::of(&changes.remove(index))
         })
     };
     for &problem in aim.problems {
@@ -129,7 +129,7 @@ pub(crate) fn of_changes(
     lead = lead.or_else(|| take_gain(&|it| it.role == Role::Other));
     let mut effects: Vec<_> = lead
         .into_iter()
-        .chain(changes.iter().map(Effect::of))
+        .chain(changes.iter().map(MeasuredChange::of))
         .collect();
     // The expectations of a lesson describe its fault.
     for effect in &mut effects {
@@ -155,11 +155,11 @@ fn of_lesson(
     runs: [&Session; 2],
     promised: Option<usize>,
     changes: &mut Vec<Change>,
-) -> Option<Effect> {
+) -> Option<MeasuredChange> {
     let [before, after] = runs.map(|run| run.insight().gauges.get(promised.unwrap_or(0)));
     let gauges = [before?, after?];
     let label = escaped(gauges[0].label());
-    let mut effect = Effect::aim(label, gauges.map(Gauge::shown), gauges.map(Gauge::value));
+    let mut effect = MeasuredChange::aim(label, gauges.map(Gauge::shown), gauges.map(Gauge::value));
     if gauges[1].is_incomplete(runs[1].now(), runs[1].end())
         || (promised.is_none() && effect.shown[0] == effect.shown[1])
     {
@@ -174,7 +174,7 @@ fn of_lesson(
 }
 
 /// A symptom that no measure shows, if it has at least halved.
-fn of_symptom(runs: [&Session; 2], symptom: Symptom) -> Option<Effect> {
+fn of_symptom(runs: [&Session; 2], symptom: Symptom) -> Option<MeasuredChange> {
     let (label, unit) = match symptom {
         Symptom::Stuck => ("stuck".to_owned(), ""),
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offsets skipped".to_owned(), ""),
@@ -187,5 +187,5 @@ fn of_symptom(runs: [&Session; 2], symptom: Symptom) -> Option<Effect> {
     let amounts = runs.map(|run| Amounts::new(run.simulation(), run.insight()).of(symptom));
     let shown = amounts.map(|it| number::count(it) + unit);
     (0 < amounts[0] && 2 * amounts[1] <= amounts[0])
-        .then(|| Effect::aim(label, shown, amounts.map(|it| Some(it as f64))))
+        .then(|| MeasuredChange::aim(label, shown, amounts.map(|it| Some(it as f64))))
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::command::render_action;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::events::action;
-use crate::insight::triage::{Finding, Part, Symptom};
+use crate::insight::triage::{Finding, Symptom, SymptomPart};
 use crate::rehearsal::log::Scheduled;
 use crate::remedy::Remedy;
 use crate::secrets::masked;
@@ -314,10 +314,10 @@ pub(super) fn repair_of(step: &Step) -> Remedy {
 }
 
 /// The parts of a finding that one fix can address: those with the main part's mechanism.
-pub(crate) fn addressed(finding: &Finding) -> impl Iterator<Item = &Part> {
+pub(crate) fn addressed(finding: &Finding) -> impl Iterator<Item = &SymptomPart> {
     let main = finding.main();
     let is_direct = finding.symptom.is_left_to_chance();
-    let repair = |it: &Part| it.cause.command().map(|(_, step)| repair_of(step));
+    let repair = |it: &SymptomPart| it.cause.command().map(|(_, step)| repair_of(step));
     finding.parts.iter().filter(move |it| {
         let is_like = if is_direct {
             it.cause.mechanisms().next() == main.cause.mechanisms().next()

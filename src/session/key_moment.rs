@@ -4,7 +4,7 @@
 use super::Session;
 use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
-use crate::insight::triage::{Class, Finding, Part, Symptom, Triage};
+use crate::insight::triage::{Class, Finding, Symptom, SymptomPart, Triage};
 use crate::insight::warning::Subject;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -105,7 +105,7 @@ impl Session {
 }
 
 /// The times during a part of a problem at which a series is at its height.
-fn near_peak(series: &Series, part: &Part) -> impl Iterator<Item = SimTime> {
+fn near_peak(series: &Series, part: &SymptomPart) -> impl Iterator<Item = SimTime> {
     let during = || {
         series
             .timed()

@@ -31,7 +31,7 @@ use crate::os::task::{Task, cores};
 use crate::scenario::Loaded;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use outcome::{Backlogs, Outcome};
+use outcome::{Backlogs, ReplayOutcome};
 use suggestions::Cutoff;
 
 /// The most snapshots kept of the run, each from just before a fault.
@@ -119,7 +119,7 @@ struct Running {
 struct Played {
     events: u64,
     /// `None` if it did not reach the end.
-    outcome: Option<Outcome>,
+    outcome: Option<ReplayOutcome>,
     is_cut_off: bool,
 }
 
@@ -129,7 +129,7 @@ struct Replayer<'a> {
     triage: &'a Triage,
     faults: Vec<Fault>,
     /// Cached outcomes. The first is that of the original run.
-    outcomes: Vec<(Variation, Rc<Outcome>)>,
+    outcomes: Vec<(Variation, Rc<ReplayOutcome>)>,
     invalid: Vec<Variation>,
     /// The replays that a [`Cutoff`] has ended. They have no outcome.
     cut_off: Vec<Variation>,
@@ -150,7 +150,10 @@ impl<'a> Replayer<'a> {
             run,
             triage,
             faults: run.suspect_faults(),
-            outcomes: vec![(Variation::default(), Rc::new(Outcome::of(run, triage)))],
+            outcomes: vec![(
+                Variation::default(),
+                Rc::new(ReplayOutcome::of(run, triage)),
+            )],
             invalid: Vec::new(),
             cut_off: Vec::new(),
             snapshots: Vec::new(),
@@ -163,7 +166,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    fn original(&self) -> Rc<Outcome> {
+    fn original(&self) -> Rc<ReplayOutcome> {
         Rc::clone(&self.outcomes[0].1)
     }
 
@@ -199,7 +202,7 @@ impl<'a> Replayer<'a> {
         self.available() / (self.cost + self.cost / MARGIN_PARTS)
     }
 
-    fn known(&self, variation: &Variation) -> Option<Rc<Outcome>> {
+    fn known(&self, variation: &Variation) -> Option<Rc<ReplayOutcome>> {
         let (_, outcome) = self.outcomes.iter().find(|(done, _)| done == variation)?;
         Some(Rc::clone(outcome))
     }
@@ -208,7 +211,7 @@ impl<'a> Replayer<'a> {
         Some(self.replay(variation).ok()?.amount(symptom))
     }
 
-    fn replay(&mut self, variation: &Variation) -> Result<Rc<Outcome>, Skipped> {
+    fn replay(&mut self, variation: &Variation) -> Result<Rc<ReplayOutcome>, Skipped> {
         self.replay_all(vec![variation.clone()]);
         if self.invalid.contains(variation) {
             return Err(Skipped::Invalid);
@@ -356,7 +359,7 @@ impl<'a> Replayer<'a> {
 }
 
 impl Session {
-    /// Leaves out the work that no [`Outcome`] depends on.
+    /// Leaves out the work that no [`ReplayOutcome`] depends on.
     fn reduce_to_replay(&mut self) {
         self.insight.reduce_to_replay();
         self.rehearsal = None;
@@ -370,13 +373,15 @@ fn play(
     must_stop: &dyn Fn(&Session) -> bool,
     culprits: &[ProducerIndex],
     variation: &Variation,
-) -> Result<Outcome, Skipped> {
+) -> Result<ReplayOutcome, Skipped> {
     advance(session, Backlogs::start(end), must_stop)?;
     let backlogs = Backlogs::of(session);
     advance(session, end, must_stop)?;
     session.finish();
     interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
-    Ok(Outcome::of_replay(session, &backlogs, culprits, variation))
+    Ok(ReplayOutcome::of_replay(
+        session, &backlogs, culprits, variation,
+    ))
 }
 
 fn advance(

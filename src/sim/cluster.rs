@@ -119,9 +119,9 @@ impl Cluster {
     /// Handles a message that has reached a broker.
     pub fn on_message(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, message: Message) {
         // The kernel accepts connections even while the process is paused.
-        let is_wish_to_connect = matches!(message, Message::Call(id)
+        let is_connection_attempt = matches!(message, Message::Call(id)
             if ctx.calls.get(id).is_some_and(|call| matches!(call.ask, ConsumerRequest::Connect)));
-        if !is_wish_to_connect && self.brokers[broker.index()].stalls(message) {
+        if !is_connection_attempt && self.brokers[broker.index()].stalls(message) {
             return;
         }
         match message {
@@ -164,10 +164,10 @@ impl Cluster {
             } => {
                 self.on_isr_expiration(ctx, broker, incarnation);
             }
-            Event::IsrLook {
+            Event::IsrRetry {
                 broker,
                 incarnation,
-            } => self.on_isr_look(ctx, broker, incarnation),
+            } => self.on_isr_retry(ctx, broker, incarnation),
             Event::Heartbeat {
                 broker,
                 incarnation,

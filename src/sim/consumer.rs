@@ -42,7 +42,7 @@ use crate::sim::config::Config;
 use crate::sim::consumer::application::Application;
 use crate::sim::consumer::connections::Connection;
 use crate::sim::consumer::fetcher::Buffered;
-use crate::sim::consumer::in_flight::{About, InFlight, Sent};
+use crate::sim::consumer::in_flight::{InFlight, RequestKind, Sent};
 use crate::sim::consumer::membership::Membership;
 use crate::sim::consumer::metadata::Metadata;
 use crate::sim::consumer::metrics::Metrics;
@@ -304,29 +304,31 @@ impl Consumer {
         sent: Sent,
         call: super::protocol::consumer::Call,
     ) {
-        match (sent.about, call.answer) {
+        match (sent.kind, call.answer) {
             (_, ConsumerResponse::Denied(exception)) => self.fail(ctx, exception),
-            (About::Connect, ConsumerResponse::Accepted) | (About::ApiVersions, _) => {
+            (RequestKind::Connect, ConsumerResponse::Accepted) | (RequestKind::ApiVersions, _) => {
                 self.shake_hands(ctx, sent.broker, sent.lane);
             }
-            (About::Connect, _) => {
+            (RequestKind::Connect, _) => {
                 self.log_disconnect(ctx, sent, Disconnect::Refused);
                 self.disconnect(ctx, sent.broker, sent.lane);
             }
-            (About::Metadata, ConsumerResponse::Metadata(image)) => self.on_metadata(ctx, &image),
-            (About::Metadata, _) => self.on_metadata_failed(ctx),
-            (About::Fetch, _) => {
+            (RequestKind::Metadata, ConsumerResponse::Metadata(image)) => {
+                self.on_metadata(ctx, &image)
+            }
+            (RequestKind::Metadata, _) => self.on_metadata_failed(ctx),
+            (RequestKind::Fetch, _) => {
                 if let ConsumerRequest::Fetch(fetch) = call.ask {
                     self.on_fetched(ctx, &fetch, sent);
                 }
             }
-            (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
+            (RequestKind::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
                 self.on_list_offsets(ctx, &offsets, sent.broker);
             }
-            (About::Committed, ConsumerResponse::Committed(offsets)) => {
+            (RequestKind::Committed, ConsumerResponse::Committed(offsets)) => {
                 self.on_committed(ctx, &offsets);
             }
-            (About::Commit, answer) => {
+            (RequestKind::Commit, answer) => {
                 if let (ConsumerResponse::Error(error), ConsumerRequest::Commit(_, offsets)) =
                     (&answer, &call.ask)
                     && let Some((partition, Some(commit))) = offsets.first()
@@ -344,19 +346,19 @@ impl Consumer {
 
     /// A call was lost with its connection.
     fn on_lost(&mut self, ctx: &mut Context<'_>, sent: Sent) {
-        match sent.about {
-            About::Metadata => self.on_metadata_failed(ctx),
-            About::Fetch => {
+        match sent.kind {
+            RequestKind::Metadata => self.on_metadata_failed(ctx),
+            RequestKind::Fetch => {
                 self.log(ctx, ConsumerEvent::FetchLost(sent.broker));
                 self.on_fetch_lost(ctx, sent);
             }
-            About::ListOffsets => self.back_off_offsets(ctx),
-            About::Connect | About::ApiVersions
+            RequestKind::ListOffsets => self.back_off_offsets(ctx),
+            RequestKind::Connect | RequestKind::ApiVersions
                 if sent.lane == crate::sim::runtime::network::Lane::Regular =>
             {
                 self.on_metadata_failed(ctx);
             }
-            _ => self.on_coordinator_lost(ctx, sent.about),
+            _ => self.on_coordinator_lost(ctx, sent.kind),
         }
     }
 

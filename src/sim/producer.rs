@@ -37,9 +37,9 @@ use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Counts;
-use crate::sim::producer::application::{AppCounts, Application, Wish};
+use crate::sim::producer::application::{AppCounts, Application, ProcessRequest};
 use crate::sim::producer::dialect::{Dialect, Library, with_client};
-use crate::sim::producer::monitor::Looks;
+use crate::sim::producer::monitor::ScrapeSchedule;
 use crate::sim::protocol::source::Signal;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
@@ -73,7 +73,7 @@ pub struct Producer {
     client: Option<Library>,
     /// Messages left unread in its sockets while it is paused or its client is busy.
     stalled: VecDeque<Message>,
-    looks: Looks,
+    scrapes: ScrapeSchedule,
     application: Option<Application>,
     /// The application of a crashed or exited process. Its loads still accrue unsent records.
     ended: Option<Box<Application>>,
@@ -89,7 +89,7 @@ pub struct Producer {
     clients_created: u64,
     /// By load index: the read position in the topic that the load replays.
     replays: Vec<ReplayPosition>,
-    earlier: Earlier,
+    earlier: EarlierTotals,
     /// The rate that a command gave its process, in millionths of records per second.
     rate_set: Option<u64>,
 }
@@ -107,14 +107,14 @@ enum NextClient {
 
 /// Whether a producer awaits a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Asked {
-    Nothing,
-    Something,
+enum AwaitsResponse {
+    No,
+    Yes,
 }
 
 /// Totals of this producer's earlier clients and processes.
 #[derive(Clone, Copy, Debug, Default)]
-struct Earlier {
+struct EarlierTotals {
     client: Counts,
     application: AppCounts,
     abandoned: u64,
@@ -149,8 +149,8 @@ impl Producer {
             replays: vec![ReplayPosition::default(); producer.loads.len()],
             has_source: false,
             next_client: NextClient::None,
-            earlier: Earlier::default(),
-            looks: Looks::new(producer.monitor),
+            earlier: EarlierTotals::default(),
+            scrapes: ScrapeSchedule::new(producer.monitor),
             rate_set: None,
         }
     }
@@ -176,7 +176,7 @@ impl Producer {
                 let client = with_client!(client, client => client.wakes_at());
                 client
                     .min(application.next_at())
-                    .min(self.looks.next_at())
+                    .min(self.scrapes.next_at())
                     .min(self.reads_at())
                     .min(self.kill_at)
             }
@@ -270,7 +270,7 @@ impl Producer {
             }
             self.act(ctx, horizon);
             // The oldest request sets the horizon, so later requests do not move it.
-            if asked == Asked::Nothing {
+            if asked == AwaitsResponse::No {
                 (alone, asked) = self.horizon(ctx.network, global);
             }
         }
@@ -280,9 +280,9 @@ impl Producer {
     /// The earliest time at which a message not yet sent at `global` could arrive, or one in flight
     /// does. A response takes a round trip from its request and at least one trip from `global`. A
     /// client that awaits nothing receives nothing.
-    fn horizon(&mut self, network: &Network, global: SimTime) -> (SimTime, Asked) {
+    fn horizon(&mut self, network: &Network, global: SimTime) -> (SimTime, AwaitsResponse) {
         let Some(client) = &mut self.client else {
-            return (SimTime::NEVER, Asked::Nothing);
+            return (SimTime::NEVER, AwaitsResponse::No);
         };
         let (question, is_unanswered) = with_client!(client, client => {
             (client.connections_mut().oldest_question(), client.is_unanswered())
@@ -295,8 +295,8 @@ impl Producer {
             SimTime::NEVER
         };
         let asked = match question {
-            Some(_) => Asked::Something,
-            None => Asked::Nothing,
+            Some(_) => AwaitsResponse::Yes,
+            None => AwaitsResponse::No,
         };
         // At the horizon itself, outside events come first.
         let alone = answer
@@ -324,40 +324,42 @@ impl Producer {
         let Some(client) = &mut self.client else {
             return;
         };
-        if self.looks.next_at() <= ctx.now {
+        if self.scrapes.next_at() <= ctx.now {
             if let Library::Java(client) = client {
                 client.metrics.look(ctx.now.as_millis());
             }
-            self.looks.go_on(ctx.now, monitor::From::Later);
+            self.scrapes
+                .go_on(ctx.now, monitor::EarliestScrape::AfterNow);
             return;
         }
-        let horizon = horizon.min(self.looks.next_at());
+        let horizon = horizon.min(self.scrapes.next_at());
         with_client!(client, client => step(application, ctx, &mut **client, horizon));
         self.after(ctx);
     }
 
-    /// Passes the client's notifications to the application, and acts on its `Wish`.
+    /// Passes the client's notifications to the application, and acts on its `ProcessRequest`.
     fn after(&mut self, ctx: &mut Context<'_>) {
         let (Some(client), Some(application)) = (&mut self.client, &mut self.application) else {
             return;
         };
         with_client!(client, client => client.hand_over(ctx, application));
-        let wish = std::mem::replace(&mut application.wish, Wish::None);
+        let process_request =
+            std::mem::replace(&mut application.process_request, ProcessRequest::None);
         let is_closed = with_client!(client, client => client.is_closed());
-        match wish {
-            _ if self.is_deploying() && (is_closed || wish != Wish::None) => {
+        match process_request {
+            _ if self.is_deploying() && (is_closed || process_request != ProcessRequest::None) => {
                 self.replace_process(ctx);
             }
-            Wish::Exit => self.end_process(ctx, ProcessState::Exited),
-            Wish::ExitOnFailure => {
+            ProcessRequest::Exit => self.end_process(ctx, ProcessState::Exited),
+            ProcessRequest::ExitOnFailure => {
                 self.next_client = NextClient::NoneAfterFailedSend;
                 self.end_process(ctx, ProcessState::Exited);
             }
-            Wish::NewClient => self.replace_client(ctx),
-            Wish::None if is_closed && self.next_client == NextClient::AfterClose => {
+            ProcessRequest::NewClient => self.replace_client(ctx),
+            ProcessRequest::None if is_closed && self.next_client == NextClient::AfterClose => {
                 self.replace_client(ctx);
             }
-            Wish::None => {}
+            ProcessRequest::None => {}
         }
     }
 
@@ -365,7 +367,7 @@ impl Producer {
         self.end_demand(ctx.now);
         self.process_start = ctx.now;
         self.state = ProcessState::Running;
-        self.looks.go_on(ctx.now, monitor::From::Here);
+        self.scrapes.go_on(ctx.now, monitor::EarliestScrape::Now);
         self.rate_set = None;
         self.replays.fill(ReplayPosition::default());
         let application =

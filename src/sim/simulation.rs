@@ -118,7 +118,7 @@ pub enum Ending {
     /// The run is still going.
     Ahead,
     /// The run has ended.
-    Said,
+    BlockReported,
 }
 
 /// The result of advancing a simulation.
@@ -364,7 +364,7 @@ impl Simulation {
     fn finish(&mut self) -> Advance {
         let is_over = self.now >= self.end();
         if is_over && self.ending == Ending::Ahead {
-            self.ending = Ending::Said;
+            self.ending = Ending::BlockReported;
             self.outbox.fact(self.now, Rank::CONTROLLER, Fact::Ended);
         }
         let progress = if is_over {

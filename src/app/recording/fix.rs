@@ -3,7 +3,7 @@
 use super::findings::DryRun;
 use crate::session::Session;
 use crate::session::fix::Fix;
-use crate::session::replay::fixes::Verdict;
+use crate::session::replay::fixes::FixVerdict;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use crate::tui::run::Run;
@@ -94,7 +94,7 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
         .iter()
         .filter(|it| it.fix.suggestion.is_none() && it.fix.can_be_replayed());
     let first = |verdict| fixes.clone().find(|it| it.verdict == verdict);
-    let Some(proposal) = first(Verdict::Helps).or_else(|| first(Verdict::Untested)) else {
+    let Some(proposal) = first(FixVerdict::Helps).or_else(|| first(FixVerdict::Untested)) else {
         return match dry.assessment().counterfactual.clone() {
             Some(it) => Change::of(
                 it,
@@ -108,7 +108,7 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
         };
     };
     let fix = &proposal.fix;
-    let heading = if proposal.verdict == Verdict::Helps {
+    let heading = if proposal.verdict == FixVerdict::Helps {
         "The fix"
     } else {
         "A possible fix"

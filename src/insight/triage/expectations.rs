@@ -1,7 +1,7 @@
 //! Finds the harm behind a failed expectation, or else the steady waiting that explains it.
 
 use super::size::Size;
-use super::{Class, Part, Symptom};
+use super::{Class, Symptom, SymptomPart};
 use crate::insight::comparison::Measure;
 use crate::insight::judge::breach::{Breach, Concern};
 use crate::insight::metrics::subject::Subject as Measured;
@@ -21,9 +21,9 @@ pub(super) struct Breaches {
     /// Those that a symptom may explain.
     open: Vec<Breach>,
     /// The cause of the first limit on latency that a healthy client exceeds.
-    pub(super) steady: Option<Part>,
+    pub(super) steady: Option<SymptomPart>,
     /// The cause of the peak lag of the first group that has failed a limit.
-    pub(super) lag: Option<Part>,
+    pub(super) lag: Option<SymptomPart>,
 }
 
 impl Breaches {
@@ -46,7 +46,12 @@ impl Breaches {
     }
 
     /// Whether a failed expectation is about this symptom of one of the part's victims.
-    pub(super) fn include(&self, symptom: Symptom, part: &Part, simulation: &Simulation) -> bool {
+    pub(super) fn include(
+        &self,
+        symptom: Symptom,
+        part: &SymptomPart,
+        simulation: &Simulation,
+    ) -> bool {
         self.open.iter().any(|breach| {
             let is_measured = |&victim: &Subject| {
                 let mut subjects = breach.subjects.iter();
@@ -105,18 +110,18 @@ fn counts(outcome: RecordOutcome, symptom: Symptom) -> bool {
     symptom.measure().is_some_and(|it| measures.contains(&it))
 }
 
-fn peak_lag(breach: &Breach, simulation: &Simulation, insight: &Insight) -> Option<Part> {
+fn peak_lag(breach: &Breach, simulation: &Simulation, insight: &Insight) -> Option<SymptomPart> {
     let config = simulation.config();
     let subject = *breach.subjects.first()?;
     let group = config
         .group_indices()
         .find(|&it| measures(subject, Subject::Group(it), config))?;
-    Some(Part {
+    Some(SymptomPart {
         victims: vec![Subject::Group(group)],
         cause: insight.diagnoses().peak_lags.cause(group)?.clone(),
         first: simulation.now(),
         size: Size::FailsExpectation,
-        ..Part::default()
+        ..SymptomPart::default()
     })
 }
 
@@ -126,14 +131,14 @@ fn steady_wait(
     latency: SimSpan,
     simulation: &Simulation,
     insight: &Insight,
-) -> Option<Part> {
+) -> Option<SymptomPart> {
     let client = simulation.client_settings(producer);
     let service = names::service_of(simulation, producer);
-    let because = |mechanism, text| Part {
+    let because = |mechanism, text| SymptomPart {
         victims: vec![Subject::Producer(producer)],
         cause: Explanation::default().after(mechanism, Link { at: None, text }),
         size: Size::FailsExpectation,
-        ..Part::default()
+        ..SymptomPart::default()
     };
     if latency < client.linger().times(2) {
         let text = format!(

@@ -20,7 +20,7 @@ use crate::sim::view::ProcessState;
 
 /// A share of a symptom, with its victims, mechanism and root.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Part {
+pub(crate) struct SymptomPart {
     /// For a stall, an estimate from the time or growth that each cause had.
     pub(crate) amount: u64,
     pub(crate) victims: Vec<Subject>,
@@ -32,7 +32,7 @@ pub(crate) struct Part {
     pub(crate) size: Size,
 }
 
-impl Part {
+impl SymptomPart {
     pub(crate) fn is_minor(&self) -> bool {
         self.size == Size::Minor
     }
@@ -69,7 +69,7 @@ pub(super) fn of(
     breaches: &Breaches,
     simulation: &Simulation,
     insight: &Insight,
-) -> Vec<Part> {
+) -> Vec<SymptomPart> {
     let mut parts = match symptom {
         Symptom::Records(measure) => {
             let diagnoses = insight
@@ -78,7 +78,7 @@ pub(super) fn of(
                 .into_iter()
                 .filter(|it| it.harm.measure() == measure);
             diagnoses
-                .map(|it| Part {
+                .map(|it| SymptomPart {
                     amount: it.records,
                     victims: it
                         .producers
@@ -89,12 +89,12 @@ pub(super) fn of(
                     cause: it.cause.clone(),
                     first: it.first,
                     last: it.last,
-                    ..Part::default()
+                    ..SymptomPart::default()
                 })
                 .collect()
         }
         Symptom::Warning(kind) => of_warnings(kind, amounts, simulation, insight),
-        Symptom::Expectations => vec![Part {
+        Symptom::Expectations => vec![SymptomPart {
             amount: amounts.of(symptom),
             last: simulation.now(),
             ..breaches
@@ -162,7 +162,7 @@ fn of_warnings(
     amounts: &Amounts,
     simulation: &Simulation,
     insight: &Insight,
-) -> Vec<Part> {
+) -> Vec<SymptomPart> {
     let all = insight.warnings().with_history().enumerate();
     let parts = all
         .filter(|(index, _)| amounts.warnings[*index].0 == Some(kind))
@@ -221,7 +221,7 @@ fn of_warnings(
                     size::is_minor_warning(kind, is_active || is_long)
                 }
             };
-            Part {
+            SymptomPart {
                 amount,
                 victims: vec![warning.subject],
                 cause,
@@ -240,16 +240,16 @@ fn of_stall(
     stalls: &Stalls,
     simulation: &Simulation,
     insight: &Insight,
-) -> Vec<Part> {
+) -> Vec<SymptomPart> {
     let now = simulation.now();
     let mut all = Vec::new();
     let producer = stalls.producer;
-    let whole = Part {
+    let whole = SymptomPart {
         amount: stalls.of(symptom),
         victims: vec![Subject::Producer(producer)],
         first: now,
         last: now,
-        ..Part::default()
+        ..SymptomPart::default()
     };
     let delays = insight.diagnoses().delays(producer);
     let weights = delays.iter().map(|it| match symptom {
@@ -263,7 +263,7 @@ fn of_stall(
         .zip(weights)
         .filter(|(_, weight)| *weight > 0.0)
     {
-        all.push(Part {
+        all.push(SymptomPart {
             amount: (whole.amount as f64 * weight / total).round() as u64,
             cause: delay.cause.clone(),
             first: delay.first,
@@ -276,14 +276,19 @@ fn of_stall(
             Symptom::Stuck | Symptom::Unsent => why::delay_cause(producer, simulation, insight),
             _ => insight.diagnoses().last_fault(producer).unwrap_or_default(),
         };
-        all.push(Part { cause, ..whole });
+        all.push(SymptomPart { cause, ..whole });
     }
     mark_minor(&mut all, symptom, stalls, simulation);
     all
 }
 
 /// Judges a producer's own waiting apart from the sum of its other stalls.
-fn mark_minor(parts: &mut [Part], symptom: Symptom, stalls: &Stalls, simulation: &Simulation) {
+fn mark_minor(
+    parts: &mut [SymptomPart],
+    symptom: Symptom,
+    stalls: &Stalls,
+    simulation: &Simulation,
+) {
     let traffic = Traffic {
         records: simulation.producer_totals(stalls.producer).records_sent
             + stalls.of(Symptom::Unsent),
@@ -294,7 +299,7 @@ fn mark_minor(parts: &mut [Part], symptom: Symptom, stalls: &Stalls, simulation:
     let only_waits = symptom == Symptom::Unsent
         && traffic.is_minor(stalls.late, stalls.excess(Symptom::Late))
         && why::own_waiting(stalls.producer, simulation).is_some();
-    let is_own = |part: &Part| match part.cause.mechanisms().next_back() {
+    let is_own = |part: &SymptomPart| match part.cause.mechanisms().next_back() {
         Some(Mechanism::RoundTrips | Mechanism::SlowBroker(_)) if only_waits => true,
         _ if part.cause.command().is_some() => false,
         // A load without a rate limit queues behind itself.
@@ -317,9 +322,9 @@ fn mark_minor(parts: &mut [Part], symptom: Symptom, stalls: &Stalls, simulation:
 }
 
 /// The chain that held longest stands for its root.
-fn merged_by_root(mut all: Vec<Part>) -> Vec<Part> {
+fn merged_by_root(mut all: Vec<SymptomPart>) -> Vec<SymptomPart> {
     all.stable_sort_by_key(|it| Reverse(it.amount));
-    let mut by_root: Vec<Part> = Vec::new();
+    let mut by_root: Vec<SymptomPart> = Vec::new();
     for part in all {
         match by_root
             .iter_mut()

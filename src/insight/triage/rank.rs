@@ -1,6 +1,6 @@
 //! Which problem accounts for a symptom, and which of two problems is worse.
 
-use super::{Class, Finding, Part, Symptom};
+use super::{Class, Finding, Symptom, SymptomPart};
 use crate::insight::comparison::Measure;
 use crate::insight::why::Mechanism;
 
@@ -27,7 +27,7 @@ enum Harm {
 }
 
 impl Severity {
-    pub(super) fn of(symptom: Symptom, part: &Part, records: u64) -> Self {
+    pub(super) fn of(symptom: Symptom, part: &SymptomPart, records: u64) -> Self {
         let harm = match (symptom, symptom.class()) {
             (_, Class::Loss) => Harm::Loss,
             _ if part.cause.has(Mechanism::Hanging) => Harm::Loss,
@@ -63,7 +63,7 @@ impl Finding {
     }
 
     /// Whether this problem accounts for a part of a symptom of the same or a later class.
-    pub(crate) fn covers(&self, symptom: Symptom, part: &Part) -> bool {
+    pub(crate) fn covers(&self, symptom: Symptom, part: &SymptomPart) -> bool {
         let main = self.main();
         let own_class = self.symptom.class();
         let shares_victim = part.victims.iter().any(|it| main.victims.contains(it));
@@ -108,19 +108,19 @@ mod tests {
     const FAILED: Symptom = Symptom::Records(Measure::Failed);
     const LAG: Symptom = Symptom::Warning(WarningKind::LagGrows);
 
-    fn part(root: Mechanism) -> Part {
+    fn part(root: Mechanism) -> SymptomPart {
         let link = Link {
             at: None,
             text: String::new(),
         };
-        Part {
+        SymptomPart {
             cause: Explanation::default().after(root, link),
-            ..Part::default()
+            ..SymptomPart::default()
         }
     }
 
-    fn expected(root: Mechanism) -> Part {
-        Part {
+    fn expected(root: Mechanism) -> SymptomPart {
+        SymptomPart {
             size: Size::FailsExpectation,
             ..part(root)
         }

@@ -4,7 +4,7 @@
 use super::state::State;
 use crate::sim::command::effects::{Aspect, Assignment};
 use crate::sim::command::operation::Step;
-use crate::sim::command::property::{Part, Property, Value};
+use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::command::{AbortTransaction, Command, ConsumerFault};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::GroupIndex;
@@ -77,7 +77,7 @@ impl Effects<'_> {
             Step::Deploy(ref deploy) if deploy.rollback.is_some() => {
                 let hosts = deploy.target.hosts();
                 for property in self.state.properties(self.healthy) {
-                    if let Property::Setting(Part::Host(host), _) = property
+                    if let Property::Setting(PropertyOwner::Host(host), _) = property
                         && hosts.contains(host)
                     {
                         self.add(property.clone(), self.healthy.get(property).clone());

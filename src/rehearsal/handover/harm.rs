@@ -11,7 +11,7 @@ use crate::insight::{Insight, names};
 use crate::rehearsal::log::Entry;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
-use crate::sim::command::property::{Part, Property, Value};
+use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::command::tool::ResetTarget;
 use crate::sim::command::{BrokerFault, Command, ElectionType, ResetTo};
 use crate::sim::config::{Config, Peer};
@@ -112,7 +112,7 @@ impl Risk {
                 Property::Process(Peer::Producer(it)) => risks.push(Self::Abandoned(it)),
                 Property::Partitions(it) if *after == Value::Unset => risks.push(Self::Deleted(it)),
                 Property::Setting(part, ref key) if deletes_more(key) => match part {
-                    Part::Topic(it) => risks.push(Self::Expired(it)),
+                    PropertyOwner::Topic(it) => risks.push(Self::Expired(it)),
                     _ => risks.extend(config.topic_indices().map(Self::Expired)),
                 },
                 Property::Setting(_, ref key) if !is_in(key, REPLICATION) => {}
@@ -165,8 +165,8 @@ impl Risk {
         };
         let key = key.trim_start_matches("log.");
         let limit: u64 = limit.parse().ok()?;
-        let applies =
-            *part == Part::Topic(topic) || !simulation.topic_configs(topic).contains_key(key);
+        let applies = *part == PropertyOwner::Topic(topic)
+            || !simulation.topic_configs(topic).contains_key(key);
         let beyond = |view: &PartitionView| match key {
             "retention.ms" if limit < simulation.now().as_nanos() / 1_000_000 => {
                 let kept = simulation

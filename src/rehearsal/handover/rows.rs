@@ -12,7 +12,7 @@ use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Step, Verb};
-use crate::sim::command::property::{Part, Property, RATE, Value};
+use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
 
@@ -56,7 +56,7 @@ impl Builder<'_> {
         &mut self,
         entry: Option<usize>,
         standing: Standing,
-        part: Part,
+        part: PropertyOwner,
         text: String,
     ) -> &mut Row {
         let entries = self.survey.entries;
@@ -70,7 +70,7 @@ impl Builder<'_> {
         };
         let is_blanket = entry.is_some_and(|it| self.is_blanket(it));
         let subject = if is_blanket {
-            Part::Cluster
+            PropertyOwner::Cluster
         } else {
             self.subject(part)
         };
@@ -130,7 +130,10 @@ impl Builder<'_> {
             let standing = match harm.risk {
                 Risk::Abandoned(it)
                     if is_bare_restart
-                        && self.replaces_faulty(harm.entry, Part::Host(Peer::Producer(it))) =>
+                        && self.replaces_faulty(
+                            harm.entry,
+                            PropertyOwner::Host(Peer::Producer(it)),
+                        ) =>
                 {
                     Standing::Fix
                 }
@@ -144,10 +147,10 @@ impl Builder<'_> {
                 _ => Standing::LostRecords,
             };
             let part = match harm.risk {
-                Risk::Deleted(it) | Risk::Expired(it) => Part::Topic(it),
-                Risk::Skipped(it) | Risk::Repeated(it) => Part::Host(Peer::Group(it)),
-                Risk::Abandoned(it) => Part::Host(Peer::Producer(it)),
-                Risk::Lost => Part::Cluster,
+                Risk::Deleted(it) | Risk::Expired(it) => PropertyOwner::Topic(it),
+                Risk::Skipped(it) | Risk::Repeated(it) => PropertyOwner::Host(Peer::Group(it)),
+                Risk::Abandoned(it) => PropertyOwner::Host(Peer::Producer(it)),
+                Risk::Lost => PropertyOwner::Cluster,
             };
             let row = self.add(Some(harm.entry), standing, part, harm.text(config));
             row.is_lasting |= !matches!(harm.risk, Risk::Repeated(_));
@@ -238,8 +241,13 @@ impl Builder<'_> {
             && survey.insight.ledger().of(tool.index).acknowledged_present > 0
         {
             let text = format!("topic {name} has records from {}", tool.name);
-            self.add(Some(index), Standing::Unrelated, Part::Topic(*topic), text)
-                .is_lasting = true;
+            self.add(
+                Some(index),
+                Standing::Unrelated,
+                PropertyOwner::Topic(*topic),
+                text,
+            )
+            .is_lasting = true;
         }
     }
 
@@ -247,7 +255,10 @@ impl Builder<'_> {
     fn add_disruption(&mut self, index: usize, meaning: &Meaning) {
         let survey = self.survey;
         let entry = &survey.entries[index];
-        let part = meaning.hosts().next().map_or(Part::Cluster, Part::Host);
+        let part = meaning
+            .hosts()
+            .next()
+            .map_or(PropertyOwner::Cluster, PropertyOwner::Host);
         let is_disruptive = entry
             .meanings
             .iter()
@@ -282,7 +293,7 @@ impl Builder<'_> {
                     self.add(
                         Some(index),
                         Standing::Forbidden,
-                        Part::Cluster,
+                        PropertyOwner::Cluster,
                         "a step of the playbook forbids this".to_owned(),
                     );
                 }
@@ -391,7 +402,7 @@ impl Builder<'_> {
                 "the reassignment of {} is unfinished",
                 simulation.partition_name(partition)
             );
-            self.add(last_move, Standing::Remark, Part::Cluster, text)
+            self.add(last_move, Standing::Remark, PropertyOwner::Cluster, text)
                 .is_lasting = true;
         }
         for property in survey
@@ -421,7 +432,7 @@ impl Builder<'_> {
             .iter()
             .filter(|it| it.is_in_progress(survey.state.at) && !survey.log.is_taken_over(it));
         for text in firing.chain(pending.map(|it| format!("`{}` is in progress", it.quoted()))) {
-            self.add(None, Standing::Unfinished, Part::Cluster, text)
+            self.add(None, Standing::Unfinished, PropertyOwner::Cluster, text)
                 .is_lasting = true;
         }
     }

@@ -10,7 +10,7 @@ use crate::compact::SortedSet;
 use crate::kafka::acl::{Acl, AclOperation, Permission, ResourceType};
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::{Step, Verb};
-use crate::sim::command::property::{Part, Property, RATE, Value};
+use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 
@@ -21,7 +21,7 @@ pub(super) struct Rule<'a> {
     /// The clients that these stop, throttle or redeploy.
     fixed_clients: Vec<Peer>,
     /// The parts that have a fault, or suffer from one.
-    affected: SortedSet<Part>,
+    affected: SortedSet<PropertyOwner>,
 }
 
 impl<'a> Rule<'a> {
@@ -48,13 +48,13 @@ impl<'a> Rule<'a> {
         let topics = hosts
             .iter()
             .flat_map(|&it| topics_of(it, config))
-            .map(Part::Topic);
+            .map(PropertyOwner::Topic);
         let affected = hosts
             .iter()
             .copied()
-            .map(Part::Host)
+            .map(PropertyOwner::Host)
             .chain(topics)
-            .chain([Part::Cluster])
+            .chain([PropertyOwner::Cluster])
             .collect();
         Self {
             survey,
@@ -72,10 +72,10 @@ impl<'a> Rule<'a> {
                 _,
                 Property::Scrapes(_)
                 | Property::IdleTimeout(..)
-                | Property::Setting(Part::Cluster, _),
+                | Property::Setting(PropertyOwner::Cluster, _),
             ) => false,
             (Peer::Broker(_), _) => it.hosts(self.survey.simulation).contains(&host),
-            _ => is_application(it) && it.part() == Part::Host(host),
+            _ => is_application(it) && it.part() == PropertyOwner::Host(host),
         };
         self.fixed_clients.contains(&host) || entry.impact.faults.iter().any(is_at_fault)
     }
@@ -298,9 +298,10 @@ impl<'a> Rule<'a> {
             (_, _, Value::Brokers(before)) => {
                 is_stronger
                     && (is_affected
-                        || before
-                            .iter()
-                            .any(|&it| self.affected.contains(&Part::Host(Peer::Broker(it)))))
+                        || before.iter().any(|&it| {
+                            self.affected
+                                .contains(&PropertyOwner::Host(Peer::Broker(it)))
+                        }))
             }
             (Property::Setting(_, key), ..) if key.contains(THROTTLED) => {
                 survey.entries.iter().any(|it| it.has_verb(Verb::Reassign))
@@ -311,7 +312,7 @@ impl<'a> Rule<'a> {
                 .iter()
                 .any(|it| matches!(it.property, Property::Heap(_))),
             // With all replicas required, any restart stops the writes.
-            (&Property::Setting(Part::Topic(topic), ref key), Value::Text(least), _)
+            (&Property::Setting(PropertyOwner::Topic(topic), ref key), Value::Text(least), _)
                 if key == "min.insync.replicas" =>
             {
                 let mut partitions = survey.simulation.described_partitions(topic).into_iter();
@@ -325,7 +326,8 @@ impl<'a> Rule<'a> {
             (Property::Setting(_, key), ..) if safety::is_cleanup(key) => {
                 is_stronger
                     && property.hosts(survey.simulation).iter().any(|&it| {
-                        matches!(it, Peer::Group(_)) && self.affected.contains(&Part::Host(it))
+                        matches!(it, Peer::Group(_))
+                            && self.affected.contains(&PropertyOwner::Host(it))
                     })
             }
             _ => is_stronger && is_affected,
@@ -335,7 +337,7 @@ impl<'a> Rule<'a> {
 
 fn adds_load(effect: &Effect) -> bool {
     match (effect.property.part(), &effect.before, &effect.after) {
-        (Part::Host(Peer::Producer(_)), Value::Rate(old), Value::Rate(new)) => old < new,
+        (PropertyOwner::Host(Peer::Producer(_)), Value::Rate(old), Value::Rate(new)) => old < new,
         _ => false,
     }
 }
@@ -344,6 +346,6 @@ fn adds_load(effect: &Effect) -> bool {
 const fn is_application(property: &Property) -> bool {
     matches!(
         property.part(),
-        Part::Host(Peer::Producer(_) | Peer::Group(_))
+        PropertyOwner::Host(Peer::Producer(_) | Peer::Group(_))
     ) && !matches!(property, Property::Scrapes(_))
 }

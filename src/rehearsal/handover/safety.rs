@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use super::effects::Effect;
 use super::state::State;
 use crate::kafka::acl::{self, Acl, AclOperation, PatternType, Permission};
-use crate::sim::command::property::{Part, Property, Value};
+use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::Peer;
 
 /// `Less` if `value` gives weaker durability than the healthy one; `None` if it has no bearing.
@@ -15,11 +15,15 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
             Some(now.len().cmp(&before.len())).filter(|it| it.is_ne())
         }
         // A default of the brokers is compared with the least protected topic.
-        (Property::Setting(Part::Cluster | Part::Host(Peer::Broker(_)), key), _, Value::Unset) => {
+        (
+            Property::Setting(PropertyOwner::Cluster | PropertyOwner::Host(Peer::Broker(_)), key),
+            _,
+            Value::Unset,
+        ) => {
             let key = key.trim_start_matches("log.");
-            let topics = healthy
-                .properties(healthy)
-                .filter(|it| matches!(it, Property::Setting(Part::Topic(_), own) if own == key));
+            let topics = healthy.properties(healthy).filter(
+                |it| matches!(it, Property::Setting(PropertyOwner::Topic(_), own) if own == key),
+            );
             let before = topics.filter_map(|it| rank(key, healthy.get(it))).min();
             let now = rank(key, value)?;
             Some(before.map_or(
@@ -118,7 +122,7 @@ mod tests {
     fn a_setting_improves_only_towards_its_safer_value() {
         let is_safer = |key: &str, before, after| {
             improves(&Effect {
-                property: Property::Setting(Part::Cluster, key.into()),
+                property: Property::Setting(PropertyOwner::Cluster, key.into()),
                 before: text(before),
                 after: text(after),
             })

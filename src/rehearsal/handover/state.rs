@@ -9,7 +9,8 @@ use crate::kafka::settings::{Acks, IsolationLevel};
 use crate::sim::Simulation;
 use crate::sim::command::operation::{Address, Credential, Step, Validity};
 use crate::sim::command::property::{
-    CALLBACK_TIME, PRODUCER_BYTE_RATE, Part, Property, RATE, RECORD_SIZE, RECORDS_PER_CLIENT, Value,
+    CALLBACK_TIME, PRODUCER_BYTE_RATE, Property, PropertyOwner, RATE, RECORD_SIZE,
+    RECORDS_PER_CLIENT, Value,
 };
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::environment::ClientIndex;
@@ -29,21 +30,23 @@ impl Value {
 }
 
 impl Property {
-    pub(super) const fn part(&self) -> Part {
+    pub(super) const fn part(&self) -> PropertyOwner {
         match *self {
             Self::Disk(it)
             | Self::RequestTime(it)
             | Self::DiskSize(it)
             | Self::Heap(it)
             | Self::Address(Address::Advertised(it), _)
-            | Self::Credential(Credential::BrokerCertificate(it)) => Part::Host(Peer::Broker(it)),
-            Self::Process(it) | Self::Scrapes(it) => Part::Host(it),
-            Self::Members(it) => Part::Host(Peer::Group(it)),
+            | Self::Credential(Credential::BrokerCertificate(it)) => {
+                PropertyOwner::Host(Peer::Broker(it))
+            }
+            Self::Process(it) | Self::Scrapes(it) => PropertyOwner::Host(it),
+            Self::Members(it) => PropertyOwner::Host(Peer::Group(it)),
             Self::Setting(part, _) => part,
             Self::Partitions(topic)
             | Self::Hanging(TopicPartition { topic, .. }, _)
-            | Self::Replicas(TopicPartition { topic, .. }) => Part::Topic(topic),
-            _ => Part::Cluster,
+            | Self::Replicas(TopicPartition { topic, .. }) => PropertyOwner::Topic(topic),
+            _ => PropertyOwner::Cluster,
         }
     }
 
@@ -57,7 +60,9 @@ impl Property {
             Self::Credential(_) | Self::Acl(_) => "security",
             Self::Members(_)
             | Self::Process(Peer::Producer(_) | Peer::Group(_))
-            | Self::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _) => "application",
+            | Self::Setting(PropertyOwner::Host(Peer::Producer(_) | Peer::Group(_)), _) => {
+                "application"
+            }
             _ => "platform",
         }
     }
@@ -111,11 +116,11 @@ impl Property {
                 !matches!(&entity.client_id, Some(QuotaName::Of(it)) if it != id)
                     && !matches!(&entity.user, Some(QuotaName::Of(it)) if !is_user(client, it))
             }),
-            (_, Part::Host(host)) => vec![host],
-            (_, Part::Topic(topic)) => {
+            (_, PropertyOwner::Host(host)) => vec![host],
+            (_, PropertyOwner::Topic(topic)) => {
                 clients(&|it| topics_of(whole(it.peer(config)), config).contains(&topic))
             }
-            (_, Part::Cluster) => brokers(),
+            (_, PropertyOwner::Cluster) => brokers(),
         }
     }
 }
@@ -158,7 +163,7 @@ impl State {
             at: simulation.now(),
             ..Self::default()
         };
-        state.add_settings(Part::Cluster, simulation.broker_configs(None));
+        state.add_settings(PropertyOwner::Cluster, simulation.broker_configs(None));
         config
             .broker_indices()
             .for_each(|it| state.add_broker(it, simulation));
@@ -220,13 +225,13 @@ impl State {
         )
     }
 
-    fn set_key(&mut self, part: Part, key: &str, value: Value) {
+    fn set_key(&mut self, part: PropertyOwner, key: &str, value: Value) {
         self.set(Property::Setting(part, key.to_owned()), value);
     }
 
     fn add_settings<'a>(
         &mut self,
-        part: Part,
+        part: PropertyOwner,
         all: impl IntoIterator<Item = (&'a String, &'a String)>,
     ) {
         for (key, value) in all {
@@ -235,9 +240,9 @@ impl State {
     }
 
     /// Adds the value in effect of a setting that protects records, even if it is a default.
-    fn add_effective(&mut self, part: Part, key: &str, value: &dyn ToString) {
+    fn add_effective(&mut self, part: PropertyOwner, key: &str, value: &dyn ToString) {
         let property = Property::Setting(part, key.to_owned());
-        if matches!(part, Part::Topic(_)) && !self.values.contains_key(&property) {
+        if matches!(part, PropertyOwner::Topic(_)) && !self.values.contains_key(&property) {
             self.inherited.insert(property.clone());
         }
         self.values.insert(property, Value::Text(value.to_string()));
@@ -278,7 +283,10 @@ impl State {
                 .heap_bytes(broker)
                 .map_or(Value::Unset, |(_, size)| Value::Number(size)),
         );
-        self.add_settings(Part::Host(host), simulation.broker_configs(Some(broker)));
+        self.add_settings(
+            PropertyOwner::Host(host),
+            simulation.broker_configs(Some(broker)),
+        );
         self.add_credential(&[Credential::BrokerCertificate(broker)], simulation);
     }
 
@@ -286,7 +294,7 @@ impl State {
         let Some(settings) = simulation.topic_settings(topic) else {
             return;
         };
-        let part = Part::Topic(topic);
+        let part = PropertyOwner::Topic(topic);
         let limit = |it: Option<u64>| it.map_or(-1, i128::from);
         self.add_settings(part, simulation.topic_configs(topic));
         self.add_effective(part, "min.insync.replicas", &settings.min_insync_replicas);
@@ -317,7 +325,7 @@ impl State {
         }
     }
 
-    fn add_client(&mut self, part: Part, client: ClientIndex, simulation: &Simulation) {
+    fn add_client(&mut self, part: PropertyOwner, client: ClientIndex, simulation: &Simulation) {
         let template = simulation.template(client, usize::MAX);
         for (key, value) in template.properties() {
             self.set_key(part, &key, Value::Text(value));
@@ -346,7 +354,7 @@ impl State {
 
     fn add_producer(&mut self, producer: ProducerIndex, simulation: &Simulation) {
         let host = Peer::Producer(producer);
-        let part = Part::Host(host);
+        let part = PropertyOwner::Host(host);
         let client = simulation.client_settings(producer);
         let process = match simulation.producer(producer).state {
             ProcessState::Exited => Value::Stopped,
@@ -409,8 +417,12 @@ impl State {
             Property::Process(host),
             Value::Hung.when(states().any(|it| it == ProcessState::Paused)),
         );
-        self.add_client(Part::Host(host), ClientIndex::Consumer(first), simulation);
-        self.add_effective(Part::Host(host), "isolation.level", &isolation);
+        self.add_client(
+            PropertyOwner::Host(host),
+            ClientIndex::Consumer(first),
+            simulation,
+        );
+        self.add_effective(PropertyOwner::Host(host), "isolation.level", &isolation);
     }
 
     fn add_access(&mut self, simulation: &Simulation) {

@@ -13,7 +13,7 @@ use crate::rehearsal::log::{CommandLog, Entry};
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
-use crate::sim::command::property::{Part, Property, Value};
+use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
@@ -55,7 +55,7 @@ impl Impact {
     /// Whether it changes the settings, access or resources of a broker or client.
     pub(crate) fn reconfigures(&self, host: Peer, simulation: &Simulation) -> bool {
         self.changes().any(|it| match it.property {
-            Property::Setting(Part::Host(Peer::Producer(_) | Peer::Group(_)), _)
+            Property::Setting(PropertyOwner::Host(Peer::Producer(_) | Peer::Group(_)), _)
             | Property::Credential(_)
             | Property::Acl(_)
             | Property::Quota(..)
@@ -261,7 +261,7 @@ impl<'a> Survey<'a> {
 
     pub(super) fn is_different(&self, property: &Property) -> bool {
         let is_of_deleted = match (property, property.part()) {
-            (Property::Setting(..) | Property::Replicas(_), Part::Topic(topic)) => {
+            (Property::Setting(..) | Property::Replicas(_), PropertyOwner::Topic(topic)) => {
                 topic.internal_name().is_none()
                     && *self.state.get(&Property::Partitions(topic)) == Value::Unset
             }

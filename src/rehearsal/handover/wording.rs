@@ -9,7 +9,9 @@ use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Address, Credential, Verb};
-use crate::sim::command::property::{CALLBACK_TIME, Part, Property, RATE, RECORD_SIZE, Value};
+use crate::sim::command::property::{
+    CALLBACK_TIME, Property, PropertyOwner, RATE, RECORD_SIZE, Value,
+};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicPartition};
 use crate::text::number;
@@ -56,11 +58,11 @@ pub(super) fn host(peer: Peer, config: &Config) -> String {
     }
 }
 
-pub(super) fn part(part: Part, config: &Config) -> String {
+pub(super) fn part(part: PropertyOwner, config: &Config) -> String {
     match part {
-        Part::Cluster => "broker default".to_owned(),
-        Part::Host(it) => names::peer(config, it),
-        Part::Topic(it) => format!("topic {}", names::topic(config, it)),
+        PropertyOwner::Cluster => "broker default".to_owned(),
+        PropertyOwner::Host(it) => names::peer(config, it),
+        PropertyOwner::Topic(it) => format!("topic {}", names::topic(config, it)),
     }
 }
 
@@ -199,9 +201,9 @@ pub(super) fn undo(
     config: &Config,
 ) -> Option<String> {
     let name = match property.part() {
-        Part::Host(it) => host(it, config),
-        Part::Topic(it) => names::topic(config, it).to_owned(),
-        Part::Cluster => String::new(),
+        PropertyOwner::Host(it) => host(it, config),
+        PropertyOwner::Topic(it) => names::topic(config, it).to_owned(),
+        PropertyOwner::Cluster => String::new(),
     };
     let value = argument(healthy, config);
     let alter = |entity: &str, key: &str| {
@@ -222,11 +224,11 @@ pub(super) fn undo(
         Property::Process(Peer::Producer(_)) => format!("producer restart {name}"),
         Property::Members(_) if is_set => format!("deploy {name} replicas={value}"),
         Property::Process(_) | Property::Members(_) => format!("consumer restart {name}"),
-        Property::Setting(Part::Cluster, key) => alter("--broker-defaults", key),
-        Property::Setting(Part::Host(Peer::Broker(_)), key) => {
+        Property::Setting(PropertyOwner::Cluster, key) => alter("--broker-defaults", key),
+        Property::Setting(PropertyOwner::Host(Peer::Broker(_)), key) => {
             alter(&format!("--broker {name}"), key)
         }
-        Property::Setting(Part::Topic(_), key) => alter(&format!("--topic {name}"), key),
+        Property::Setting(PropertyOwner::Topic(_), key) => alter(&format!("--topic {name}"), key),
         Property::Setting(_, key) if key == CALLBACK_TIME && !is_set => {
             format!("deploy {name} {key}=0")
         }
@@ -326,7 +328,7 @@ pub(super) fn repair(
         (&Property::Process(it @ Peer::Broker(_)), ..) => format!("broker start {}", name(it)),
         // It may have been replaced, and would then fence its successor.
         (Property::Process(Peer::Producer(_)), Value::Stopped, _) => return None,
-        (&Property::Setting(Part::Host(it @ Peer::Producer(_)), _), _, Value::Rate(_)) => {
+        (&Property::Setting(PropertyOwner::Host(it @ Peer::Producer(_)), _), _, Value::Rate(_)) => {
             format!("rate {} {}", name(it), argument(healthy, config))
         }
         _ => return undo(property, healthy, Form::Plain, config),
@@ -336,20 +338,20 @@ pub(super) fn repair(
 /// What a disruptive command did, in the past tense.
 pub(super) fn action(
     meaning: &Meaning,
-    of: Part,
+    of: PropertyOwner,
     out_of_sync: &[BrokerIndex],
     config: &Config,
 ) -> String {
     let owner = part(of, config);
     let mut others = out_of_sync
         .iter()
-        .map(|&it| Part::Host(Peer::Broker(it)))
+        .map(|&it| PropertyOwner::Host(Peer::Broker(it)))
         .filter(|it| *it != of);
     let overlap = match (of, others.next(), others.count()) {
-        (Part::Host(Peer::Broker(_)), Some(other), 0) => {
+        (PropertyOwner::Host(Peer::Broker(_)), Some(other), 0) => {
             format!(" while {} was down or out of sync", part(other, config))
         }
-        (Part::Host(Peer::Broker(_)), Some(_), more) => {
+        (PropertyOwner::Host(Peer::Broker(_)), Some(_), more) => {
             format!(" while {} other brokers were down or out of sync", more + 1)
         }
         _ => String::new(),

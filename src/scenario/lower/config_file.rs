@@ -20,7 +20,7 @@ use crate::scenario::read::Fields;
 use crate::scenario::render;
 use crate::scenario::shape::CONFIG_KEYS_MAX;
 use crate::scenario::sources::{Location, Sources};
-use crate::scenario::tree::{Place, SourceId};
+use crate::scenario::tree::{SourceId, Span};
 use crate::sim::config::ClientConfig;
 use crate::text::strings::escaped;
 
@@ -128,7 +128,7 @@ fn read(
         let key = setting.key.clone();
         let value = setting.value.clone();
         let (key_place, place) = places.unwrap_or_else(|| {
-            let place = Place::new(
+            let place = Span::new(
                 sources.give("the framework's default", format!("{key}={value}")),
                 &(0..key.len()),
             );
@@ -164,7 +164,7 @@ fn profile_file(path: &Path, profile: &str) -> Option<PathBuf> {
 }
 
 /// The spans of a key and of its whole setting.
-type Places = Option<(Place, Place)>;
+type Places = Option<(Span, Span)>;
 
 fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Entry, &mut Places)>) {
     entries.stable_sort_by_key(|(entry, _)| entry.line);
@@ -198,7 +198,7 @@ fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Ent
     let path = sources.path(file).to_owned();
     let copy = sources.give(&path, copy);
     for ((_, places), (key, whole)) in entries.into_iter().zip(ranges) {
-        *places = Some((Place::new(copy, &key), Place::new(copy, &whole)));
+        *places = Some((Span::new(copy, &key), Span::new(copy, &whole)));
     }
 }
 
@@ -274,7 +274,7 @@ pub(crate) fn open_producer_file(
                 .map(str::parse::<KafkaVersion>)
                 .transpose()
                 .map_err(|error| Problem::new(error.to_string()))?;
-            let unset = Place::new(
+            let unset = Span::new(
                 sources.give("the client's defaults", String::new()),
                 &(0..0),
             );
@@ -333,7 +333,7 @@ fn validate(
     component: Component,
     version: Option<KafkaVersion>,
     settings: &Settings,
-    unset: Place,
+    unset: Span,
     (diagnostics, remarks): (&mut Diagnostics, &mut Vec<Problem>),
 ) -> Result<Option<ClientConfig>, Problem> {
     if component == Component::Librdkafka {

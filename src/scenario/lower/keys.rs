@@ -11,7 +11,7 @@ use crate::scenario::fields::{Kind, WEIGHTED_KEY_TABLE};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::described;
-use crate::scenario::tree::{Node, Place};
+use crate::scenario::tree::{Node, Span};
 use crate::sim::config::{KEYS_MAX, KeyChoice, KeyConfig};
 use crate::text::strings::escaped;
 
@@ -25,7 +25,7 @@ struct Texts {
     keys: Vec<String>,
     choice: KeyChoice,
     /// Their span in the scenario.
-    place: Place,
+    place: Span,
 }
 
 /// The configuration for null keys.
@@ -205,7 +205,7 @@ fn weighted(
     world: &mut World<'_>,
     items: &[Node],
     serializer: KeySerializer,
-    place: Place,
+    place: Span,
 ) -> Option<Texts> {
     if items.is_empty() {
         let problem = Problem::new("`key` lists no keys");
@@ -255,7 +255,7 @@ fn weighted(
 }
 
 /// A weighted choice, or a uniform one if all weights are equal.
-fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoice {
+fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Span) -> KeyChoice {
     if !weights.iter().any(|weight| *weight > 0.0) && !weights.is_empty() {
         let problem = Problem::new("all weights are zero");
         world.problem(problem.at(place, "at least one must be greater than 0"));
@@ -270,7 +270,7 @@ fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoic
     }
 }
 
-fn unfit_key(text: &str, unfit: Unfit, place: Place) -> Problem {
+fn unfit_key(text: &str, unfit: Unfit, place: Span) -> Problem {
     let problem = Problem::new(format!("the key `{}` {unfit}", escaped(text)));
     let kind = Kind::Whole(i128::from(i64::MIN), i128::from(i64::MAX));
     problem.at(place, "required by `as`").hint(format!(

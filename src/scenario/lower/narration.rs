@@ -10,7 +10,7 @@ use crate::scenario::Overrides;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Location;
-use crate::scenario::tree::Place;
+use crate::scenario::tree::Span;
 use crate::scenario::view::{CHARTED_MAX, PANES, ROW_PANES_MAX, ROWS_MAX, View, pane_digit};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
@@ -62,7 +62,7 @@ pub(super) fn lower(
 pub(super) struct Filter {
     is_overridden: bool,
     /// Where `blind = true` is set.
-    blind: Option<Place>,
+    blind: Option<Span>,
 }
 
 impl Filter {
@@ -80,12 +80,12 @@ impl Filter {
     pub(super) fn apply<T>(
         &self,
         world: &mut World<'_>,
-        place: Place,
+        place: Span,
         lower: impl FnOnce(&mut World<'_>) -> Option<T>,
     ) -> Option<T> {
         // Entries inherited from before the scenario became blind would reveal the cause. Base
         // files are opened after the files that extend them.
-        let predates = |blind: Place| world.is_override(blind) || blind.source < place.source;
+        let predates = |blind: Span| world.is_override(blind) || blind.source < place.source;
         if !world.is_override(place) && self.blind.is_some_and(predates) {
             return None;
         }

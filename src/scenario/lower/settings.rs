@@ -7,14 +7,14 @@ use crate::kafka::config::{ConfigProblem, Note, NoteKind, shown};
 use crate::scenario::problem::{Diagnostics, Problem};
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{CONFIG_KEYS_MAX, written};
-use crate::scenario::tree::{Node, Place, Value};
+use crate::scenario::tree::{Node, Span, Value};
 
 #[derive(Clone)]
 pub(super) struct Setting {
     pub(super) key: String,
     pub(super) value: String,
-    pub(super) key_place: Place,
-    pub(super) place: Place,
+    pub(super) key_place: Span,
+    pub(super) place: Span,
 }
 
 /// The properties of one client, broker or topic; a later value replaces an earlier one.
@@ -84,7 +84,7 @@ impl Settings {
     pub(super) fn report<T>(
         &self,
         checked: Result<(T, Vec<Note>), Vec<ConfigProblem>>,
-        otherwise: Place,
+        otherwise: Span,
         diagnostics: &mut Diagnostics,
     ) -> Option<T> {
         let (effective, notes) = checked
@@ -98,7 +98,7 @@ impl Settings {
     fn refused(
         &self,
         problems: Vec<ConfigProblem>,
-        otherwise: Place,
+        otherwise: Span,
         diagnostics: &mut Diagnostics,
     ) {
         for refused in problems {
@@ -127,7 +127,7 @@ impl Settings {
     }
 
     /// Reports, as notes, the settings that Kafka silently changes or ignores.
-    fn noted(&self, notes: Vec<Note>, otherwise: Place, diagnostics: &mut Diagnostics) {
+    fn noted(&self, notes: Vec<Note>, otherwise: Span, diagnostics: &mut Diagnostics) {
         for note in notes {
             let place = self
                 .get(&note.key)

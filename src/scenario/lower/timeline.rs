@@ -7,7 +7,7 @@ use crate::scenario::Clients;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Sources;
-use crate::scenario::tree::Place;
+use crate::scenario::tree::Span;
 use crate::sim::command::deploy::{Rollback, Target};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::{Command, Inquiry};
@@ -73,7 +73,7 @@ fn check(
     world: &mut World<'_>,
     config: &Config,
     operation: &Operation,
-    place: Place,
+    place: Span,
 ) -> Result<(), Problem> {
     match operation.command() {
         Some(command) if config.lacks_place_for(command) => {
@@ -99,7 +99,7 @@ fn check(
 fn check_deploys(
     world: &mut World<'_>,
     config: &Config,
-    mut actions: Vec<(SimTime, Operation, Place)>,
+    mut actions: Vec<(SimTime, Operation, Span)>,
 ) {
     actions.retain(|(_, action, _)| !action.client_changes().is_empty());
     let is_deploy = |action: &Operation| action.command().is_none();
@@ -195,7 +195,7 @@ fn grown(root: Fields<'_>, names: &Names) -> Names {
 pub(super) fn pointed_at(
     problem: &CommandProblem,
     line: &str,
-    place: Place,
+    place: Span,
     sources: &Sources,
 ) -> Problem {
     let text = sources.text(place.source);
@@ -206,7 +206,7 @@ pub(super) fn pointed_at(
             let start = place.start + offset as u32;
             let from = problem.range.start as u32;
             let to = problem.range.end as u32;
-            Place {
+            Span {
                 start: start + from,
                 end: start + to,
                 ..place

@@ -5,7 +5,7 @@ use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::{Diagnostics, Problem};
 use crate::scenario::read::Fields;
-use crate::scenario::tree::Place;
+use crate::scenario::tree::Span;
 
 use super::World;
 
@@ -56,7 +56,7 @@ pub(super) fn check_features(world: &mut World<'_>, root: Fields<'_>) {
 
 pub(super) fn nearest_java(
     asked: KafkaVersion,
-    place: Option<Place>,
+    place: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> KafkaVersion {
     let oldest = KafkaVersion::OLDEST_CLIENT;
@@ -65,7 +65,7 @@ pub(super) fn nearest_java(
 
 pub(super) fn nearest_rdkafka(
     asked: KafkaVersion,
-    place: Option<Place>,
+    place: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> RdkafkaVersion {
     let asked = RdkafkaVersion::new(asked.major, asked.minor, asked.patch);
@@ -77,7 +77,7 @@ fn nearest<V: Ord + std::fmt::Display>(
     what: &str,
     asked: V,
     oldest: V,
-    place: Option<Place>,
+    place: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> V {
     if asked < oldest {

@@ -7,7 +7,7 @@ use crate::kafka::acl::Permission;
 use crate::sim::command::deploy::{Deploy, Rollback};
 use crate::sim::command::effects::{Assignment, Effects};
 use crate::sim::command::operation::Step;
-use crate::sim::command::property::{Part, Property};
+use crate::sim::command::property::{Property, PropertyOwner};
 use crate::sim::config::Config;
 
 pub(super) struct Pairing<'a> {
@@ -113,7 +113,9 @@ impl Entry {
             }) if self.fault.is_deploy() && (!has_undone || *to == Rollback::To(1)) => {
                 let hosts = target.hosts();
                 self.changes.retain(|it| match it.property {
-                    Property::Setting(Part::Host(host), _) => hosts.binary_search(&host).is_err(),
+                    Property::Setting(PropertyOwner::Host(host), _) => {
+                        hosts.binary_search(&host).is_err()
+                    }
                     _ => true,
                 });
             }

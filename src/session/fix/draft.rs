@@ -7,7 +7,7 @@ use super::target::{Kind, Target};
 use super::{Fix, Shown, fit_of};
 use crate::compact::{Sort, push_new};
 use crate::explain::client::{Configured, Library};
-use crate::insight::triage::{Class, Part};
+use crate::insight::triage::{Class, SymptomPart};
 use crate::insight::warning::Subject;
 use crate::insight::why::{Demand, Mechanism};
 use crate::remedy::Remedy;
@@ -58,7 +58,7 @@ pub(super) struct Draft<'a> {
     pub(super) run: &'a Session,
     /// As of the start of the run.
     pub(super) config: &'a Config,
-    pub(super) part: &'a Part,
+    pub(super) part: &'a SymptomPart,
     /// That of the symptom.
     pub(super) class: Class,
     pub(super) causes: &'a [&'a Fault],
@@ -75,7 +75,7 @@ impl<'a> Draft<'a> {
     /// The subjects are the victims, unless the mechanism lies in another service or in a broker.
     pub(super) fn new(
         run: &'a Session,
-        part: &'a Part,
+        part: &'a SymptomPart,
         class: Class,
         causes: &'a [&'a Fault],
         mechanism: Mechanism,

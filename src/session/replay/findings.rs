@@ -3,7 +3,7 @@
 
 use super::causes::{Attribution, Causes, Claim};
 use super::chains::{Explained, Revised};
-use super::fixes::{Trial, Verdict};
+use super::fixes::{FixVerdict, Trial};
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
@@ -100,13 +100,13 @@ impl Problem {
     pub(crate) fn proposed_fix(&self) -> Option<&Trial> {
         self.trials
             .first()
-            .filter(|it| it.verdict <= Verdict::Untested)
+            .filter(|it| it.verdict <= FixVerdict::Untested)
     }
 
     pub(crate) fn tested_fix(&self) -> Option<&Trial> {
         self.trials
             .first()
-            .filter(|it| it.verdict == Verdict::Helps)
+            .filter(|it| it.verdict == FixVerdict::Helps)
     }
 }
 

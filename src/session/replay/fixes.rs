@@ -27,7 +27,7 @@ pub(crate) const UNDELIVERED: [Measure; 5] = [
 #[derive(Clone, Debug)]
 pub(crate) struct Trial {
     pub(crate) fix: Fix,
-    pub(crate) verdict: Verdict,
+    pub(crate) verdict: FixVerdict,
     /// The amount of the symptom with the fix; `None` if it is untested.
     pub(crate) amount: Option<u64>,
     pub(crate) changes: Vec<Change>,
@@ -47,7 +47,7 @@ pub(crate) struct Trial {
 /// Lower is better. The fields decide in their order.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
-    verdict: Verdict,
+    verdict: FixVerdict,
     is_last_resort: bool,
     added_harms: usize,
     is_partial: bool,
@@ -60,7 +60,7 @@ struct Rank {
 /// The result of trying a fix. Trials are listed in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub(crate) enum Verdict {
+pub(crate) enum FixVerdict {
     Helps,
     /// Another seed gives as little of the symptom without the fix.
     Inconclusive,
@@ -76,7 +76,7 @@ impl Trial {
     const fn untested(fix: Fix) -> Self {
         Self {
             fix,
-            verdict: Verdict::Untested,
+            verdict: FixVerdict::Untested,
             amount: None,
             changes: Vec::new(),
             stuck: 0,
@@ -113,7 +113,7 @@ impl Trial {
 
     /// Whether no other fix needs to be tried.
     fn is_final(&self) -> bool {
-        self.verdict == Verdict::Helps && self.is_cure && self.added_harms() == 0
+        self.verdict == FixVerdict::Helps && self.is_cure && self.added_harms() == 0
     }
 
     /// The regressions that are the price of a fix. Final lag and pending records depend on the
@@ -159,7 +159,7 @@ impl Replayer<'_> {
             .filter(|it| proposals.iter().all(|own| own.changes != it.changes))
             .filter_map(|it| self.trial(finding, it.clone()))
             .collect();
-        trials.retain(|it| it.verdict == Verdict::Helps);
+        trials.retain(|it| it.verdict == FixVerdict::Helps);
         let proposals = &proposals[..proposals.len().min(FIXES_MAX)];
         for alike in proposals.chunk_by(|a, b| a.approach() == b.approach()) {
             let start = trials.len();
@@ -200,7 +200,7 @@ impl Replayer<'_> {
         let victims = &finding.main().victims;
         let mut latest = best.clone();
         for _ in 0..EXTENSIONS_MAX {
-            if latest.is_final() || latest.verdict == Verdict::NoEffect {
+            if latest.is_final() || latest.verdict == FixVerdict::NoEffect {
                 break;
             }
             let outcome = self.known(&self.variation(&latest.fix))?;
@@ -213,7 +213,7 @@ impl Replayer<'_> {
                 break;
             }
             latest = self.trial(finding, latest.fix.with(&next.fix)?)?;
-            if latest.verdict == Verdict::Helps && latest.rank() < best.rank() {
+            if latest.verdict == FixVerdict::Helps && latest.rank() < best.rank() {
                 best.clone_from(&latest);
             }
         }
@@ -226,7 +226,7 @@ mod tests {
     use super::*;
     use crate::remedy::Remedy;
 
-    fn rank(verdict: Verdict, remedies: &[Remedy], left: u64) -> Rank {
+    fn rank(verdict: FixVerdict, remedies: &[Remedy], left: u64) -> Rank {
         let mut trial = Trial::untested(Fix::default());
         trial.fix.remedies = remedies.to_vec();
         trial.verdict = verdict;
@@ -238,21 +238,21 @@ mod tests {
     #[test]
     fn cures_rank_by_their_approach_and_other_fixes_by_what_they_leave() {
         let best_first = [
-            rank(Verdict::Helps, &[Remedy::ThrottleReassignment], 40),
+            rank(FixVerdict::Helps, &[Remedy::ThrottleReassignment], 40),
             rank(
-                Verdict::Helps,
+                FixVerdict::Helps,
                 &[Remedy::Compress, Remedy::LargerBatches],
                 0,
             ),
-            rank(Verdict::Helps, &[Remedy::OutlastOutage], 0),
-            rank(Verdict::Helps, &[Remedy::Asynchronous], 0),
-            rank(Verdict::Helps, &[Remedy::FasterDisks], 0),
-            rank(Verdict::Helps, &[Remedy::FasterDisks], 300),
-            rank(Verdict::Helps, &[Remedy::Compress], 600),
-            rank(Verdict::Helps, &[Remedy::LowerRate], 0),
-            rank(Verdict::Helps, &[Remedy::OneInSync], 0),
-            rank(Verdict::Untested, &[Remedy::Compress], 0),
-            rank(Verdict::Postpones, &[Remedy::OutlastOutage], 0),
+            rank(FixVerdict::Helps, &[Remedy::OutlastOutage], 0),
+            rank(FixVerdict::Helps, &[Remedy::Asynchronous], 0),
+            rank(FixVerdict::Helps, &[Remedy::FasterDisks], 0),
+            rank(FixVerdict::Helps, &[Remedy::FasterDisks], 300),
+            rank(FixVerdict::Helps, &[Remedy::Compress], 600),
+            rank(FixVerdict::Helps, &[Remedy::LowerRate], 0),
+            rank(FixVerdict::Helps, &[Remedy::OneInSync], 0),
+            rank(FixVerdict::Untested, &[Remedy::Compress], 0),
+            rank(FixVerdict::Postpones, &[Remedy::OutlastOutage], 0),
         ];
         assert!(best_first.is_sorted_by(|a, b| a < b), "{best_first:#?}");
     }

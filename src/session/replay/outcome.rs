@@ -17,7 +17,7 @@ const LAST_PARTS: u64 = 10;
 /// It grows if it gains a record for this many acknowledged ones.
 const ACKED_PER_GAINED: u64 = 50;
 
-pub(super) struct Outcome {
+pub(super) struct ReplayOutcome {
     pub(super) amounts: Amounts,
     pub(super) diagnoses: Vec<Diagnosis>,
     pub(super) findings: Vec<Finding>,
@@ -72,7 +72,7 @@ impl Backlogs {
     }
 }
 
-impl Outcome {
+impl ReplayOutcome {
     pub(super) fn of(session: &Session, triage: &Triage) -> Self {
         let insight = session.insight();
         Self {

@@ -1,7 +1,7 @@
 //! Checks the shortcuts of replays against whole runs with every analysis.
 
 use super::findings::Findings;
-use super::fixes::Verdict;
+use super::fixes::FixVerdict;
 use super::*;
 use crate::scenario::{self, Overrides, Source, library};
 
@@ -15,7 +15,7 @@ fn finished(mut run: Session) -> Session {
     run
 }
 
-/// Everything that an [`Outcome`] is made from.
+/// Everything that an [`ReplayOutcome`] is made from.
 fn analysis(run: &Session) -> String {
     let insight = &run.insight;
     let triage = Triage::of(&run.simulation, insight, None);
@@ -55,7 +55,12 @@ fn check_shortcuts(name: &str) -> usize {
     for problem in triage.problems() {
         for fix in &others {
             let whole = replayer.trial(problem, fix.clone()).unwrap();
-            assert_eq!(whole.verdict, Verdict::NoEffect, "{name}: {}", fix.advice());
+            assert_eq!(
+                whole.verdict,
+                FixVerdict::NoEffect,
+                "{name}: {}",
+                fix.advice()
+            );
         }
     }
     replayer.cut_off.len()

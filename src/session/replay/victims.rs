@@ -3,7 +3,7 @@
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
 use crate::insight::names;
-use crate::insight::triage::{Finding, Part};
+use crate::insight::triage::{Finding, SymptomPart};
 use crate::insight::warning::Subject;
 use crate::session::Session;
 use crate::session::faults::addressed;
@@ -32,7 +32,7 @@ pub(super) fn of(finding: &Finding, session: &Session) -> Option<String> {
         [one, others @ ..] => format!("{one} and {} more", others.len()),
     };
     // A warning about consumers is raised only after they have stalled for a while.
-    let start = |part: &Part| match part.cause.command() {
+    let start = |part: &SymptomPart| match part.cause.command() {
         Some((at, _)) if finding.symptom.measure() == Some(Measure::PeakLag) => at.min(part.first),
         _ => part.first,
     };

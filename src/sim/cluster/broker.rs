@@ -284,7 +284,7 @@ impl Broker {
     }
 
     /// Requests received and not yet responded to.
-    pub fn requests_in_hand(&self) -> u32 {
+    pub fn requests_in_progress(&self) -> u32 {
         self.requests
     }
 

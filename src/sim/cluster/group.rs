@@ -83,15 +83,15 @@ enum FirstJoin {
     /// The remaining wait, and whether a member has joined since the last check.
     Waiting {
         left: SimSpan,
-        came: Came,
+        new_member_added: NewMemberAdded,
     },
 }
 
 /// Whether a member has joined during the initial rebalance delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Came {
-    Nobody,
-    Somebody,
+enum NewMemberAdded {
+    No,
+    Yes,
 }
 
 /// One member of a group.
@@ -253,7 +253,7 @@ impl Group {
         let delay = initial_delay.min(timeout);
         self.first_join = FirstJoin::Waiting {
             left: SimSpan::from_nanos(timeout.as_nanos() - delay.as_nanos()),
-            came: Came::Nobody,
+            new_member_added: NewMemberAdded::No,
         };
         delay
     }

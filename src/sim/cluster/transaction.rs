@@ -58,7 +58,7 @@ pub(super) struct Transactions {
     /// The partitions of `__transaction_state` by number; none where there is no such topic.
     log: Vec<PartitionIndex>,
     ids: Vec<TransactionalId>,
-    by_name: SortedMap<Arc<str>, IdPlace>,
+    by_name: SortedMap<Arc<str>, IdIndex>,
     /// Records of `__transaction_state` that wait for their replicas.
     appends: Vec<StateAppend>,
     appended: u32,
@@ -78,7 +78,7 @@ pub(super) struct Transactions {
 const STEPS_KEPT: usize = 8;
 
 /// An index into `Transactions::ids`.
-pub(super) type IdPlace = u32;
+pub(super) type IdIndex = u32;
 
 /// One transactional id.
 #[derive(Clone, Debug)]
@@ -167,24 +167,24 @@ impl Transactions {
         self.log.get(number as usize).copied()
     }
 
-    fn place_of(&self, transactional_id: &str) -> Option<IdPlace> {
+    fn place_of(&self, transactional_id: &str) -> Option<IdIndex> {
         self.by_name.get(transactional_id).copied()
     }
 
-    fn id(&self, place: IdPlace) -> &TransactionalId {
+    fn id(&self, place: IdIndex) -> &TransactionalId {
         &self.ids[place as usize]
     }
 
-    fn id_mut(&mut self, place: IdPlace) -> &mut TransactionalId {
+    fn id_mut(&mut self, place: IdIndex) -> &mut TransactionalId {
         &mut self.ids[place as usize]
     }
 
     /// The index of an id, which is added if it is new.
-    fn enter(&mut self, name: &Arc<str>, partition: PartitionIndex) -> IdPlace {
+    fn enter(&mut self, name: &Arc<str>, partition: PartitionIndex) -> IdIndex {
         if let Some(place) = self.place_of(name) {
             return place;
         }
-        let place = self.ids.len() as IdPlace;
+        let place = self.ids.len() as IdIndex;
         self.ids.push(TransactionalId {
             name: Arc::clone(name),
             partition,
@@ -201,7 +201,7 @@ impl Transactions {
     }
 
     /// Records an id's state transition once it is replicated.
-    fn note_step(&mut self, place: IdPlace, at: SimTime, ended_by: Option<EndedBy>) {
+    fn note_step(&mut self, place: IdIndex, at: SimTime, ended_by: Option<EndedBy>) {
         let id = self.id_mut(place);
         let Some(loaded) = &id.loaded else { return };
         if loaded.metadata.state == TransactionState::PrepareAbort {

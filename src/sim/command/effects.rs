@@ -8,8 +8,8 @@
 use super::deploy::Deploy;
 use super::operation::{Step, Validity};
 use super::property::{
-    CALLBACK_TIME, PRODUCER_BYTE_RATE, Part, Property, RATE, RECORD_SIZE, RECORDS_PER_CLIENT,
-    Value, java_name,
+    CALLBACK_TIME, PRODUCER_BYTE_RATE, Property, PropertyOwner, RATE, RECORD_SIZE,
+    RECORDS_PER_CLIENT, Value, java_name,
 };
 use super::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault, Reassign};
 use crate::sim::config::{Config, Peer};
@@ -90,11 +90,11 @@ impl Effects {
         });
     }
 
-    fn set_key(&mut self, part: Part, key: &str, value: Value) {
+    fn set_key(&mut self, part: PropertyOwner, key: &str, value: Value) {
         self.set(Property::Setting(part, key.to_owned()), value);
     }
 
-    fn set_keys(&mut self, part: Part, changes: &[(String, Option<String>)]) {
+    fn set_keys(&mut self, part: PropertyOwner, changes: &[(String, Option<String>)]) {
         for (key, value) in changes {
             self.set_key(part, java_name(key), Value::of_setting(key, value.as_ref()));
         }
@@ -195,14 +195,18 @@ impl Effects {
                 producer,
                 micro_records_per_second: rate,
             } => {
-                let part = Part::Host(Peer::Producer(producer));
+                let part = PropertyOwner::Host(Peer::Producer(producer));
                 self.set_key(part, RATE, Value::Rate(rate));
             }
             Command::SetConsumerRate {
                 group,
                 micro_records_per_second: rate,
             } => {
-                self.set_key(Part::Host(Peer::Group(group)), RATE, Value::Rate(rate));
+                self.set_key(
+                    PropertyOwner::Host(Peer::Group(group)),
+                    RATE,
+                    Value::Rate(rate),
+                );
             }
             Command::SetQuota {
                 ref entity,
@@ -211,12 +215,16 @@ impl Effects {
                 let value = producer_byte_rate.map_or(Value::Unset, Value::Number);
                 self.set(Property::Quota(entity.clone(), PRODUCER_BYTE_RATE), value);
             }
-            Command::SetTopic { topic, ref changes } => self.set_keys(Part::Topic(topic), changes),
+            Command::SetTopic { topic, ref changes } => {
+                self.set_keys(PropertyOwner::Topic(topic), changes)
+            }
             Command::SetBroker {
                 broker,
                 ref changes,
             } => {
-                let part = broker.map_or(Part::Cluster, |it| Part::Host(Peer::Broker(it)));
+                let part = broker.map_or(PropertyOwner::Cluster, |it| {
+                    PropertyOwner::Host(Peer::Broker(it))
+                });
                 self.set_keys(part, changes);
             }
             Command::Reassign(Reassign::Execute { ref plan, .. }) => {
@@ -346,7 +354,7 @@ impl Effects {
             if !deploy.only_scales() {
                 self.set(Property::Process(host), Value::Unset);
             }
-            self.set_keys(Part::Host(host), &deploy.settings);
+            self.set_keys(PropertyOwner::Host(host), &deploy.settings);
             for (key, value) in [
                 (RATE, changes.rate.map(Value::Rate)),
                 (RECORD_SIZE, changes.record_size.map(number)),
@@ -354,7 +362,7 @@ impl Effects {
                 (RECORDS_PER_CLIENT, records_per_client.clone()),
             ] {
                 if let Some(value) = value {
-                    self.set_key(Part::Host(host), key, value);
+                    self.set_key(PropertyOwner::Host(host), key, value);
                 }
             }
         }

@@ -19,7 +19,7 @@ pub(crate) const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
 
 /// What a property belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Part {
+pub(crate) enum PropertyOwner {
     Cluster,
     Host(Peer),
     Topic(TopicIndex),
@@ -41,7 +41,7 @@ pub(crate) enum Property {
 
     /// The running members of a group.
     Members(GroupIndex),
-    Setting(Part, String),
+    Setting(PropertyOwner, String),
     Quota(QuotaEntity, &'static str),
     Acl(Acl),
     /// The partition count of a topic that exists.
@@ -138,7 +138,7 @@ impl Property {
             return None;
         };
         let given = match *part {
-            Part::Host(Peer::Producer(producer)) if key == RATE => {
+            PropertyOwner::Host(Peer::Producer(producer)) if key == RATE => {
                 let mut total = 0;
                 for load in &config.producers.get(producer.index())?.loads {
                     let Rate::Steps(steps) = &load.rate else {
@@ -151,9 +151,13 @@ impl Property {
                 }
                 return Some(Value::Rate(total));
             }
-            Part::Host(Peer::Producer(producer)) => &config.producers.get(producer.index())?.given,
-            Part::Topic(topic) => &config.topics.get(topic.index())?.existing.as_ref()?.given,
-            Part::Host(_) | Part::Cluster => return None,
+            PropertyOwner::Host(Peer::Producer(producer)) => {
+                &config.producers.get(producer.index())?.given
+            }
+            PropertyOwner::Topic(topic) => {
+                &config.topics.get(topic.index())?.existing.as_ref()?.given
+            }
+            PropertyOwner::Host(_) | PropertyOwner::Cluster => return None,
         };
         let (_, value) = given.iter().find(|(name, _)| java_name(name) == key)?;
         Some(Value::of_setting(key, Some(value)))

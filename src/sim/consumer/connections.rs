@@ -12,7 +12,7 @@ use crate::kafka::listeners::Disagreement;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::{About, InFlight, Sent};
+use crate::sim::consumer::in_flight::{InFlight, RequestKind, Sent};
 use crate::sim::fact::Disconnect;
 use crate::sim::fact::log_event::NetworkEvent;
 use crate::sim::ids::BrokerIndex;
@@ -21,7 +21,7 @@ use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, Cons
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::network::{Direction, Lane};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -61,14 +61,14 @@ impl Connection {
 
 impl Consumer {
     /// Whether a request of this kind is in flight.
-    pub(super) fn is_asking(&self, about: About) -> bool {
-        self.sent.has(about)
+    pub(super) fn is_asking(&self, kind: RequestKind) -> bool {
+        self.sent.has(kind)
     }
 
     /// Whether a request of this kind is in flight to this broker.
-    pub(super) fn is_asking_at(&self, about: About, broker: BrokerIndex) -> bool {
-        let is_it = |sent: &Sent| sent.about == about && sent.broker == broker;
-        self.sent.has(about) && self.sent.iter().any(is_it)
+    pub(super) fn is_asking_at(&self, kind: RequestKind, broker: BrokerIndex) -> bool {
+        let is_it = |sent: &Sent| sent.kind == kind && sent.broker == broker;
+        self.sent.has(kind) && self.sent.iter().any(is_it)
     }
 
     fn wire(&self, broker: BrokerIndex, lane: Lane) -> ConnectionId {
@@ -114,7 +114,7 @@ impl Consumer {
             None => Address::Bootstrap,
             Some(_) => Address::Advertised(broker),
         };
-        let ask = (About::Connect, ConsumerRequest::Connect);
+        let ask = (RequestKind::Connect, ConsumerRequest::Connect);
         let Some(fault) = ctx.try_address((ClientIndex::Consumer(self.me), broker), address) else {
             return self.call(ctx, (broker, lane), ask, SEGMENT_BYTES);
         };
@@ -154,7 +154,7 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         to: (BrokerIndex, Lane),
-        ask: (About, ConsumerRequest),
+        ask: (RequestKind, ConsumerRequest),
         bytes: u32,
     ) {
         let id = self.open_call(ctx, to, ask);
@@ -171,7 +171,7 @@ impl Consumer {
         let socket = ctx.network.consumer_socket(self.wire(broker, lane));
         let transit = ctx
             .network
-            .transmit(socket, Way::Forth, ctx.now + delay, bytes);
+            .transmit(socket, Direction::Forward, ctx.now + delay, bytes);
         ctx.queue
             .push(transit.arrives, self.rank, Event::Deliver(message));
     }
@@ -181,14 +181,14 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         (broker, lane): (BrokerIndex, Lane),
-        (about, ask): (About, ConsumerRequest),
+        (kind, ask): (RequestKind, ConsumerRequest),
     ) -> CallId {
-        let timeout = match about {
-            About::Connect => {
+        let timeout = match kind {
+            RequestKind::Connect => {
                 let deadline = self.connections[place(broker, lane)].setup_deadline;
                 deadline.since(ctx.now)
             }
-            About::Join => {
+            RequestKind::Join => {
                 let rebalance = SimSpan::from_millis(self.settings.max_poll_interval_ms);
                 self.request_timeout().max(rebalance + JOIN_TIMEOUT_LAPSE)
             }
@@ -198,7 +198,7 @@ impl Consumer {
         self.sent.push(Sent {
             number: 0,
             id,
-            about,
+            kind,
             broker,
             lane,
             at: ctx.now,
@@ -224,7 +224,7 @@ impl Consumer {
                 let id = self.open_call(
                     ctx,
                     (broker, lane),
-                    (About::ApiVersions, ConsumerRequest::ApiVersions),
+                    (RequestKind::ApiVersions, ConsumerRequest::ApiVersions),
                 );
                 self.emit(ctx, (broker, lane), (Message::Call(id), bytes), delay);
             }
@@ -274,7 +274,7 @@ impl Consumer {
         }
         // Also when the connection was idle or refused (`checkAndGetCoordinator`).
         if lane == Lane::Bootstrap && self.membership.coordinator == Some(broker) {
-            self.on_coordinator_lost(ctx, About::Connect);
+            self.on_coordinator_lost(ctx, RequestKind::Connect);
         }
         self.metadata.request_update();
     }
@@ -310,8 +310,8 @@ impl Consumer {
             let Some(&sent @ Sent { broker, lane, .. }) = late.min_by_key(|it| it.number) else {
                 return;
             };
-            let why = match sent.about {
-                About::Connect => Disconnect::SetupTimeout,
+            let why = match sent.kind {
+                RequestKind::Connect => Disconnect::SetupTimeout,
                 _ => Disconnect::RequestTimeout,
             };
             self.log_disconnect(ctx, sent, why);

@@ -13,13 +13,13 @@ pub(super) struct InFlight {
     /// Requests so far.
     sent: u64,
     /// How many there are of each kind.
-    counts: [u16; About::Fetch as usize + 1],
+    counts: [u16; RequestKind::Fetch as usize + 1],
     first_deadline: SimTime,
 }
 
 /// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum About {
+pub(super) enum RequestKind {
     Connect,
     ApiVersions,
     Metadata,
@@ -40,7 +40,7 @@ pub(super) struct Sent {
     /// Its number among all requests; [`InFlight::push`] sets it.
     pub(super) number: u64,
     pub(super) id: CallId,
-    pub(super) about: About,
+    pub(super) kind: RequestKind,
     pub(super) broker: BrokerIndex,
     pub(super) lane: Lane,
     pub(super) at: SimTime,
@@ -68,10 +68,10 @@ impl InFlight {
     pub(super) fn push(&mut self, mut sent: Sent) {
         self.sent += 1;
         sent.number = self.sent;
-        self.counts[sent.about as usize] += 1;
+        self.counts[sent.kind as usize] += 1;
         self.first_deadline = self.first_deadline.min(sent.deadline);
-        match sent.about {
-            About::Fetch => self.fetches[sent.broker.index()] = Some(sent),
+        match sent.kind {
+            RequestKind::Fetch => self.fetches[sent.broker.index()] = Some(sent),
             _ => self.others.push(sent),
         }
     }
@@ -82,7 +82,7 @@ impl InFlight {
             let index = self.others.iter().position(|sent| sent.id == id)?;
             Some(self.others.remove(index))
         })?;
-        self.counts[sent.about as usize] -= 1;
+        self.counts[sent.kind as usize] -= 1;
         if sent.deadline == self.first_deadline {
             let deadlines = self.iter().map(|sent| sent.deadline);
             self.first_deadline = deadlines.min().unwrap_or(SimTime::NEVER);
@@ -90,8 +90,8 @@ impl InFlight {
         Some(sent)
     }
 
-    pub(super) fn has(&self, about: About) -> bool {
-        self.counts[about as usize] > 0
+    pub(super) fn has(&self, kind: RequestKind) -> bool {
+        self.counts[kind as usize] > 0
     }
 
     pub(super) const fn first_deadline(&self) -> SimTime {

@@ -12,7 +12,7 @@ use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
-use crate::sim::consumer::in_flight::{About, Sent};
+use crate::sim::consumer::in_flight::{RequestKind, Sent};
 use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::{ConsumerEvent, listed};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
@@ -38,7 +38,7 @@ pub(super) struct Membership {
     member: MemberId,
     generation: i32,
     rejoin: Rejoin,
-    held: Held,
+    held: Ownership,
     /// The partition count of each topic when this member, as leader, made the assignment.
     snapshot: Option<Vec<(TopicIndex, u32)>>,
     /// Its last assignment, which the sticky assignor remembers across an eager rebalance.
@@ -52,7 +52,7 @@ pub(super) struct Membership {
     /// Requests about offsets wait until then.
     pub(super) offsets_not_before: SimTime,
     rebalance_since: Option<SimTime>,
-    eagerness: Eagerness,
+    eagerness: RebalanceProtocol,
     /// Whether another process has taken over its `group.instance.id`.
     is_fenced: bool,
 }
@@ -61,12 +61,12 @@ pub(super) struct Membership {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rejoin {
     No,
-    Wanted,
+    UpdateNeed,
 }
 
 /// Whether the member still owns its assigned partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Held {
+enum Ownership {
     Kept,
     /// The group has removed the member, or moved to a newer generation.
     Lost,
@@ -74,7 +74,7 @@ enum Held {
 
 /// Whether partitions are given up before a rebalance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Eagerness {
+enum RebalanceProtocol {
     Eager,
     Cooperative,
 }
@@ -87,7 +87,7 @@ impl Membership {
             member: 0,
             generation: -1,
             rejoin: Rejoin::No,
-            held: Held::Kept,
+            held: Ownership::Kept,
             snapshot: None,
             last_assignment: Vec::new(),
             heartbeat_at: SimTime::NEVER,
@@ -99,9 +99,9 @@ impl Membership {
             rebalance_since: None,
             is_fenced: false,
             eagerness: if settings.is_eager() {
-                Eagerness::Eager
+                RebalanceProtocol::Eager
             } else {
-                Eagerness::Cooperative
+                RebalanceProtocol::Cooperative
             },
         }
     }
@@ -113,7 +113,7 @@ impl Membership {
 
     fn forget(&mut self) {
         self.generation = -1;
-        self.held = Held::Lost;
+        self.held = Ownership::Lost;
         self.stage = MemberStage::Unjoined;
         self.snapshot = None;
     }
@@ -132,8 +132,8 @@ impl Consumer {
     /// Whether `poll()` waits for the group and returns nothing.
     pub(super) fn is_held_up(&self) -> bool {
         let is_joining = self.membership.stage != MemberStage::Stable
-            || self.membership.rejoin == Rejoin::Wanted;
-        let is_eager = self.membership.eagerness == Eagerness::Eager;
+            || self.membership.rejoin == Rejoin::UpdateNeed;
+        let is_eager = self.membership.eagerness == RebalanceProtocol::Eager;
         is_joining && (is_eager || self.is_transactional_source())
     }
 
@@ -167,7 +167,7 @@ impl Consumer {
                 return;
             }
             self.heartbeat(ctx, coordinator);
-            if is_polling && self.membership.rejoin == Rejoin::Wanted {
+            if is_polling && self.membership.rejoin == Rejoin::UpdateNeed {
                 self.prepare_to_join(ctx);
             }
         }
@@ -177,7 +177,7 @@ impl Consumer {
     }
 
     fn find_coordinator(&mut self, ctx: &mut Context<'_>) {
-        if self.is_asking(About::FindCoordinator) || self.metadata.image.is_none() {
+        if self.is_asking(RequestKind::FindCoordinator) || self.metadata.image.is_none() {
             return;
         }
         if self.membership.not_before > ctx.now {
@@ -189,7 +189,7 @@ impl Consumer {
         };
         if self.approach(ctx, broker, Lane::Regular) {
             let ask = (
-                About::FindCoordinator,
+                RequestKind::FindCoordinator,
                 ConsumerRequest::FindCoordinator(self.group),
             );
             self.call(ctx, (broker, Lane::Regular), ask, GROUP_BYTES);
@@ -198,8 +198,8 @@ impl Consumer {
 
     /// Drops the assignment after the member was removed from the group (`onPartitionsLost`).
     fn drop_lost(&mut self, ctx: &mut Context<'_>) {
-        if self.membership.held == Held::Lost {
-            self.membership.held = Held::Kept;
+        if self.membership.held == Ownership::Lost {
+            self.membership.held = Ownership::Kept;
             self.log_given_up(ctx, ConsumerEvent::Lost, self.subscription.partitions());
             self.unassign();
         }
@@ -208,11 +208,11 @@ impl Consumer {
     /// `onJoinPrepare`: commits, and gives everything up unless the protocol is cooperative.
     fn prepare_to_join(&mut self, ctx: &mut Context<'_>) {
         self.membership.rebalance_since.get_or_insert(ctx.now);
-        if self.is_asking(About::Commit) {
+        if self.is_asking(RequestKind::Commit) {
             return;
         }
         let is_sent = self.commit_positions(ctx);
-        if is_sent && self.membership.eagerness == Eagerness::Eager {
+        if is_sent && self.membership.eagerness == RebalanceProtocol::Eager {
             self.membership.stage = MemberStage::Preparing;
         } else {
             self.give_up_assignment(ctx);
@@ -221,7 +221,7 @@ impl Consumer {
 
     fn give_up_assignment(&mut self, ctx: &mut Context<'_>) {
         self.membership.stage = MemberStage::Unjoined;
-        if self.membership.eagerness == Eagerness::Eager {
+        if self.membership.eagerness == RebalanceProtocol::Eager {
             self.log_given_up(ctx, ConsumerEvent::Revoked, self.subscription.partitions());
             self.unassign();
         }
@@ -245,11 +245,11 @@ impl Consumer {
         }
         let assignors = self.settings.assignors.clone();
         let owned: Vec<PartitionIndex> = match self.membership.eagerness {
-            Eagerness::Cooperative => self.subscription.partitions(),
-            Eagerness::Eager if assignors.contains(&Assignor::Sticky) => {
+            RebalanceProtocol::Cooperative => self.subscription.partitions(),
+            RebalanceProtocol::Eager if assignors.contains(&Assignor::Sticky) => {
                 self.membership.last_assignment.clone()
             }
-            Eagerness::Eager => Vec::new(),
+            RebalanceProtocol::Eager => Vec::new(),
         };
         let partitions = owned.len() as u32;
         let join = Join {
@@ -269,12 +269,12 @@ impl Consumer {
         // Metadata that arrives during the join is used by it, and needs no second rebalance.
         self.membership.snapshot = None;
         let bytes = GROUP_BYTES + partitions * GROUP_PARTITION_BYTES;
-        let ask = (About::Join, ConsumerRequest::Join(Box::new(join)));
+        let ask = (RequestKind::Join, ConsumerRequest::Join(Box::new(join)));
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
     }
 
     fn heartbeat(&mut self, ctx: &mut Context<'_>, coordinator: BrokerIndex) {
-        if self.is_asking(About::Heartbeat) {
+        if self.is_asking(RequestKind::Heartbeat) {
             return;
         }
         if self.membership.heartbeat_at > ctx.now {
@@ -285,7 +285,7 @@ impl Consumer {
             self.schedule_heartbeat(ctx);
             self.membership.last_heartbeat = ctx.now;
             let ask = (
-                About::Heartbeat,
+                RequestKind::Heartbeat,
                 ConsumerRequest::Heartbeat(self.identity()),
             );
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
@@ -347,7 +347,10 @@ impl Consumer {
                     is_closing,
                 },
             );
-            let ask = (About::Leave, ConsumerRequest::Leave(self.identity(), why));
+            let ask = (
+                RequestKind::Leave,
+                ConsumerRequest::Leave(self.identity(), why),
+            );
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
         }
     }
@@ -364,7 +367,7 @@ impl Consumer {
             .iter()
             .all(|&(topic, partitions)| image.topic(topic).partitions.len() as u32 == partitions);
         if !is_same {
-            self.membership.rejoin = Rejoin::Wanted;
+            self.membership.rejoin = Rejoin::UpdateNeed;
         }
     }
 
@@ -379,18 +382,18 @@ impl Consumer {
         if !matches!(answer, ConsumerResponse::Error(it) if it != ErrorCode::RebalanceInProgress) {
             self.membership.last_response = ctx.now;
         }
-        match (sent.about, answer) {
-            (About::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
+        match (sent.kind, answer) {
+            (RequestKind::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
                 self.log(ctx, ConsumerEvent::CoordinatorFound(broker));
                 self.membership.coordinator = Some(broker);
                 self.membership.failed_attempts = 0;
             }
-            (About::FindCoordinator, _) => self.back_off_group(ctx),
-            (About::Join, ConsumerResponse::MemberIdRequired(member)) => {
+            (RequestKind::FindCoordinator, _) => self.back_off_group(ctx),
+            (RequestKind::Join, ConsumerResponse::MemberIdRequired(member)) => {
                 self.membership.member = member;
                 self.membership.stage = MemberStage::Unjoined;
             }
-            (About::Join, ConsumerResponse::Joined(joined)) => {
+            (RequestKind::Join, ConsumerResponse::Joined(joined)) => {
                 self.metrics.joined(took, ctx.now);
                 let Joined {
                     generation,
@@ -408,11 +411,13 @@ impl Consumer {
                 );
                 self.send_sync(ctx, &joined);
             }
-            (About::Sync, ConsumerResponse::Assigned(partitions)) => {
+            (RequestKind::Sync, ConsumerResponse::Assigned(partitions)) => {
                 self.on_assigned(ctx, partitions);
             }
-            (About::Heartbeat, ConsumerResponse::Nothing) => self.metrics.heartbeat(took, ctx.now),
-            (About::Join | About::Sync, ConsumerResponse::Error(error)) => {
+            (RequestKind::Heartbeat, ConsumerResponse::Nothing) => {
+                self.metrics.heartbeat(took, ctx.now)
+            }
+            (RequestKind::Join | RequestKind::Sync, ConsumerResponse::Error(error)) => {
                 self.membership.stage = MemberStage::Unjoined;
                 self.on_group_error(ctx, sent, error);
             }
@@ -429,7 +434,7 @@ impl Consumer {
             ErrorCode::RebalanceInProgress => {
                 if is_current && self.membership.stage == MemberStage::Stable {
                     self.log(ctx, ConsumerEvent::Rebalancing);
-                    self.membership.rejoin = Rejoin::Wanted;
+                    self.membership.rejoin = Rejoin::UpdateNeed;
                 }
             }
             ErrorCode::UnknownMemberId
@@ -438,10 +443,10 @@ impl Consumer {
                 if !is_current => {}
             ErrorCode::FencedInstanceId => self.membership.is_fenced = true,
             ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration => {
-                let api = match sent.about {
-                    About::Join => "JOIN_GROUP",
-                    About::Sync => "SYNC_GROUP",
-                    About::Commit => "OFFSET_COMMIT",
+                let api = match sent.kind {
+                    RequestKind::Join => "JOIN_GROUP",
+                    RequestKind::Sync => "SYNC_GROUP",
+                    RequestKind::Commit => "OFFSET_COMMIT",
                     _ => "HEARTBEAT",
                 };
                 self.log(ctx, ConsumerEvent::Expelled(error, api));
@@ -458,12 +463,12 @@ impl Consumer {
     }
 
     /// Forgets the coordinator after a disconnect, so that it is looked up again.
-    pub(super) fn on_coordinator_lost(&mut self, ctx: &mut Context<'_>, about: About) {
+    pub(super) fn on_coordinator_lost(&mut self, ctx: &mut Context<'_>, kind: RequestKind) {
         self.forget_coordinator(ctx, None);
         self.back_off_group(ctx);
-        match about {
-            About::Join | About::Sync => self.membership.stage = MemberStage::Unjoined,
-            About::Commit => self.go_on_joining(ctx),
+        match kind {
+            RequestKind::Join | RequestKind::Sync => self.membership.stage = MemberStage::Unjoined,
+            RequestKind::Commit => self.go_on_joining(ctx),
             _ => {}
         }
     }
@@ -523,7 +528,7 @@ impl Consumer {
             + GROUP_MEMBER_BYTES * assignments.len() as u32
             + GROUP_PARTITION_BYTES * partitions as u32;
         let ask = (
-            About::Sync,
+            RequestKind::Sync,
             ConsumerRequest::Sync(self.identity(), assignments),
         );
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
@@ -531,7 +536,7 @@ impl Consumer {
 
     /// `onJoinComplete`: applies the member's new assignment.
     fn on_assigned(&mut self, ctx: &mut Context<'_>, partitions: Vec<PartitionIndex>) {
-        let is_cooperative = self.membership.eagerness == Eagerness::Cooperative;
+        let is_cooperative = self.membership.eagerness == RebalanceProtocol::Cooperative;
         let before = self.subscription.partitions();
         self.subscription.assign(&partitions, is_cooperative);
         let is_revoked = |partition| self.subscription.find(partition).is_none();
@@ -547,7 +552,7 @@ impl Consumer {
         if is_cooperative && !revoked.is_empty() {
             self.log_given_up(ctx, ConsumerEvent::Revoked, revoked);
             // A second rebalance assigns the revoked partitions to other members.
-            self.membership.rejoin = Rejoin::Wanted;
+            self.membership.rejoin = Rejoin::UpdateNeed;
         }
         self.log(ctx, ConsumerEvent::Assigned(added));
         self.buffered.retain(|it| !is_revoked(it.partition));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::About;
+use crate::sim::consumer::in_flight::RequestKind;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::ConsumerRequest;
@@ -21,14 +21,14 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(super) struct Metadata {
     /// The metadata in the latest response.
     pub(super) image: Option<Arc<Image>>,
-    wanted: Wanted,
+    wanted: UpdateNeed,
     last_success: SimTime,
     not_before: SimTime,
     failed_attempts: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Wanted {
+enum UpdateNeed {
     /// By age only.
     Later,
     /// As soon as the backoff allows.
@@ -39,7 +39,7 @@ enum Wanted {
 impl Metadata {
     /// Requests a refresh as soon as the backoff allows.
     pub(super) fn request_update(&mut self) {
-        self.wanted = Wanted::Now;
+        self.wanted = UpdateNeed::Now;
     }
 
     /// A partition's leader according to the cached metadata.
@@ -52,8 +52,8 @@ impl Metadata {
     #[inline]
     fn due(&self, max_age: SimSpan) -> SimTime {
         match self.wanted {
-            Wanted::Now => self.not_before,
-            Wanted::Later => (self.last_success + max_age).max(self.not_before),
+            UpdateNeed::Now => self.not_before,
+            UpdateNeed::Later => (self.last_success + max_age).max(self.not_before),
         }
     }
 }
@@ -61,7 +61,7 @@ impl Metadata {
 impl Consumer {
     /// The time of the next refresh; never while one is in flight.
     pub(super) fn metadata_due(&self) -> SimTime {
-        if self.is_asking(About::Metadata) {
+        if self.is_asking(RequestKind::Metadata) {
             return SimTime::NEVER;
         }
         let max_age = SimSpan::from_millis(self.settings.metadata_max_age_ms);
@@ -86,7 +86,12 @@ impl Consumer {
             .collect();
         let bytes = metadata_request_bytes(self.client_id_bytes(), &name_bytes);
         let ask = ConsumerRequest::Metadata(self.topics.clone(), self.settings.topic_creation);
-        self.call(ctx, (broker, Lane::Regular), (About::Metadata, ask), bytes);
+        self.call(
+            ctx,
+            (broker, Lane::Regular),
+            (RequestKind::Metadata, ask),
+            bytes,
+        );
     }
 
     /// Handles a Metadata response.
@@ -96,7 +101,7 @@ impl Consumer {
             self.subscription.end_sessions();
         }
         self.metadata.last_success = ctx.now;
-        self.metadata.wanted = Wanted::Later;
+        self.metadata.wanted = UpdateNeed::Later;
         let mut is_missing = false;
         for &topic in &self.topics {
             let partitions = image.topic(topic).partitions.len() as u32;
@@ -120,7 +125,7 @@ impl Consumer {
         };
         is_missing |= self.topics.iter().any(|&topic| leaderless(topic));
         if is_missing {
-            self.metadata.wanted = Wanted::Now;
+            self.metadata.wanted = UpdateNeed::Now;
             self.metadata.failed_attempts = self.metadata.failed_attempts.saturating_add(1);
         } else {
             self.metadata.failed_attempts = 0;
@@ -134,7 +139,7 @@ impl Consumer {
 
     /// Backs off after a failed Metadata request.
     pub(super) fn on_metadata_failed(&mut self, ctx: &mut Context<'_>) {
-        self.metadata.wanted = Wanted::Now;
+        self.metadata.wanted = UpdateNeed::Now;
         self.metadata.failed_attempts = self.metadata.failed_attempts.saturating_add(1);
         self.back_off_metadata(ctx);
     }

@@ -9,7 +9,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::{About, Sent};
+use crate::sim::consumer::in_flight::{RequestKind, Sent};
 use crate::sim::consumer::subscription::{Assigned, Position};
 use crate::sim::fact::log_event::ConsumerEvent;
 use crate::sim::fact::{Exception, Fact};
@@ -52,7 +52,7 @@ impl Consumer {
 
     fn ask_committed(&mut self, ctx: &mut Context<'_>) {
         if self.subscription.plan(&self.metadata).unknown.is_empty()
-            || self.is_asking(About::Committed)
+            || self.is_asking(RequestKind::Committed)
         {
             return;
         }
@@ -64,13 +64,13 @@ impl Consumer {
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * unknown.len() as u32;
             let ask = ConsumerRequest::Committed(self.group, unknown);
             let to = (coordinator, Lane::Bootstrap);
-            self.call(ctx, to, (About::Committed, ask), bytes);
+            self.call(ctx, to, (RequestKind::Committed, ask), bytes);
         }
     }
 
     /// Sends `ListOffsets` for the resets with this index in the plan.
     fn ask_offsets(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, index: usize) {
-        if self.is_asking_at(About::ListOffsets, broker)
+        if self.is_asking_at(RequestKind::ListOffsets, broker)
             || !self.is_running()
             || !self.approach(ctx, broker, Lane::Regular)
         {
@@ -81,7 +81,7 @@ impl Consumer {
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * partitions.len() as u32;
         let ask = ConsumerRequest::ListOffsets(self.settings.offset_reset, partitions);
         let to = (broker, Lane::Regular);
-        self.call(ctx, to, (About::ListOffsets, ask), bytes);
+        self.call(ctx, to, (RequestKind::ListOffsets, ask), bytes);
     }
 
     /// `auto.offset.reset=none`: `poll()` throws.
@@ -218,7 +218,7 @@ impl Consumer {
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * offsets.len() as u32;
         let ask = ConsumerRequest::Commit(identity, offsets);
         let to = (coordinator, Lane::Bootstrap);
-        self.call(ctx, to, (About::Commit, ask), bytes);
+        self.call(ctx, to, (RequestKind::Commit, ask), bytes);
         true
     }
 

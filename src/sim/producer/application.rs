@@ -18,7 +18,7 @@ mod thread;
 mod transaction;
 mod work;
 
-pub use thread::{InHand, Thread, Waiting};
+pub use thread::{PendingRecord, Thread, Waiting};
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ pub struct Application {
     pub(super) poller: Poller,
     pub(super) counts: AppCounts,
     /// The pending request to exit or to replace the client.
-    pub(super) wish: Wish,
+    pub(super) process_request: ProcessRequest,
     /// When a thread last waited for memory.
     pub(super) memory_wait_ended: SimTime,
     /// The transaction loop, if any load is transactional.
@@ -115,7 +115,7 @@ pub struct AppCounts {
 
 /// An application's request to end its process or replace its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
+pub enum ProcessRequest {
     /// No request.
     None,
     /// The process ends.
@@ -196,7 +196,7 @@ impl Application {
             exit_at: SimTime::NEVER,
             poller: Poller::new(producer, start),
             counts: AppCounts::default(),
-            wish: Wish::None,
+            process_request: ProcessRequest::None,
             memory_wait_ended: SimTime::ZERO,
             transactions: TransactionLoop::of(&producer.loads),
             source: None,
@@ -260,7 +260,7 @@ impl Application {
     #[inline]
     pub fn run<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, limit: SimTime) {
         if self.exit_at <= ctx.now {
-            self.wish = Wish::ExitOnFailure;
+            self.process_request = ProcessRequest::ExitOnFailure;
             return;
         }
         if self.throttle_at <= ctx.now {
@@ -345,7 +345,7 @@ impl Application {
         }
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };
-            if thread.waiting == Waiting::Working && thread.in_hand.is_none() {
+            if thread.waiting == Waiting::Working && thread.pending_record.is_none() {
                 let pace = &self.loads[load].pace;
                 let arrival = self.loads[load].config.arrival;
                 let next = thread.next_interval(pace, arrival, now);
@@ -387,14 +387,14 @@ impl Load {
     }
 
     /// A record of this load.
-    pub(in crate::sim::producer) fn in_hand<C: Dialect>(
+    pub(in crate::sim::producer) fn pending_record<C: Dialect>(
         &self,
         client: &C,
         key: Option<u32>,
         value: Option<u32>,
-    ) -> InHand {
+    ) -> PendingRecord {
         let hashed = key.and_then(|key| self.keys.table.hashed(key));
-        InHand {
+        PendingRecord {
             topic: self.config.topic,
             route: self.route(client, key),
             payload: payload_bytes(hashed.map(|key| key.length), value, &[]),
@@ -426,13 +426,13 @@ impl Load {
     }
 
     /// Draws the next record.
-    fn draw<C: Dialect>(&self, thread: &mut Thread, client: &C) -> InHand {
+    fn draw<C: Dialect>(&self, thread: &mut Thread, client: &C) -> PendingRecord {
         let is_keyed = !self.keys.table.is_empty();
         let key = is_keyed.then(|| thread.keys.draw());
         // `begun` already includes this record.
         let nth = self.begun.saturating_sub(1);
         let value = value_bytes(&self.config.values, nth, &mut thread.value_draws);
-        self.in_hand(client, key, value)
+        self.pending_record(client, key, value)
     }
 }
 

@@ -17,7 +17,7 @@ use crate::sim::fact::symptom::Logins;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Handshake;
-use crate::sim::runtime::network::{Network, Way};
+use crate::sim::runtime::network::{Direction, Network};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
@@ -208,7 +208,7 @@ impl Connections {
     #[inline]
     pub(super) fn prefetch_sending(&self, network: &Network, broker: BrokerIndex) {
         self.prefetch(self.slot_of(broker));
-        network.prefetch(network.client(self.me, broker), Some(Way::Forth));
+        network.prefetch(network.client(self.me, broker), Some(Direction::Forward));
     }
 
     /// The connection to a broker from metadata.

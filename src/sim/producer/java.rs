@@ -45,11 +45,11 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Transacted;
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::api::{Route, SendCall, Sent};
-use crate::sim::producer::application::{Application, InHand, Load};
+use crate::sim::producer::application::{Application, Load, PendingRecord};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::java::batch::Stage;
-use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::client::{Client, Wakeup};
 use crate::sim::producer::send_times::Stopwatch;
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
@@ -235,22 +235,22 @@ impl Dialect for Client {
     }
 
     fn hand_over(&mut self, ctx: &mut Context<'_>, application: &mut Application) {
-        while !self.woken.is_empty() {
-            let mut news = std::mem::take(&mut self.woken);
-            for woken in news.drain(..) {
-                match woken {
-                    Woken::Memory(waiter) => application.on_memory(ctx, &waiter),
-                    Woken::Metadata => application.on_metadata(ctx, self),
-                    Woken::Completed => application.on_completed(ctx, self),
-                    Woken::Transaction => application.on_transacted(ctx, self),
-                    Woken::Failed {
+        while !self.wakeups.is_empty() {
+            let mut news = std::mem::take(&mut self.wakeups);
+            for wakeups in news.drain(..) {
+                match wakeups {
+                    Wakeup::Memory(waiter) => application.on_memory(ctx, &waiter),
+                    Wakeup::Metadata => application.on_metadata(ctx, self),
+                    Wakeup::Completed => application.on_completed(ctx, self),
+                    Wakeup::Transaction => application.on_transacted(ctx, self),
+                    Wakeup::Failed {
                         queue,
                         records,
                         payload,
                         first_ordinal,
                     } => {
                         let queue = &self.accumulator.queues[queue as usize];
-                        let record = InHand {
+                        let record = PendingRecord {
                             topic: queue.topic,
                             route: Route::Partition(queue.number),
                             payload,
@@ -264,9 +264,9 @@ impl Dialect for Client {
                     }
                 }
             }
-            if self.woken.is_empty() {
+            if self.wakeups.is_empty() {
                 // Reuse the allocation.
-                self.woken = news;
+                self.wakeups = news;
             }
         }
     }

@@ -106,7 +106,7 @@ impl Application {
             }
         };
         for thread in &self.threads {
-            if let Some(record) = &thread.in_hand {
+            if let Some(record) = &thread.pending_record {
                 add(record.called, 1);
             }
             let called = |index: usize| thread.backlog[index].called;

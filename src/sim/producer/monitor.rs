@@ -8,12 +8,12 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// The agent's scrape schedule.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Looks {
+pub(super) struct ScrapeSchedule {
     monitor: Option<Monitor>,
     next: SimTime,
 }
 
-impl Looks {
+impl ScrapeSchedule {
     /// The schedule of an agent, if there is one.
     pub(super) fn new(monitor: Option<Monitor>) -> Self {
         let next = monitor.map_or(SimTime::NEVER, |monitor| monitor.from);
@@ -26,16 +26,16 @@ impl Looks {
         self.next
     }
 
-    /// Schedules the first scrape after `now`, or at `now` for a new process (`From::Here`).
-    pub(super) fn go_on(&mut self, now: SimTime, from: From) {
+    /// Schedules the first scrape after `now`, or at `now` for a new process (`EarliestScrape::Here`).
+    pub(super) fn go_on(&mut self, now: SimTime, from: EarliestScrape) {
         let Some(monitor) = self.monitor.filter(|monitor| monitor.from <= now) else {
             return;
         };
         let every = monitor.every.as_nanos().max(1);
         let past = now.since(monitor.from).as_nanos();
         let count = match from {
-            From::Here => past.div_ceil(every),
-            From::Later => (past / every).saturating_add(1),
+            EarliestScrape::Now => past.div_ceil(every),
+            EarliestScrape::AfterNow => (past / every).saturating_add(1),
         };
         self.next = monitor.from + SimSpan::from_nanos(count.saturating_mul(every));
     }
@@ -43,11 +43,11 @@ impl Looks {
 
 /// Whether the next scrape may be at the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum From {
+pub(super) enum EarliestScrape {
     /// At or after now.
-    Here,
+    Now,
     /// Strictly after now.
-    Later,
+    AfterNow,
 }
 
 #[cfg(test)]
@@ -60,29 +60,29 @@ mod tests {
         SimTime::from_millis(ms)
     }
 
-    fn looks() -> Looks {
+    fn scrapes() -> ScrapeSchedule {
         let monitor = Monitor {
             every: SimSpan::from_millis(1000),
             from: at(20),
         };
-        Looks::new(Some(monitor))
+        ScrapeSchedule::new(Some(monitor))
     }
 
     #[test]
     fn without_a_monitor_no_metrics_query_is_scheduled() {
-        let mut looks = Looks::new(None);
-        looks.go_on(at(7), From::Here);
-        assert_eq!(looks.next_at(), SimTime::NEVER);
+        let mut scrapes = ScrapeSchedule::new(None);
+        scrapes.go_on(at(7), EarliestScrape::Now);
+        assert_eq!(scrapes.next_at(), SimTime::NEVER);
     }
 
     #[test]
     fn metrics_queries_keep_a_fixed_interval_and_skip_those_missed_in_a_pause() {
-        let mut looks = looks();
-        assert_eq!(looks.next_at(), at(20));
-        looks.go_on(at(20), From::Later);
-        assert_eq!(looks.next_at(), at(1020));
-        looks.go_on(at(5500), From::Later);
-        assert_eq!(looks.next_at(), at(6020));
+        let mut scrapes = scrapes();
+        assert_eq!(scrapes.next_at(), at(20));
+        scrapes.go_on(at(20), EarliestScrape::AfterNow);
+        assert_eq!(scrapes.next_at(), at(1020));
+        scrapes.go_on(at(5500), EarliestScrape::AfterNow);
+        assert_eq!(scrapes.next_at(), at(6020));
     }
 
     /// `bufferpool-wait-ratio` of a pool that fills after some seconds, read at 20 s.
@@ -102,16 +102,16 @@ mod tests {
     #[test]
     fn a_ratio_monitored_from_the_start_is_lower_than_an_unmonitored_one() {
         let unread = ratio_at_20_s(None, 20_000);
-        let read = ratio_at_20_s(looks().monitor, 20_000);
+        let read = ratio_at_20_s(scrapes().monitor, 20_000);
         assert!(0.0 < read && read < 0.9 * unread, "{read} {unread}");
-        let sliced = ratio_at_20_s(looks().monitor, 50);
+        let sliced = ratio_at_20_s(scrapes().monitor, 50);
         assert!((sliced - read).abs() < f64::EPSILON, "{sliced} {read}");
     }
 
     #[test]
     fn a_metrics_query_due_exactly_at_process_start_is_not_skipped() {
-        let mut looks = looks();
-        looks.go_on(at(3020), From::Here);
-        assert_eq!(looks.next_at(), at(3020));
+        let mut scrapes = scrapes();
+        scrapes.go_on(at(3020), EarliestScrape::Now);
+        assert_eq!(scrapes.next_at(), at(3020));
     }
 }

@@ -121,7 +121,7 @@ pub struct Rdkafka {
     pub(crate) fatal: Option<Arc<Exception>>,
     /// When the client was created.
     start: SimTime,
-    woken: Vec<Woken>,
+    wakeups: Vec<Wakeup>,
     counts: Counts,
     /// By partition: the number of this client's first message, after those of earlier clients.
     first_ordinals: SortedMap<PartitionIndex, u64>,
@@ -149,9 +149,9 @@ struct Draws {
 
 /// A notification for application threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Woken {
+enum Wakeup {
     /// Queue space was freed in a way that wakes blocked `produce()` calls.
-    Room,
+    QueueSpace,
     /// Delivery reports were served, or no message is left.
     Completed,
     /// The blocked transactional call has its result.
@@ -218,7 +218,7 @@ impl Rdkafka {
             fatal: None,
             start: now,
             wakes_at: now,
-            woken: Vec::new(),
+            wakeups: Vec::new(),
             counts: Counts::default(),
             first_ordinals: SortedMap::new(),
             last_errors: SortedMap::new(),

@@ -9,7 +9,7 @@ use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -111,7 +111,7 @@ impl Connections {
         let socket = ctx.network.producer_socket(self.channel(slot));
         let transit = ctx
             .network
-            .transmit(socket, Way::Forth, ctx.now, SEGMENT_BYTES);
+            .transmit(socket, Direction::Forward, ctx.now, SEGMENT_BYTES);
         ctx.queue
             .push(transit.arrives, self.rank, Event::Deliver(message));
     }
@@ -132,7 +132,10 @@ impl Connections {
             .buffers
             .send_window
             .min(listener.receive_window);
-        let stream = (ctx.network.producer_socket(request.channel), Way::Forth);
+        let stream = (
+            ctx.network.producer_socket(request.channel),
+            Direction::Forward,
+        );
         let transit = ctx
             .network
             .transmit_within(Some(window), stream, start, bytes);

@@ -157,7 +157,7 @@ pub enum Event {
     /// A leader retries a request's verification after `CONCURRENT_TRANSACTIONS`.
     VerifyAgain(RequestId),
     /// A leader that could not reach the controller checks its ISRs again.
-    IsrLook {
+    IsrRetry {
         /// The leader.
         broker: BrokerIndex,
         /// The broker process that scheduled the check.

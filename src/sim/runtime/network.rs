@@ -28,7 +28,7 @@ use crate::sim::protocol::consumer::ConnectionId;
 use crate::sim::runtime::event::{Channel, Fetcher, Message};
 use crate::sim::time::{SimSpan, SimTime};
 use link::{Link, Passing, Stall};
-use transmit::{Direction, Host};
+use transmit::{DirectionState, Host};
 
 /// The first link number of the members that scaling adds, above those of all other hosts.
 const FIRST_ADDED_MEMBER: usize = 1 << 30;
@@ -39,18 +39,22 @@ pub struct LinkIndex(u32);
 
 /// A direction on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Way {
+pub enum Direction {
     /// From the producer, from the broker with the lower index, or from the controller.
-    Forth = 0,
+    Forward = 0,
     /// Towards them.
-    Back = 1,
+    Reverse = 1,
 }
 
-impl Way {
+impl Direction {
     /// The direction from one broker to another.
     #[inline]
     pub fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
-        if from < to { Self::Forth } else { Self::Back }
+        if from < to {
+            Self::Forward
+        } else {
+            Self::Reverse
+        }
     }
 }
 
@@ -58,7 +62,7 @@ impl Way {
 #[derive(Clone, Debug)]
 pub struct Network {
     links: Vec<Link>,
-    directions: Vec<Direction>,
+    direction_states: Vec<DirectionState>,
     /// The controller, brokers, consumers, producers, then the clients that commands add.
     hosts: Vec<Host>,
     has_limited_hosts: bool,
@@ -135,7 +139,7 @@ impl Network {
         let hosts: Vec<_> = bandwidths.map(Host::new).collect();
         let mut network = Self {
             links: Vec::with_capacity(hosts.len() * brokers),
-            directions: Vec::with_capacity(hosts.len() * brokers * 2),
+            direction_states: Vec::with_capacity(hosts.len() * brokers * 2),
             has_limited_hosts: hosts.iter().any(|host| host.bandwidth.is_some()),
             has_closed_windows: false,
             hosts,
@@ -233,7 +237,7 @@ impl Network {
     }
 
     fn host_of(&self, client: ClientIndex) -> usize {
-        self.links[self.first_link(client)].hosts[Way::Forth as usize] as usize
+        self.links[self.first_link(client)].hosts[Direction::Forward as usize] as usize
     }
 
     /// Links one host to every broker.
@@ -243,7 +247,8 @@ impl Network {
             let over = config.links.iter().rev().find(|it| joins(it.a, it.b, ends));
             let mut link = over.map_or(config.link, |over| over.link);
             link.latency = link.latency.max(LATENCY_MIN);
-            self.directions.extend([Direction::NEW, Direction::NEW]);
+            self.direction_states
+                .extend([DirectionState::NEW, DirectionState::NEW]);
             self.links.push(Link::new(
                 self.links.len() as u32,
                 ends,
@@ -340,10 +345,13 @@ impl Network {
 
     /// Prefetches a link, and the direction in which something will be sent.
     #[inline]
-    pub fn prefetch(&self, link: LinkIndex, way: Option<Way>) {
+    pub fn prefetch(&self, link: LinkIndex, direction: Option<Direction>) {
         prefetch_at(&self.links, link.0 as usize);
-        if let Some(way) = way {
-            prefetch_at(&self.directions, link.0 as usize * 2 + way as usize);
+        if let Some(direction) = direction {
+            prefetch_at(
+                &self.direction_states,
+                link.0 as usize * 2 + direction as usize,
+            );
         }
     }
 
@@ -420,14 +428,19 @@ impl Network {
 
     /// Decides whether a message that is due now passes, is held or is dropped.
     #[inline]
-    pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {
+    pub fn arrive(
+        &mut self,
+        stream: (Socket, Direction),
+        now: SimTime,
+        message: Message,
+    ) -> Arrival {
         self.links[stream.0.link.0 as usize].arrive(stream, now, message)
     }
 
     /// Holds a message, and everything behind it on its connection, from `now` to `until`.
     pub fn stall(
         &mut self,
-        stream: (Socket, Way),
+        stream: (Socket, Direction),
         (now, until): (SimTime, SimTime),
         message: Message,
     ) {
@@ -440,9 +453,13 @@ impl Network {
     }
 
     /// The producer that this direction of a link leads to, if any.
-    pub fn receiving_producer(&self, link: LinkIndex, way: Way) -> Option<ProducerIndex> {
-        match (self.ends(link).0, way) {
-            (Peer::Producer(producer), Way::Back) => Some(producer),
+    pub fn receiving_producer(
+        &self,
+        link: LinkIndex,
+        direction: Direction,
+    ) -> Option<ProducerIndex> {
+        match (self.ends(link).0, direction) {
+            (Peer::Producer(producer), Direction::Reverse) => Some(producer),
             _ => None,
         }
     }
@@ -459,12 +476,12 @@ impl Network {
 
     /// Whether a connection over this link is lost by now: it was reset, or nothing passed for as
     /// long as its ends wait for a response.
-    pub fn has_broken(&self, link: LinkIndex, now: SimTime, patience: SimSpan) -> bool {
+    pub fn has_broken(&self, link: LinkIndex, now: SimTime, timeout: SimSpan) -> bool {
         let link = &self.links[link.0 as usize];
         match link.passing {
             Passing::Open => false,
             Passing::Refusing => true,
-            Passing::Cut => now.since(link.stopped) >= patience,
+            Passing::Cut => now.since(link.stopped) >= timeout,
         }
     }
 
@@ -521,7 +538,7 @@ impl Network {
         index: LinkIndex,
         change: LinkChange,
         now: SimTime,
-    ) -> Vec<(Way, SimTime)> {
+    ) -> Vec<(Direction, SimTime)> {
         use LinkChange::{Apply, Revert};
         self.faults = Faults::Possible;
         let link = &mut self.links[index.0 as usize];

@@ -28,9 +28,9 @@ pub enum Purpose {
     /// Where `leastLoadedNode` starts to look.
     LeastLoadedNode = 7,
     /// Jitter and loss towards the second end of a link.
-    LinkForth = 8,
+    LinkForward = 8,
     /// Jitter and loss towards the first end of a link.
-    LinkBack = 9,
+    LinkReverse = 9,
     /// On which brokers new partitions are placed.
     Placement = 40,
     /// Jitter of a consumer's backoffs, and its choice of a broker.

@@ -17,10 +17,10 @@ pub use crate::sim::view::quorum::{QuorumNode, QuorumView};
 impl Simulation {
     /// The state of the controller quorum; an error if no controller is active.
     pub fn quorum(&self) -> Result<QuorumView, &'static str> {
-        let here = (self.now, &self.network);
-        let is_led = self.cluster.is_controlled_at(here);
+        let network_at = (self.now, &self.network);
+        let is_led = self.cluster.is_controlled_at(network_at);
         is_led
-            .then(|| self.cluster.quorum_view(here))
+            .then(|| self.cluster.quorum_view(network_at))
             .ok_or(NO_CONTROLLER)
     }
 

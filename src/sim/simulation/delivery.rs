@@ -8,7 +8,7 @@ use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::{Arrival, LinkIndex, Socket, Way};
+use crate::sim::runtime::network::{Arrival, Direction, LinkIndex, Socket};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
@@ -24,7 +24,7 @@ enum Receiver {
 struct Route {
     receiver: Receiver,
     socket: Socket,
-    way: Way,
+    direction: Direction,
     /// The two ends, unless both are brokers.
     client: Option<(ClientIndex, BrokerIndex)>,
 }
@@ -38,7 +38,10 @@ impl Simulation {
         if let Receiver::Producer(producer) = route.receiver {
             self.network.expected(producer, at);
         }
-        match self.network.arrive((route.socket, route.way), at, message) {
+        match self
+            .network
+            .arrive((route.socket, route.direction), at, message)
+        {
             Arrival::Passes => {}
             Arrival::Held => return,
             Arrival::Refused => return self.bounce(at, message, route.socket.link),
@@ -47,11 +50,14 @@ impl Simulation {
         if !self.request_delays.is_empty() && self.delay_request(at, message, route) {
             return;
         }
-        if self.network.limits_ingress(route.socket.link, route.way) {
+        if self
+            .network
+            .limits_ingress(route.socket.link, route.direction)
+        {
             let bytes = self.bytes_of(message);
             let through = self
                 .network
-                .receive((route.socket.link, route.way), at, bytes);
+                .receive((route.socket.link, route.direction), at, bytes);
             if through > at {
                 return self
                     .queue
@@ -126,7 +132,7 @@ impl Simulation {
         let delay = self.request_delays.remove(index);
         let until = at + delay.by;
         self.network
-            .stall((route.socket, route.way), (at, until), message);
+            .stall((route.socket, route.direction), (at, until), message);
         self.queue
             .push(until, Rank::CONTROLLER, Event::StallOver(route.socket.link));
         let detail = Detail::RequestDelayed(delay);
@@ -144,7 +150,7 @@ impl Simulation {
         let Some(stall) = self.network.take_stall(link, at) else {
             return;
         };
-        let producer = self.network.receiving_producer(link, stall.way);
+        let producer = self.network.receiving_producer(link, stall.direction);
         if let Some(producer) = producer {
             self.network.expected(producer, at);
         }
@@ -225,10 +231,10 @@ impl Simulation {
     }
 
     /// The direction of a link whose bandwidth a message needs; `None` for a client's own timeout.
-    pub(super) fn direction_of(&self, message: Message) -> Option<(LinkIndex, Way)> {
+    pub(super) fn direction_of(&self, message: Message) -> Option<(LinkIndex, Direction)> {
         let route = self.route(message)?;
         (!matches!(message, Message::SynTimeout(_) | Message::Refusal(_)))
-            .then_some((route.socket.link, route.way))
+            .then_some((route.socket.link, route.direction))
     }
 
     /// `None` for a message about a call that has ended.
@@ -237,25 +243,29 @@ impl Simulation {
         let between = |(from, to), socket| Route {
             receiver: Receiver::Broker(to),
             socket,
-            way: Way::between(from, to),
+            direction: Direction::between(from, to),
             client: None,
         };
         Some(match message {
             Message::Connect(channel) | Message::Closed(channel) => {
-                self.producer_route(channel, Way::Forth)
+                self.producer_route(channel, Direction::Forward)
             }
             Message::Accepted(channel)
             | Message::Refused(channel)
             | Message::SynTimeout(channel)
-            | Message::Reset(channel) => self.producer_route(channel, Way::Back),
-            Message::Request(id) => self.producer_route(self.requests.get(id).channel, Way::Forth),
-            Message::Response(id) => self.producer_route(self.requests.get(id).channel, Way::Back),
-            Message::Call(id) => self.consumer_route(self.calls.get(id)?.wire, Way::Forth),
-            Message::ConsumerResponse(id) | Message::Refusal(id) => {
-                self.consumer_route(self.calls.get(id)?.wire, Way::Back)
+            | Message::Reset(channel) => self.producer_route(channel, Direction::Reverse),
+            Message::Request(id) => {
+                self.producer_route(self.requests.get(id).channel, Direction::Forward)
             }
-            Message::ConsumerClosed(wire) => self.consumer_route(wire, Way::Forth),
-            Message::ConsumerReset(wire) => self.consumer_route(wire, Way::Back),
+            Message::Response(id) => {
+                self.producer_route(self.requests.get(id).channel, Direction::Reverse)
+            }
+            Message::Call(id) => self.consumer_route(self.calls.get(id)?.wire, Direction::Forward),
+            Message::ConsumerResponse(id) | Message::Refusal(id) => {
+                self.consumer_route(self.calls.get(id)?.wire, Direction::Reverse)
+            }
+            Message::ConsumerClosed(wire) => self.consumer_route(wire, Direction::Forward),
+            Message::ConsumerReset(wire) => self.consumer_route(wire, Direction::Reverse),
             Message::Fetch(it) => {
                 between((it.follower, it.leader), self.network.fetcher_socket(it))
             }
@@ -276,28 +286,28 @@ impl Simulation {
     }
 
     #[inline]
-    fn producer_route(&self, channel: Channel, way: Way) -> Route {
+    fn producer_route(&self, channel: Channel, direction: Direction) -> Route {
         let broker = self.broker_of(channel);
         Route {
-            receiver: match way {
-                Way::Forth => Receiver::Broker(broker),
-                Way::Back => Receiver::Producer(channel.producer),
+            receiver: match direction {
+                Direction::Forward => Receiver::Broker(broker),
+                Direction::Reverse => Receiver::Producer(channel.producer),
             },
             socket: self.network.producer_socket(channel),
-            way,
+            direction,
             client: Some((ClientIndex::Producer(channel.producer), broker)),
         }
     }
 
     #[inline]
-    fn consumer_route(&self, wire: ConnectionId, way: Way) -> Route {
+    fn consumer_route(&self, wire: ConnectionId, direction: Direction) -> Route {
         Route {
-            receiver: match way {
-                Way::Forth => Receiver::Broker(wire.broker()),
-                Way::Back => Receiver::Consumer(wire.consumer),
+            receiver: match direction {
+                Direction::Forward => Receiver::Broker(wire.broker()),
+                Direction::Reverse => Receiver::Consumer(wire.consumer),
             },
             socket: self.network.consumer_socket(wire),
-            way,
+            direction,
             client: Some((ClientIndex::Consumer(wire.consumer), wire.broker())),
         }
     }

@@ -27,7 +27,7 @@ use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::{ApiKey, Request, RequestId};
 use crate::sim::protocol::transaction::Transact;
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::{Socket, Way};
+use crate::sim::runtime::network::{Direction, Socket};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
@@ -257,9 +257,9 @@ impl Simulation {
         };
         let broker = channel.broker(self.config.brokers.len());
         let window = Some(self.receive_window(broker));
-        let transit = self
-            .network
-            .transmit_within(window, (socket, Way::Forth), self.now, bytes);
+        let transit =
+            self.network
+                .transmit_within(window, (socket, Direction::Forward), self.now, bytes);
         let rank = Rank::producer(&self.config, channel.producer);
         self.queue
             .push(transit.arrives, rank, Event::Deliver(message));

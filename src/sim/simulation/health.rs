@@ -11,7 +11,7 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::fact::symptom::{Logins, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::runtime::access::Access;
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::Abort;
@@ -217,11 +217,11 @@ impl Simulation {
     /// The share of recent time in which the sender of records waited for the TCP window: a
     /// producer towards a broker, or a broker towards a consumer.
     pub(crate) fn window_closed_share(&self, client: ClientIndex, broker: BrokerIndex) -> f64 {
-        let (link, way) = match client {
-            ClientIndex::Producer(it) => (self.network.client(it, broker), Way::Forth),
-            ClientIndex::Consumer(it) => (self.network.consumer(it, broker), Way::Back),
+        let (link, direction) = match client {
+            ClientIndex::Producer(it) => (self.network.client(it, broker), Direction::Forward),
+            ClientIndex::Consumer(it) => (self.network.consumer(it, broker), Direction::Reverse),
         };
-        self.network.window_closed_share(link, way, self.now)
+        self.network.window_closed_share(link, direction, self.now)
     }
 
     /// The share of recent time in which a leader waited for the TCP window towards a follower.
@@ -232,7 +232,7 @@ impl Simulation {
     ) -> f64 {
         let link = self.network.replica(leader, follower);
         self.network
-            .window_closed_share(link, Way::between(leader, follower), self.now)
+            .window_closed_share(link, Direction::between(leader, follower), self.now)
     }
 
     /// The share of `host-bandwidth` in use; 0 without a limit.

@@ -8,7 +8,7 @@ use crate::sim::config::Peer;
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::ConsumerIndex;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{LinkChange, LinkIndex, Way};
+use crate::sim::runtime::network::{Direction, LinkChange, LinkIndex};
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::runtime::speedup::Speedup;
 use crate::sim::simulation::Simulation;
@@ -18,7 +18,7 @@ use crate::sim::time::{SimSpan, SimTime};
 const REPLICA_SOCKET_TIMEOUT: SimSpan = SimSpan::from_seconds(30);
 
 /// A direction of a link that has become faster, and the latency of the messages on it.
-struct Faster {
+struct LinkSpeedup {
     speedup: Speedup,
     latency: SimSpan,
 }
@@ -43,18 +43,18 @@ impl Simulation {
             let before = self.network.link_config(link);
             let was_broken = self.network.has_broken(link, at, REPLICA_SOCKET_TIMEOUT);
             let was_refusing = self.network.is_refusing(link);
-            for (way, until) in self.network.change(link, change, at) {
-                if let Some(producer) = self.network.receiving_producer(link, way) {
+            for (direction, until) in self.network.change(link, change, at) {
+                if let Some(producer) = self.network.receiving_producer(link, direction) {
                     self.network.expect(producer, until);
                 }
                 self.queue
                     .push(until, Rank::CONTROLLER, Event::StallOver(link));
             }
-            for way in [Way::Forth, Way::Back] {
-                if let Some(speedup) = self.network.speed_up(link, way, before, at) {
+            for direction in [Direction::Forward, Direction::Reverse] {
+                if let Some(speedup) = self.network.speed_up(link, direction, before, at) {
                     faster.insert(
-                        (link, way),
-                        Faster {
+                        (link, direction),
+                        LinkSpeedup {
                             speedup,
                             latency: before.latency,
                         },
@@ -87,18 +87,22 @@ impl Simulation {
     }
 
     /// Reschedules the messages in these directions, and wakes the producers that wait to write.
-    fn speed_up_messages(&mut self, now: SimTime, faster: &SortedMap<(LinkIndex, Way), Faster>) {
+    fn speed_up_messages(
+        &mut self,
+        now: SimTime,
+        faster: &SortedMap<(LinkIndex, Direction), LinkSpeedup>,
+    ) {
         if faster.is_empty() {
             return;
         }
         let mut queue = std::mem::replace(&mut self.queue, EventQueue::new(0));
         queue.reschedule(|due, event| {
             if let Event::Deliver(message) = event
-                && let Some((link, way)) = self.direction_of(message)
-                && let Some(Faster { speedup, latency }) = faster.get(&(link, way))
+                && let Some((link, direction)) = self.direction_of(message)
+                && let Some(LinkSpeedup { speedup, latency }) = faster.get(&(link, direction))
             {
                 let arrives = speedup.apply_after(*latency, due);
-                if let Some(producer) = self.network.receiving_producer(link, way) {
+                if let Some(producer) = self.network.receiving_producer(link, direction) {
                     self.network.expected(producer, due);
                     self.network.expect(producer, arrives);
                 }
@@ -108,9 +112,9 @@ impl Simulation {
         });
         self.queue = queue;
         let (mut ctx, _, producers) = self.split(now);
-        for (&(link, way), Faster { speedup, .. }) in faster {
+        for (&(link, direction), LinkSpeedup { speedup, .. }) in faster {
             if let (Peer::Producer(producer), Peer::Broker(broker)) = ctx.network.ends(link)
-                && way == Way::Forth
+                && direction == Direction::Forward
             {
                 producers[producer.index()].speed_up_writes(&mut ctx, broker, speedup);
             }

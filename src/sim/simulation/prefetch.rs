@@ -6,7 +6,7 @@
 use crate::sim::protocol::consumer::CallId;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::event::{Event, Fetcher, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::simulation::Simulation;
 
 /// With fewer clients, everything stays in the cache anyway.
@@ -94,9 +94,9 @@ impl Simulation {
     fn prepare_replica_fetched<const STEP: u8>(&self, fetcher: Fetcher) {
         self.cluster.prefetch_fetcher::<STEP>(fetcher);
         if STEP == 0 {
-            let way = Way::between(fetcher.follower, fetcher.leader);
+            let direction = Direction::between(fetcher.follower, fetcher.leader);
             self.network
-                .prefetch(self.network.fetcher_socket(fetcher).link, Some(way));
+                .prefetch(self.network.fetcher_socket(fetcher).link, Some(direction));
         }
     }
 
@@ -119,7 +119,7 @@ impl Simulation {
         } else if let Some(call) = self.calls.get(id) {
             if STEP == 1 {
                 let link = self.network.consumer_socket(call.wire).link;
-                self.network.prefetch(link, Some(Way::Forth));
+                self.network.prefetch(link, Some(Direction::Forward));
             }
             self.consumers[call.wire.consumer.index()].prefetch::<STEP>(call);
         }

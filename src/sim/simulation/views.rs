@@ -170,7 +170,7 @@ impl Simulation {
             index,
             state: self.cluster.state_of(index),
             leaders: self.cluster.leader_count(index),
-            requests: broker.requests_in_hand(),
+            requests: broker.requests_in_progress(),
             disk_backlog: broker.disk_backlog(self.now),
             request_time: broker.time_of_a_request(),
             bytes_appended: broker.bytes_appended(),

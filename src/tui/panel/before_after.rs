@@ -7,7 +7,7 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::session::effects::{Effect, Role};
+use crate::session::effects::{MeasuredChange, Role};
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
 
@@ -20,20 +20,20 @@ const BAR_NAMES: [&str; 2] = ["  before ", " after "];
 const NAMED_CELLS_MIN: u16 = 28;
 
 /// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
-pub(super) fn chosen(effects: &[Effect], rows: usize) -> &[Effect] {
+pub(super) fn chosen(effects: &[MeasuredChange], rows: usize) -> &[MeasuredChange] {
     let main = effects.partition_point(|it| it.role < Role::Detail);
     &effects[..main.max(1).min(rows).min(effects.len())]
 }
 
 /// The new harm to records that has no row.
-pub(super) fn other_harm(theme: &Theme, effects: &[Effect], rows: usize) -> Option<String> {
+pub(super) fn other_harm(theme: &Theme, effects: &[MeasuredChange], rows: usize) -> Option<String> {
     let harms = effects.iter().skip(rows).filter(|it| it.role == Role::Harm);
     let harms: Vec<_> = harms.map(|it| it.text(theme.glyphs.arrow)).collect();
     (!harms.is_empty()).then(|| format!("also {}", harms.join(", ")))
 }
 
 /// One aligned line for each effect. Its two bars have one scale.
-pub(super) fn lines(theme: &Theme, effects: &[Effect], width: u16) -> Vec<Line<'static>> {
+pub(super) fn lines(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Vec<Line<'static>> {
     let arrow = format!(" {} ", theme.glyphs.arrow);
     let [before_cells, after_cells] =
         [0, 1].map(|run| text::widest(effects.iter().map(|it| it.shown[run].as_str())));
@@ -46,7 +46,7 @@ pub(super) fn lines(theme: &Theme, effects: &[Effect], width: u16) -> Vec<Line<'
         BAR_NAMES
     };
     let bar_cells = free.saturating_sub(text::width(&names.concat())) / 2;
-    let line = |effect: &Effect| {
+    let line = |effect: &MeasuredChange| {
         let [before, after] = &effect.shown;
         let label = text::fit(&effect.label, label_cells, theme.glyphs.ellipsis);
         let gap = " ".repeat(

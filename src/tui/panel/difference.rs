@@ -10,7 +10,7 @@ use crate::command::screen::Branch;
 use crate::insight::comparison::{Change, brief_changes};
 use crate::insight::expect::judge::Outcome;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
-use crate::session::effects::{self, Aim, Effect};
+use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -58,7 +58,7 @@ pub struct Difference<'a> {
     theme: &'a Theme,
     focus: Branch,
     changes: Vec<Change>,
-    effects: Vec<Effect>,
+    effects: Vec<MeasuredChange>,
     is_over: bool,
 }
 

@@ -8,7 +8,7 @@ use crate::insight::caveat::Caveat;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::monitor::and_more;
 use crate::session::Session;
-use crate::session::effects::{self, Aim, Effect};
+use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::action::Action;
@@ -86,7 +86,7 @@ pub(crate) fn sheet(scene: &Scene<'_>) -> Option<String> {
     Some(lines.iter().map(|it| it.to_string() + "\n").collect())
 }
 
-fn so_far(scene: &Scene<'_>) -> Vec<Effect> {
+fn so_far(scene: &Scene<'_>) -> Vec<MeasuredChange> {
     let what_if = scene.model.view().what_if.as_ref();
     what_if
         .zip(scene.previous())
@@ -115,7 +115,7 @@ fn heading(scene: &Scene<'_>, remarks: Vec<Span<'static>>, width: u16) -> Line<'
 }
 
 /// What the table does not say, the most important first.
-fn remarks(scene: &Scene<'_>, effects: &[Effect]) -> Vec<Span<'static>> {
+fn remarks(scene: &Scene<'_>, effects: &[MeasuredChange]) -> Vec<Span<'static>> {
     let Some(before) = scene.previous() else {
         return Vec::new();
     };

@@ -3,7 +3,7 @@
 
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
-use crate::session::effects::Effect;
+use crate::session::effects::MeasuredChange;
 use crate::session::fix::Fix;
 use crate::session::key_moment::KeyMoment;
 
@@ -70,7 +70,7 @@ pub(crate) struct Comparison {
     pub(crate) label: String,
     /// The index of the choice that it tried, if any.
     pub(crate) choice: Option<usize>,
-    pub(crate) effects: Vec<Effect>,
+    pub(crate) effects: Vec<MeasuredChange>,
     /// Set if a run reached a limit of the engine, the measure did not change as the suggestion
     /// promised, or the change cannot help.
     pub(crate) warning: Option<String>,

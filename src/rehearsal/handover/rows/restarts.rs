@@ -6,22 +6,22 @@ use crate::rehearsal::handover::state::whole;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Step, Verb};
-use crate::sim::command::property::{Part, Property};
+use crate::sim::command::property::{Property, PropertyOwner};
 use crate::sim::config::Peer;
 
 impl Builder<'_> {
     /// The deployment, group, broker or topic by which costs are counted once.
-    pub(super) fn subject(&self, part: Part) -> Part {
+    pub(super) fn subject(&self, part: PropertyOwner) -> PropertyOwner {
         match part {
-            Part::Host(Peer::Producer(it)) => {
+            PropertyOwner::Host(Peer::Producer(it)) => {
                 let config = self.survey.config();
                 let deployment = |producer| names::service(names::producer(config, producer));
                 let first = config
                     .producer_indices()
                     .find(|&other| deployment(other) == deployment(it));
-                Part::Host(Peer::Producer(first.unwrap_or(it)))
+                PropertyOwner::Host(Peer::Producer(first.unwrap_or(it)))
             }
-            Part::Host(it) => Part::Host(whole(it)),
+            PropertyOwner::Host(it) => PropertyOwner::Host(whole(it)),
             _ => part,
         }
     }
@@ -48,10 +48,10 @@ impl Builder<'_> {
 
     /// Whether a command replaces a process of this part that has failed, or whose restart the
     /// playbook calls for. A rollout cannot spare its siblings.
-    pub(super) fn replaces_faulty(&self, index: usize, part: Part) -> bool {
+    pub(super) fn replaces_faulty(&self, index: usize, part: PropertyOwner) -> bool {
         self.command(index).any(|entry| {
             entry.meanings.iter().any(|meaning| {
-                let mut hosts = meaning.hosts().map(|it| Part::Host(whole(it)));
+                let mut hosts = meaning.hosts().map(|it| PropertyOwner::Host(whole(it)));
                 hosts.any(|host| {
                     let has_failed = |it: &Property| {
                         matches!(it, Property::Process(_) | Property::Members(_))
@@ -97,7 +97,7 @@ impl Builder<'_> {
             meanings.filter(|it| it.leaves_running().is_some() && it.verb != Verb::Deploy);
         let mut subjects = controls
             .flat_map(Meaning::hosts)
-            .map(|it| self.subject(Part::Host(it)));
+            .map(|it| self.subject(PropertyOwner::Host(it)));
         subjects
             .next()
             .is_some_and(|first| subjects.any(|it| it != first))

@@ -6,7 +6,7 @@
 use crate::compact::Sort;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::scenario::tree::Place;
+use crate::scenario::tree::Span;
 use crate::sim::config::{KEYS_MAX, KeyChoice};
 
 use super::{NUMBER, Texts, World, zipf_weights};
@@ -24,7 +24,7 @@ struct Division<'a> {
     /// The number of the first part.
     first: u32,
     format: &'a str,
-    place: Place,
+    place: Span,
 }
 
 /// Applies `sub-keys` and then `salt`, which is for the keys that are still hot afterwards.

@@ -1,17 +1,17 @@
 //! Judges one fix by comparing its replay with the original run.
 
-use super::{Trial, UNDELIVERED, Verdict};
+use super::{FixVerdict, Trial, UNDELIVERED};
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::expectation::{Bound, Check};
-use crate::insight::triage::{Class, Finding, Part, Symptom};
+use crate::insight::triage::{Class, Finding, Symptom, SymptomPart};
 use crate::insight::warning::WarningKind;
 use crate::remedy::Approach;
 use crate::scenario::Source;
 use crate::session::faults::{addressed, behind};
 use crate::session::fix::Fix;
 use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
-use crate::session::replay::outcome::{Backlogs, Outcome};
+use crate::session::replay::outcome::{Backlogs, ReplayOutcome};
 use crate::session::replay::{Priority, Replayer, Skipped, Variation};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -55,7 +55,9 @@ impl Replayer<'_> {
         let before = self.original();
         let symptom = finding.symptom;
         let amount = after.amount(symptom);
-        let victims: Vec<_> = addressed(finding).flat_map(Part::producers).collect();
+        let victims: Vec<_> = addressed(finding)
+            .flat_map(SymptomPart::producers)
+            .collect();
         let left = share_left(finding, &victims, &before, &after);
         trial.amount = Some(amount);
         trial.left = (1e3 * left).ceil() as u64;
@@ -71,27 +73,27 @@ impl Replayer<'_> {
             trial.broken = self.broken_goal(&after, symptom);
         }
         trial.verdict = if EFFECT < left {
-            Verdict::NoEffect
+            FixVerdict::NoEffect
         } else if self.stays_behind(finding, &trial, &after)
             || after.stalls_a_move(&before)
             || is_postponed(symptom, &victims, &before, &after)
         {
-            Verdict::Postpones
+            FixVerdict::Postpones
         } else if trial.broken.is_some() || after.loses_more(&before) || is_harmful(symptom, &trial)
         {
-            Verdict::Harmful
+            FixVerdict::Harmful
         } else if self.with_priority(Priority::Extra, |it| it.is_chance(finding, &trial))
             == Some(true)
         {
-            Verdict::Inconclusive
+            FixVerdict::Inconclusive
         } else {
-            Verdict::Helps
+            FixVerdict::Helps
         };
         Some(trial)
     }
 
     /// Whether the victims end a replay with a backlog that does not drain.
-    fn stays_behind(&self, finding: &Finding, trial: &Trial, after: &Outcome) -> bool {
+    fn stays_behind(&self, finding: &Finding, trial: &Trial, after: &ReplayOutcome) -> bool {
         let end = self.run.now();
         let has_victim = |all: &[_]| finding.main().producers().any(|it| all.contains(&it));
         let waits = trial
@@ -143,8 +145,8 @@ impl Replayer<'_> {
 
     /// An expectation that only the fix fails. One that requires an event or a high value may
     /// describe the harm, as does one that also fails without a fault. Curing the harm fails those.
-    fn broken_goal(&self, after: &Outcome, symptom: Symptom) -> Option<String> {
-        let fails = |outcome: &Outcome, index: usize| {
+    fn broken_goal(&self, after: &ReplayOutcome, symptom: Symptom) -> Option<String> {
+        let fails = |outcome: &ReplayOutcome, index: usize| {
             outcome
                 .judgements
                 .get(index)
@@ -174,8 +176,8 @@ impl Replayer<'_> {
 fn share_left(
     finding: &Finding,
     victims: &[ProducerIndex],
-    before: &Outcome,
-    after: &Outcome,
+    before: &ReplayOutcome,
+    after: &ReplayOutcome,
 ) -> f64 {
     let symptom = finding.symptom;
     let target = addressed(finding)
@@ -191,7 +193,13 @@ fn share_left(
 }
 
 /// Whether little of a problem is left, in this form or as failures or growing lag.
-fn is_cure(finding: &Finding, left: f64, end: SimTime, before: &Outcome, after: &Outcome) -> bool {
+fn is_cure(
+    finding: &Finding,
+    left: f64,
+    end: SimTime,
+    before: &ReplayOutcome,
+    after: &ReplayOutcome,
+) -> bool {
     let main = finding.main();
     let continues = after.findings.iter().any(|it| {
         let is_harm = match it.symptom {
@@ -235,8 +243,8 @@ fn is_harmful(symptom: Symptom, trial: &Trial) -> bool {
 fn is_postponed(
     symptom: Symptom,
     victims: &[ProducerIndex],
-    before: &Outcome,
-    after: &Outcome,
+    before: &ReplayOutcome,
+    after: &ReplayOutcome,
 ) -> bool {
     let saved = before.amount(symptom) as f64 - after.amount(symptom) as f64;
     let increase =

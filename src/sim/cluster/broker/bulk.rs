@@ -8,7 +8,7 @@ use crate::sim::cluster::background::TICK;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::{LogBatch, Stamp};
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::network::{Side, Way};
+use crate::sim::runtime::network::{Direction, Side};
 use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -94,8 +94,8 @@ impl Cluster {
         let disk = self.brokers[follower.index()].disk_backlog(now);
         let next = one_way(at, follower) + disk + one_way(follower, at);
         let fetcher = &self.fetchers[self.fetcher_place(follower, at)];
-        fetcher.under_way_for(now).map_or(next, |elapsed| {
-            let left = network.backlog(socket, Way::between(at, follower), now) + latency;
+        fetcher.in_flight_for(now).map_or(next, |elapsed| {
+            let left = network.backlog(socket, Direction::between(at, follower), now) + latency;
             next.max(elapsed + left).times(2)
         })
     }

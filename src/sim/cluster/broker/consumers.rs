@@ -13,7 +13,7 @@ use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::runtime::queue::Rank;
 
 /// Bytes of a small response.
@@ -265,7 +265,7 @@ fn deliver(ctx: &mut Context<'_>, wire: ConnectionId, message: Message, bytes: u
     let window = broker
         .send_window
         .min(ctx.access.receive_window(wire.consumer));
-    let stream = (ctx.network.consumer_socket(wire), Way::Back);
+    let stream = (ctx.network.consumer_socket(wire), Direction::Reverse);
     let transit = ctx
         .network
         .transmit_within(Some(window), stream, ctx.now, bytes);

@@ -24,7 +24,7 @@ use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::TxnAnswer;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
@@ -492,7 +492,9 @@ fn send(ctx: &mut Context<'_>, at: BrokerIndex, message: Message, bytes: u32) {
         _ => return,
     };
     let socket = ctx.network.producer_socket(channel);
-    let transit = ctx.network.transmit(socket, Way::Back, ctx.now, bytes);
+    let transit = ctx
+        .network
+        .transmit(socket, Direction::Reverse, ctx.now, bytes);
     ctx.network.expect(channel.producer, transit.arrives);
     ctx.queue
         .push(transit.arrives, Rank::broker(at), Event::Deliver(message));

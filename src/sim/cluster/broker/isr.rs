@@ -41,14 +41,14 @@ pub struct IsrRequests {
     /// The proposals queued for the next request.
     waiting: Vec<Proposal>,
     /// Whether a new check is scheduled because the controller was unreachable.
-    again: Again,
+    retry: RetryScheduled,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Again {
+enum RetryScheduled {
     #[default]
     No,
-    Planned,
+    Yes,
 }
 
 /// A leader's proposed ISR for one partition.
@@ -129,8 +129,10 @@ impl Cluster {
 
     fn reach_again(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
-        if std::mem::replace(&mut broker.isr_requests.again, Again::Planned) == Again::No {
-            let event = Event::IsrLook {
+        if std::mem::replace(&mut broker.isr_requests.retry, RetryScheduled::Yes)
+            == RetryScheduled::No
+        {
+            let event = Event::IsrRetry {
                 broker: at,
                 incarnation: broker.incarnation,
             };
@@ -140,12 +142,17 @@ impl Cluster {
     }
 
     /// Retries the ISR expansions of a broker that could not reach the controller.
-    pub(crate) fn on_isr_look(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, incarnation: u32) {
+    pub(crate) fn on_isr_retry(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        incarnation: u32,
+    ) {
         let broker = &mut self.brokers[at.index()];
         if broker.incarnation != incarnation {
             return;
         }
-        broker.isr_requests.again = Again::No;
+        broker.isr_requests.retry = RetryScheduled::No;
         if !broker.is_serving() {
             return;
         }
@@ -235,8 +242,8 @@ impl Cluster {
                 broker: at,
                 incarnation,
             };
-            let again = ctx.now + REQUEST_AGAIN;
-            return ctx.queue.push(again, Rank::broker(at), event);
+            let retry = ctx.now + REQUEST_AGAIN;
+            return ctx.queue.push(retry, Rank::broker(at), event);
         }
         let mut image: Option<Image> = None;
         let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);

@@ -6,7 +6,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::protocol::consumer::{Call, Calls, ConsumerRequest};
 use crate::sim::protocol::request::{Request, Requests};
 use crate::sim::runtime::event::Fetcher;
-use crate::sim::runtime::network::{Network, Way};
+use crate::sim::runtime::network::{Direction, Network};
 
 /// Only the first batches are prefetched: longer requests keep the CPU busy anyway.
 const PARTS_MAX: usize = 4;
@@ -66,13 +66,16 @@ impl Cluster {
                 let producer = request.channel.producer;
                 request.prefetch_parts();
                 broker.producers.prefetch(request.channel);
-                network.prefetch(network.client(producer, request.broker), Some(Way::Back));
+                network.prefetch(
+                    network.client(producer, request.broker),
+                    Some(Direction::Reverse),
+                );
                 network.prefetch_inbound(producer);
             }
             for (wire, id) in self.fetch_sessions.waiting_readers(index) {
                 calls.prefetch(id);
                 broker.consumers.prefetch(wire);
-                network.prefetch(network.consumer_socket(wire).link, Some(Way::Back));
+                network.prefetch(network.consumer_socket(wire).link, Some(Direction::Reverse));
             }
         }
     }

@@ -23,12 +23,12 @@ use crate::sim::workload::payload;
 /// A cache of compression curves, filled on first use.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recompression {
-    met: Vec<Met>,
+    curves: Vec<CodecCurve>,
 }
 
 /// The curve for one producer's batches in one topic's codec.
 #[derive(Clone, Debug)]
-struct Met {
+struct CodecCurve {
     from: (ProducerIndex, TopicIndex),
     compression: Compression,
     /// `None` if the payload is unknown; batches then keep their uncompressed size.
@@ -99,19 +99,19 @@ impl Recompression {
         from: (ProducerIndex, TopicIndex),
         compression: Compression,
     ) -> Option<&Curve> {
-        let is_it = |met: &Met| met.from == from && met.compression == compression;
-        let place = self.met.iter().position(is_it).unwrap_or_else(|| {
+        let is_it = |curves: &CodecCurve| curves.from == from && curves.compression == compression;
+        let place = self.curves.iter().position(is_it).unwrap_or_else(|| {
             let codec = Codec {
                 compression,
                 writer: Writer::Java,
             };
-            self.met.push(Met {
+            self.curves.push(CodecCurve {
                 from,
                 compression,
                 curve: payload::curve(config, from.0, from.1, codec),
             });
-            self.met.len() - 1
+            self.curves.len() - 1
         });
-        self.met[place].curve.as_deref()
+        self.curves[place].curve.as_deref()
     }
 }

@@ -24,7 +24,7 @@ use crate::sim::log::partition::Source;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Fetcher, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::runtime::pool::ones;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
@@ -44,7 +44,7 @@ pub struct FetcherState {
     changed: SimTime,
     bytes: u64,
     /// The contents of the response in flight.
-    taking: SmallVec<[Taken; 2]>,
+    taking: SmallVec<[FetchedPartition; 2]>,
     /// Partitions with records that the follower lacks.
     dirty: SmallVec<[PartitionIndex; 2]>,
     /// Partitions to add in the next request.
@@ -57,7 +57,7 @@ pub struct FetcherState {
 
 /// One partition's records in a fetch response.
 #[derive(Clone, Copy, Debug)]
-struct Taken {
+struct FetchedPartition {
     partition: PartitionIndex,
     /// The end offset that the follower will have.
     end_offset: u64,
@@ -74,7 +74,7 @@ enum Fetching {
     /// At the leader, waiting for records.
     Parked,
     /// In flight in either direction, or being written to the follower's disk.
-    UnderWay,
+    InFlight,
 }
 
 impl FetcherState {
@@ -88,8 +88,8 @@ impl FetcherState {
     }
 
     /// How long ago the last response left the leader, unless the next request is there already.
-    pub(super) fn under_way_for(&self, now: SimTime) -> Option<SimSpan> {
-        (self.state == Fetching::UnderWay && self.bytes > 0).then(|| now.since(self.changed))
+    pub(super) fn in_flight_for(&self, now: SimTime) -> Option<SimSpan> {
+        (self.state == Fetching::InFlight && self.bytes > 0).then(|| now.since(self.changed))
     }
 
     /// A fetcher whose request is already waiting at the leader at time zero.
@@ -203,7 +203,7 @@ impl Cluster {
                 let over = ctx.now + SimSpan::from_nanos(left);
                 ctx.queue.push(over, Rank::broker(leader), event);
             }
-            Fetching::UnderWay => {}
+            Fetching::InFlight => {}
         }
     }
 
@@ -216,13 +216,13 @@ impl Cluster {
         };
         let state = &mut self.fetchers[place];
         state.brought.extend(joining.into_iter().filter(still));
-        state.state = Fetching::UnderWay;
+        state.state = Fetching::InFlight;
         let fetcher = self.fetcher(follower, leader);
         let socket = ctx.network.fetcher_socket(fetcher);
-        let way = Way::between(follower, leader);
+        let direction = Direction::between(follower, leader);
         let transit = ctx
             .network
-            .transmit(socket, way, ctx.now, FETCH_REQUEST_BYTES);
+            .transmit(socket, direction, ctx.now, FETCH_REQUEST_BYTES);
         let event = Event::Deliver(Message::Fetch(fetcher));
         ctx.queue
             .push(transit.arrives, Rank::broker(follower), event);
@@ -276,7 +276,7 @@ impl Cluster {
         let place = self.fetcher_place(follower, leader);
         let may_start = self.may_start_fetching(ctx.now, follower, index);
         let partition = &mut self.partitions[index.index()];
-        let office = partition.leadership_of(leader);
+        let leadership = partition.leadership_of(leader);
         let source = partition.replica(follower).map(|replica| replica.source);
         let Some(Source::Joining(from, epoch)) = source else {
             return;
@@ -284,7 +284,7 @@ impl Cluster {
         if from != leader {
             return;
         }
-        if office != Some(epoch) || !may_start {
+        if leadership != Some(epoch) || !may_start {
             // A wrong leader epoch, `NOT_LEADER_OR_FOLLOWER`, or a throttle.
             let backoff = self.brokers[follower.index()]
                 .settings
@@ -394,7 +394,7 @@ impl Cluster {
             let limit = room.min(u64::from(limits.fetch_max_bytes));
             let (end_offset, taken) = partition.reach_at(leader, from, limit);
             if end_offset > from {
-                taking.push(Taken {
+                taking.push(FetchedPartition {
                     partition: index,
                     end_offset,
                     high_watermark: partition.high_watermark_at(leader),
@@ -427,13 +427,13 @@ impl Cluster {
         let place = self.fetcher_place(follower, leader);
         let fetcher = self.fetcher(follower, leader);
         let state = &mut self.fetchers[place];
-        state.state = Fetching::UnderWay;
+        state.state = Fetching::InFlight;
         state.changed = ctx.now;
         let send_window = ctx.network.transport(leader).listener.send_window;
         let window = send_window.min(ctx.network.transport(follower).fetcher_window);
         let stream = (
             ctx.network.fetcher_socket(fetcher),
-            Way::between(leader, follower),
+            Direction::between(leader, follower),
         );
         let bytes = self.fetched_bytes(fetcher);
         let transit = ctx

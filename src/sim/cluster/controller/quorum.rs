@@ -36,14 +36,14 @@ const VOTE_TRIPS: u64 = 4;
 pub const NO_CONTROLLER: &str = "no controller is active";
 
 /// The current time and network state.
-type Here<'a> = (SimTime, &'a Network);
+type NetworkAt<'a> = (SimTime, &'a Network);
 
 /// The state of the controller quorum.
 #[derive(Clone, Debug)]
 pub struct Quorum {
     /// The brokers that are also controllers; empty with dedicated controllers.
     voters: Vec<BrokerIndex>,
-    office: Leadership,
+    leadership: Leadership,
     epoch: u32,
     /// When a majority was last in contact with the active controller.
     heard: SimTime,
@@ -72,7 +72,7 @@ impl Quorum {
         let broker = voters.first().copied().unwrap_or(BrokerIndex(0));
         Self {
             voters: voters.to_vec(),
-            office: Leadership::Held {
+            leadership: Leadership::Held {
                 broker,
                 incarnation: FIRST_INCARNATION,
             },
@@ -92,7 +92,7 @@ impl Quorum {
     }
 
     fn active(&self) -> Option<BrokerIndex> {
-        match self.office {
+        match self.leadership {
             Leadership::Held { broker, .. } if !self.voters.is_empty() => Some(broker),
             _ => None,
         }
@@ -112,14 +112,14 @@ impl Cluster {
 
     /// The quorum as its leader describes it. No metadata log is kept: the end offset counts
     /// metadata versions and no-op records, and an absent node stays at its last heartbeat.
-    pub fn quorum_view(&self, here: Here<'_>) -> QuorumView {
+    pub fn quorum_view(&self, network_at: NetworkAt<'_>) -> QuorumView {
         let end = |version: u64, at: SimTime| version + at.as_nanos() / IDLE.as_nanos();
-        let high_watermark = end(self.controller.image.version, here.0);
+        let high_watermark = end(self.controller.image.version, network_at.0);
         let node = |broker: BrokerIndex| {
-            if self.takes_part(here, broker) {
+            if self.takes_part(network_at, broker) {
                 return QuorumNode {
                     end_offset: high_watermark,
-                    fetched: here.0,
+                    fetched: network_at.0,
                 };
             }
             let fetched = self.controller.last_heartbeat(broker);
@@ -145,8 +145,9 @@ impl Cluster {
     }
 
     /// Whether a controller is active and has a majority, at this time and network state.
-    pub fn is_controlled_at(&self, here: Here<'_>) -> bool {
-        self.quorum.voters.is_empty() || self.holder_takes_part(here) && self.has_majority(here)
+    pub fn is_controlled_at(&self, network_at: NetworkAt<'_>) -> bool {
+        self.quorum.voters.is_empty()
+            || self.holder_takes_part(network_at) && self.has_majority(network_at)
     }
 
     /// Whether a broker can reach an active controller that has a majority.
@@ -172,7 +173,7 @@ impl Cluster {
     }
 
     fn vacate(&mut self, ctx: &mut Context<'_>, until: SimTime) {
-        self.quorum.office = Leadership::Vacant { until };
+        self.quorum.leadership = Leadership::Vacant { until };
         let epoch = self.quorum.epoch;
         let fact = Fact::ControllerChanged {
             broker: None,
@@ -187,7 +188,7 @@ impl Cluster {
         if self.quorum.tick != ctx.now {
             return;
         }
-        match self.quorum.office {
+        match self.quorum.leadership {
             Leadership::Held { .. } => self.watch_holder(ctx),
             Leadership::Vacant { until } if ctx.now < until => self.plan_tick(ctx, until),
             Leadership::Vacant { .. } if self.has_majority((ctx.now, ctx.network)) => {
@@ -195,16 +196,16 @@ impl Cluster {
             }
             Leadership::Vacant { .. } => {
                 let until = ctx.now + self.election_timeout();
-                self.quorum.office = Leadership::Vacant { until };
+                self.quorum.leadership = Leadership::Vacant { until };
                 self.plan_tick(ctx, until);
             }
         }
     }
 
     fn watch_holder(&mut self, ctx: &mut Context<'_>) {
-        let here = (ctx.now, &*ctx.network);
-        let takes_part = self.holder_takes_part(here);
-        let majority = self.has_majority(here);
+        let network_at = (ctx.now, &*ctx.network);
+        let takes_part = self.holder_takes_part(network_at);
+        let majority = self.has_majority(network_at);
         let timeout = self.fetch_timeout();
         let due = match (takes_part, majority) {
             (true, true) => {
@@ -239,7 +240,7 @@ impl Cluster {
         else {
             return;
         };
-        self.quorum.office = Leadership::Held {
+        self.quorum.leadership = Leadership::Held {
             broker: elected,
             incarnation: self.brokers[elected.index()].incarnation,
         };
@@ -261,7 +262,7 @@ impl Cluster {
     }
 
     /// Whether a voter runs and reaches the others.
-    pub(crate) fn takes_part(&self, (now, network): Here<'_>, voter: BrokerIndex) -> bool {
+    pub(crate) fn takes_part(&self, (now, network): NetworkAt<'_>, voter: BrokerIndex) -> bool {
         let runs = match self.brokers[voter.index()].process {
             Process::Up | Process::ShuttingDown => true,
             Process::Starting => self.quorum.ready[voter.index()] <= now,
@@ -270,15 +271,17 @@ impl Cluster {
         runs && network.is_open(network.controller(voter))
     }
 
-    fn holder_takes_part(&self, here: Here<'_>) -> bool {
-        matches!(self.quorum.office, Leadership::Held { broker, incarnation }
+    fn holder_takes_part(&self, network_at: NetworkAt<'_>) -> bool {
+        matches!(self.quorum.leadership, Leadership::Held { broker, incarnation }
             if self.brokers[broker.index()].incarnation == incarnation
-                && self.takes_part(here, broker))
+                && self.takes_part(network_at, broker))
     }
 
-    fn has_majority(&self, here: Here<'_>) -> bool {
+    fn has_majority(&self, network_at: NetworkAt<'_>) -> bool {
         let voters = &self.quorum.voters;
-        let present = voters.iter().filter(|&&voter| self.takes_part(here, voter));
+        let present = voters
+            .iter()
+            .filter(|&&voter| self.takes_part(network_at, voter));
         present.count() * 2 > voters.len()
     }
 

@@ -4,7 +4,7 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::group::{Came, FirstJoin, Member};
+use crate::sim::cluster::group::{FirstJoin, Member, NewMemberAdded};
 use crate::sim::config::Config;
 use crate::sim::fact::log_event::Reason;
 use crate::sim::fact::{Fact, MemberLoss};
@@ -164,8 +164,11 @@ impl Cluster {
             sync_deadline: None,
             assignment: Vec::new(),
         });
-        if let FirstJoin::Waiting { came, .. } = &mut group.first_join {
-            *came = Came::Somebody;
+        if let FirstJoin::Waiting {
+            new_member_added, ..
+        } = &mut group.first_join
+        {
+            *new_member_added = NewMemberAdded::Yes;
         }
         let event = Event::GroupSession {
             group: index,
@@ -296,12 +299,19 @@ impl Cluster {
         }
         let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];
-        if let FirstJoin::Waiting { left, came } = group.first_join {
+        if let FirstJoin::Waiting {
+            left,
+            new_member_added,
+        } = group.first_join
+        {
             let delay = initial.min(left);
-            if came == Came::Somebody && delay > SimSpan::ZERO {
+            if new_member_added == NewMemberAdded::Yes && delay > SimSpan::ZERO {
                 let left = SimSpan::from_nanos(left.as_nanos() - delay.as_nanos());
-                let came = Came::Nobody;
-                group.first_join = FirstJoin::Waiting { left, came };
+                let new_member_added = NewMemberAdded::No;
+                group.first_join = FirstJoin::Waiting {
+                    left,
+                    new_member_added,
+                };
                 let event = Event::GroupRebalance { group: index, turn };
                 ctx.queue.push(ctx.now + delay, Rank::broker(at), event);
                 return;

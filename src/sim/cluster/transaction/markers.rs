@@ -13,8 +13,8 @@ use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, Transacti
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::PeerRequest;
-use crate::sim::cluster::transaction::state_log::Then;
-use crate::sim::cluster::transaction::{IdPlace, Transactions};
+use crate::sim::cluster::transaction::state_log::Continuation;
+use crate::sim::cluster::transaction::{IdIndex, Transactions};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log::transactions::producer_states::Marker;
@@ -30,7 +30,7 @@ const MARKER_RETRY: SimSpan = SimSpan::from_millis(10);
 /// A prepared commit or abort whose markers are being written.
 #[derive(Clone, Debug)]
 pub struct Completion {
-    place: IdPlace,
+    place: IdIndex,
     /// The coordinator.
     pub at: BrokerIndex,
     /// The participants that still lack their marker.
@@ -48,7 +48,7 @@ enum MarkerStage {
 
 impl Transactions {
     /// The participants that still lack a marker; `None` unless the transaction is completing.
-    pub(super) fn participants_left(&self, place: IdPlace) -> Option<Vec<Participant>> {
+    pub(super) fn participants_left(&self, place: IdIndex) -> Option<Vec<Participant>> {
         let mut completions = self.completions.iter();
         let found = completions.find(|completion| completion.place == place)?;
         Some(found.left.keys().copied().collect())
@@ -65,7 +65,7 @@ pub struct MarkerQueue {
 /// One marker to be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerOrder {
-    place: IdPlace,
+    place: IdIndex,
     participant: Participant,
     control: ControlRecord,
 }
@@ -99,7 +99,7 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        place: IdPlace,
+        place: IdIndex,
     ) {
         let Some(loaded) = &mut self.transactions.id_mut(place).loaded else {
             return;
@@ -117,7 +117,7 @@ impl Cluster {
     pub(in crate::sim::cluster) fn go_on_completing(
         &mut self,
         ctx: &mut Context<'_>,
-        place: IdPlace,
+        place: IdIndex,
     ) {
         let completions = &mut self.transactions.completions;
         let Some(completion) = completions.iter_mut().find(|known| known.place == place) else {
@@ -169,19 +169,19 @@ impl Cluster {
     }
 
     /// Drops a completion that has finished or moved to another coordinator.
-    pub(super) fn forget_completion(&mut self, place: IdPlace) {
+    pub(super) fn forget_completion(&mut self, place: IdIndex) {
         let completions = &mut self.transactions.completions;
         completions.retain(|completion| completion.place != place);
     }
 
-    fn complete_later(ctx: &mut Context<'_>, at: BrokerIndex, place: IdPlace) {
+    fn complete_later(ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
         let event = Event::TransactionCompletion(place);
         let later = ctx.now + MARKER_RETRY;
         ctx.queue.push(later, Rank::broker(at), event);
     }
 
     /// Writes the Complete record, once every participant has its marker.
-    fn complete(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdPlace) {
+    fn complete(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
         let appends = &self.transactions.appends;
         let is_writing = appends.iter().any(|append| append.completes(place));
         let Some(loaded) = &self.transactions.id(place).loaded else {
@@ -191,7 +191,7 @@ impl Cluster {
             return;
         }
         let target = Box::new(loaded.metadata.complete(ctx.now));
-        self.write_state(ctx, (at, place), target, Then::Completed);
+        self.write_state(ctx, (at, place), target, Continuation::Completed);
     }
 
     fn leader_of(
@@ -210,7 +210,7 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (at, leader): (BrokerIndex, BrokerIndex),
-        place: IdPlace,
+        place: IdIndex,
         participant: Participant,
     ) {
         let id = self.transactions.id(place);
@@ -396,8 +396,8 @@ impl Cluster {
     ) {
         let queue = self.transactions.queues.entry((at, leader)).or_default();
         queue.in_flight = 0;
-        let mut places: Vec<IdPlace> = Vec::new();
-        let mut later: Vec<IdPlace> = Vec::new();
+        let mut places: Vec<IdIndex> = Vec::new();
+        let mut later: Vec<IdIndex> = Vec::new();
         for (order, answer) in orders.iter().zip(answers) {
             let mut completions = self.transactions.completions.iter_mut();
             let own = |known: &&mut Completion| known.place == order.place && known.at == at;

@@ -19,7 +19,7 @@ use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::Direction;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
@@ -269,7 +269,7 @@ fn carry(
     let socket = ctx.network.peer_socket(from, to);
     let transit = ctx
         .network
-        .transmit(socket, Way::between(from, to), ctx.now, bytes);
+        .transmit(socket, Direction::between(from, to), ctx.now, bytes);
     ctx.queue
         .push(transit.arrives, Rank::broker(from), Event::Deliver(message));
 }

@@ -12,8 +12,8 @@ use crate::kafka::transaction::{
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::client_errors;
 use crate::sim::cluster::transaction::metadata::{Decision, Participant, TransactionMetadata};
-use crate::sim::cluster::transaction::state_log::{Adder, Then};
-use crate::sim::cluster::transaction::{IdPlace, Loaded};
+use crate::sim::cluster::transaction::state_log::{AddRequester, Continuation};
+use crate::sim::cluster::transaction::{IdIndex, Loaded};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, TxnAnswer, TxnAsk};
@@ -23,13 +23,13 @@ use crate::sim::runtime::context::Context;
 const RESPONSE_BYTES: u32 = 50;
 
 /// The result of looking up a transactional id at a broker.
-enum Known {
+enum IdLookup {
     /// The broker is not its coordinator, or there is none.
     Refused(ErrorCode),
     /// The id is loaded, and a transition is in flight.
     Busy(Box<TransactionMetadata>),
     /// The id is loaded and idle.
-    Ready(IdPlace, Box<TransactionMetadata>),
+    Ready(IdIndex, Box<TransactionMetadata>),
     /// The coordinator has no state for the id.
     Unknown,
 }
@@ -129,12 +129,12 @@ impl Cluster {
         leader.filter(|leader| image.unfenced[leader.index()])
     }
 
-    fn known(&self, at: BrokerIndex, transactional_id: &str) -> Known {
+    fn known(&self, at: BrokerIndex, transactional_id: &str) -> IdLookup {
         let Some(index) = self.transactions.partition_of(transactional_id) else {
-            return Known::Refused(ErrorCode::CoordinatorNotAvailable);
+            return IdLookup::Refused(ErrorCode::CoordinatorNotAvailable);
         };
         if !self.partitions[index.index()].is_led_by(at) {
-            return Known::Refused(ErrorCode::NotCoordinator);
+            return IdLookup::Refused(ErrorCode::NotCoordinator);
         }
         let place = self.transactions.place_of(transactional_id);
         let loaded = place.and_then(|place| {
@@ -142,11 +142,11 @@ impl Cluster {
             Some((place, loaded))
         });
         match loaded {
-            None => Known::Unknown,
+            None => IdLookup::Unknown,
             Some((_, loaded)) if loaded.pending.is_some() => {
-                Known::Busy(Box::new(loaded.metadata.clone()))
+                IdLookup::Busy(Box::new(loaded.metadata.clone()))
             }
-            Some((place, loaded)) => Known::Ready(place, Box::new(loaded.metadata.clone())),
+            Some((place, loaded)) => IdLookup::Ready(place, Box::new(loaded.metadata.clone())),
         }
     }
 
@@ -167,13 +167,13 @@ impl Cluster {
             return self.refuse_transaction(ctx, request, error);
         }
         let (place, metadata) = match self.known(at, transactional_id) {
-            Known::Refused(error) => return self.refuse_transaction(ctx, request, error),
-            Known::Busy(_) => {
+            IdLookup::Refused(error) => return self.refuse_transaction(ctx, request, error),
+            IdLookup::Busy(_) => {
                 let error = ErrorCode::ConcurrentTransactions;
                 return self.refuse_transaction(ctx, request, error);
             }
-            Known::Ready(place, metadata) => (place, metadata),
-            Known::Unknown => {
+            IdLookup::Ready(place, metadata) => (place, metadata),
+            IdLookup::Unknown => {
                 let Some(index) = self.transactions.partition_of(transactional_id) else {
                     return;
                 };
@@ -185,14 +185,14 @@ impl Cluster {
             Decision::Refuse(ErrorCode::ConcurrentTransactions)
                 if metadata.state == TransactionState::Ongoing =>
             {
-                self.fence_transaction(ctx, (at, place), Then::Fenced(Some(id)));
+                self.fence_transaction(ctx, (at, place), Continuation::Fenced(Some(id)));
             }
             Decision::Refuse(error) => self.refuse_transaction(ctx, request, error),
             Decision::Respond => {
                 self.reply(ctx, request, TxnAnswer::Producer(metadata.producer()));
             }
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Then::Initialised(id));
+                self.write_state(ctx, (at, place), target, Continuation::Initialised(id));
             }
         }
     }
@@ -204,7 +204,7 @@ impl Cluster {
         (at, home): (BrokerIndex, PartitionIndex),
         transactional_id: &Arc<str>,
         timeout_ms: u64,
-    ) -> (IdPlace, Box<TransactionMetadata>) {
+    ) -> (IdIndex, Box<TransactionMetadata>) {
         let place = self.transactions.enter(transactional_id, home);
         let producer_id = self.controller.next_producer_id(at);
         let metadata = TransactionMetadata::new(producer_id, timeout_ms, ctx.now);
@@ -219,14 +219,14 @@ impl Cluster {
     pub(super) fn fence_transaction(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdPlace),
-        then: Then,
+        (at, place): (BrokerIndex, IdIndex),
+        continuation: Continuation,
     ) {
         let version = ctx.config.transactions.version;
         let loaded = self.transactions.id(place).loaded.as_ref();
         let target = loaded.and_then(|loaded| loaded.metadata.fence(version, ctx.now));
         if let Some(target) = target {
-            self.write_state(ctx, (at, place), Box::new(target), then);
+            self.write_state(ctx, (at, place), Box::new(target), continuation);
         }
     }
 
@@ -237,10 +237,10 @@ impl Cluster {
         owner: &Owner,
         participants: &[Participant],
     ) {
-        let adder = Adder::Client(id);
+        let requester = AddRequester::Client(id);
         let outcome = self.add_participants(
             ctx,
-            (at, adder),
+            (at, requester),
             owner,
             (participants, TransactionVersion::One),
         );
@@ -254,7 +254,7 @@ impl Cluster {
     pub(super) fn add_participants(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, adder): (BrokerIndex, Adder),
+        (at, requester): (BrokerIndex, AddRequester),
         owner: &Owner,
         (participants, version): (&[Participant], TransactionVersion),
     ) -> Option<Result<(), ErrorCode>> {
@@ -266,7 +266,7 @@ impl Cluster {
             Decision::Refuse(error) => Some(Err(error)),
             Decision::Respond => Some(Ok(())),
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Then::Added(adder));
+                self.write_state(ctx, (at, place), target, Continuation::Added(requester));
                 None
             }
         }
@@ -281,9 +281,9 @@ impl Cluster {
     ) -> Result<(), ErrorCode> {
         let metadata = match self.known(at, &owner.transactional_id) {
             // A pending transition may add partitions, but those already added still count.
-            Known::Ready(_, metadata) | Known::Busy(metadata) => metadata,
-            Known::Refused(error) => return Err(error),
-            Known::Unknown => return Err(ErrorCode::InvalidProducerIdMapping),
+            IdLookup::Ready(_, metadata) | IdLookup::Busy(metadata) => metadata,
+            IdLookup::Refused(error) => return Err(error),
+            IdLookup::Unknown => return Err(ErrorCode::InvalidProducerIdMapping),
         };
         let error = metadata.verify(owner.producer, participant);
         error.map_or(Ok(()), Err)
@@ -293,12 +293,12 @@ impl Cluster {
         &self,
         at: BrokerIndex,
         owner: &Owner,
-    ) -> Result<(IdPlace, Box<TransactionMetadata>), ErrorCode> {
+    ) -> Result<(IdIndex, Box<TransactionMetadata>), ErrorCode> {
         match self.known(at, &owner.transactional_id) {
-            Known::Refused(error) => Err(error),
-            Known::Unknown => Err(ErrorCode::InvalidProducerIdMapping),
-            Known::Busy(_) => Err(ErrorCode::ConcurrentTransactions),
-            Known::Ready(place, metadata) => Ok((place, metadata)),
+            IdLookup::Refused(error) => Err(error),
+            IdLookup::Unknown => Err(ErrorCode::InvalidProducerIdMapping),
+            IdLookup::Busy(_) => Err(ErrorCode::ConcurrentTransactions),
+            IdLookup::Ready(place, metadata) => Ok((place, metadata)),
         }
     }
 
@@ -321,7 +321,7 @@ impl Cluster {
                 self.reply(ctx, (at, id), answer);
             }
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Then::Ended(id));
+                self.write_state(ctx, (at, place), target, Continuation::Ended(id));
             }
         }
     }

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::transaction::IdPlace;
+use crate::sim::cluster::transaction::IdIndex;
 use crate::sim::extension::{Occurrence, SkippedMarker};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log::transactions::producer_states::Fate;
@@ -20,7 +20,7 @@ impl Cluster {
     pub(super) fn skip_marker(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdPlace),
+        (at, place): (BrokerIndex, IdIndex),
         partition: PartitionIndex,
     ) {
         let id = self.transactions.id(place);

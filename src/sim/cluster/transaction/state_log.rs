@@ -12,7 +12,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Space;
 use crate::sim::cluster::transaction::metadata::TransactionMetadata;
 use crate::sim::cluster::transaction::terminate::ask_again;
-use crate::sim::cluster::transaction::{IdPlace, Loaded};
+use crate::sim::cluster::transaction::{IdIndex, Loaded};
 use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::BrokerEvent;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
@@ -46,37 +46,37 @@ pub struct StateAppend {
     partition: PartitionIndex,
     /// The high watermark that it needs.
     required_offset: u64,
-    place: IdPlace,
+    place: IdIndex,
     target: Box<TransactionMetadata>,
-    then: Then,
+    continuation: Continuation,
 }
 
 /// The continuation to run when a record is replicated, or fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Then {
+pub enum Continuation {
     /// Respond to `InitProducerId` with the new epoch.
     Initialised(RequestId),
     /// Abort the fenced owner's transaction. A requesting new producer must retry; `None` is a
     /// timeout.
     Fenced(Option<RequestId>),
     /// Respond that the participants were added.
-    Added(Adder),
+    Added(AddRequester),
     /// Respond to `EndTxn`, and send the markers.
     Ended(RequestId),
     /// Finish the completion; all markers are written.
     Completed,
     /// Abort the transaction that `forceTerminateTransaction` has fenced. The tool retries later.
-    Taken,
+    Terminating,
     /// Finish `forceTerminateTransaction`, which has retried this many times.
     Terminated(u16),
 }
 
-impl Then {
+impl Continuation {
     /// The cause of the transaction's end, if the record ends one.
     const fn ended_by(self) -> Option<EndedBy> {
         match self {
             Self::Ended(_) => Some(EndedBy::Owner),
-            Self::Fenced(Some(_)) | Self::Taken => Some(EndedBy::NewOwner),
+            Self::Fenced(Some(_)) | Self::Terminating => Some(EndedBy::NewOwner),
             Self::Fenced(None) => Some(EndedBy::Timeout),
             Self::Initialised(_) | Self::Added(_) | Self::Completed | Self::Terminated(_) => None,
         }
@@ -85,7 +85,7 @@ impl Then {
 
 /// The sender of a request to add partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Adder {
+pub enum AddRequester {
     /// The producer.
     Client(RequestId),
     /// A partition leader or group coordinator, on the producer's behalf.
@@ -94,19 +94,19 @@ pub enum Adder {
 
 impl StateAppend {
     /// Whether it is the Complete record of this id.
-    pub fn completes(&self, place: IdPlace) -> bool {
-        self.place == place && self.then == Then::Completed
+    pub fn completes(&self, place: IdIndex) -> bool {
+        self.place == place && self.continuation == Continuation::Completed
     }
 }
 
 impl Cluster {
-    /// Appends an id's next state to its log. `then` runs when the record is replicated.
+    /// Appends an id's next state to its log. `continuation` runs when the record is replicated.
     pub(super) fn write_state(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdPlace),
+        (at, place): (BrokerIndex, IdIndex),
         target: Box<TransactionMetadata>,
-        then: Then,
+        continuation: Continuation,
     ) {
         let index = self.transactions.id(place).partition;
         let is_full = self.brokers[at.index()].disk.space == Space::Full;
@@ -119,7 +119,7 @@ impl Cluster {
             None
         };
         if let Some(error) = refused {
-            return self.state_not_written(ctx, (at, place), then, error);
+            return self.state_not_written(ctx, (at, place), continuation, error);
         }
         let bytes = RECORD_BYTES + PARTICIPANT_BYTES * target.participants.len() as u32;
         let batch = LogBatch::of_broker(bytes, Stamp::NONE);
@@ -140,7 +140,7 @@ impl Cluster {
             required_offset: offset + 1,
             place,
             target,
-            then,
+            continuation,
         });
         let event = Event::StateAppendExpired(number);
         ctx.queue.push(ctx.now + timeout, Rank::broker(at), event);
@@ -170,9 +170,9 @@ impl Cluster {
         for (append, is_committed) in done {
             let place = (append.at, append.place);
             if is_committed {
-                self.state_written(ctx, place, &append.target, append.then);
+                self.state_written(ctx, place, &append.target, append.continuation);
             } else {
-                self.state_not_written(ctx, place, append.then, ErrorCode::NotCoordinator);
+                self.state_not_written(ctx, place, append.continuation, ErrorCode::NotCoordinator);
             }
         }
     }
@@ -190,15 +190,15 @@ impl Cluster {
         let append = appends.remove(at);
         let place = (append.at, append.place);
         let error = ErrorCode::CoordinatorNotAvailable;
-        self.state_not_written(ctx, place, append.then, error);
+        self.state_not_written(ctx, place, append.continuation, error);
     }
 
     fn state_written(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdPlace),
+        (at, place): (BrokerIndex, IdIndex),
         target: &TransactionMetadata,
-        then: Then,
+        continuation: Continuation,
     ) {
         let index = self.transactions.id(place).partition;
         let high_watermark = self.partitions[index.index()].high_watermark;
@@ -211,13 +211,14 @@ impl Cluster {
             metadata: target.clone(),
             pending: None,
         });
-        self.transactions.note_step(place, ctx.now, then.ended_by());
+        self.transactions
+            .note_step(place, ctx.now, continuation.ended_by());
         self.say_transaction(ctx, at, place);
         let id = self.transactions.id(place);
         let name = &id.name;
         let number = id.partition.name().number;
-        match then {
-            Then::Initialised(request) => {
+        match continuation {
+            Continuation::Initialised(request) => {
                 ctx.log_broker(
                     at,
                     BrokerEvent::Initialized(Arc::clone(name), target.producer(), number),
@@ -225,7 +226,7 @@ impl Cluster {
                 let answer = TxnAnswer::Producer(target.producer());
                 self.reply(ctx, (at, request), answer);
             }
-            Then::Fenced(request) => {
+            Continuation::Fenced(request) => {
                 if let Some(request) = request {
                     let answer = TxnAnswer::Error(ErrorCode::ConcurrentTransactions);
                     self.reply(ctx, (at, request), answer);
@@ -234,44 +235,46 @@ impl Cluster {
                 }
                 self.begin_completion(ctx, at, place);
             }
-            Then::Added(adder) => self.added(ctx, at, adder, None),
-            Then::Ended(request) => {
+            Continuation::Added(requester) => self.added(ctx, at, requester, None),
+            Continuation::Ended(request) => {
                 let answer = TxnAnswer::Producer(target.after_end());
                 self.reply(ctx, (at, request), answer);
                 self.begin_completion(ctx, at, place);
             }
-            Then::Completed => self.forget_completion(place),
-            Then::Taken => self.begin_completion(ctx, at, place),
-            Then::Terminated(_) => self.end_termination(place, ctx.now),
+            Continuation::Completed => self.forget_completion(place),
+            Continuation::Terminating => self.begin_completion(ctx, at, place),
+            Continuation::Terminated(_) => self.end_termination(place, ctx.now),
         }
     }
 
     fn state_not_written(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdPlace),
-        then: Then,
+        (at, place): (BrokerIndex, IdIndex),
+        continuation: Continuation,
         error: ErrorCode,
     ) {
         let index = self.transactions.id(place).partition;
-        let is_completing = then == Then::Completed;
+        let is_completing = continuation == Continuation::Completed;
         if let Some(loaded) = &mut self.transactions.id_mut(place).loaded
             && !is_completing
         {
             loaded.pending = None;
         }
-        match then {
-            Then::Initialised(request) | Then::Ended(request) | Then::Fenced(Some(request)) => {
+        match continuation {
+            Continuation::Initialised(request)
+            | Continuation::Ended(request)
+            | Continuation::Fenced(Some(request)) => {
                 self.reply(ctx, (at, request), TxnAnswer::Error(error));
             }
-            Then::Added(adder) => self.added(ctx, at, adder, Some(error)),
-            Then::Completed if self.partitions[index.index()].is_led_by(at) => {
+            Continuation::Added(requester) => self.added(ctx, at, requester, Some(error)),
+            Continuation::Completed if self.partitions[index.index()].is_led_by(at) => {
                 let event = Event::TransactionCompletion(place);
                 let later = ctx.now + COMPLETION_RETRY;
                 ctx.queue.push(later, Rank::broker(at), event);
             }
-            Then::Terminated(tries) => ask_again(ctx, place, tries),
-            Then::Fenced(None) | Then::Completed | Then::Taken => {}
+            Continuation::Terminated(tries) => ask_again(ctx, place, tries),
+            Continuation::Fenced(None) | Continuation::Completed | Continuation::Terminating => {}
         }
     }
 
@@ -279,19 +282,19 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        adder: Adder,
+        requester: AddRequester,
         error: Option<ErrorCode>,
     ) {
-        match adder {
-            Adder::Client(request) => {
+        match requester {
+            AddRequester::Client(request) => {
                 let answer = error.map_or(TxnAnswer::Done, TxnAnswer::Error);
                 self.reply(ctx, (at, request), answer);
             }
-            Adder::Peer(call) => self.answer_add(ctx, call, error),
+            AddRequester::Peer(call) => self.answer_add(ctx, call, error),
         }
     }
 
-    fn say_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdPlace) {
+    fn say_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
         let id = self.transactions.id(place);
         let Some(loaded) = &id.loaded else { return };
         let metadata = &loaded.metadata;
@@ -361,21 +364,23 @@ impl Cluster {
         let mut lost = Vec::new();
         self.transactions.appends.retain(|append| {
             if append.at == at {
-                lost.push((append.place, append.then));
+                lost.push((append.place, append.continuation));
             }
             append.at != at
         });
-        for (place, then) in lost {
-            match then {
-                Then::Initialised(request)
-                | Then::Ended(request)
-                | Then::Fenced(Some(request))
-                | Then::Added(Adder::Client(request)) => ctx.requests.release(request),
-                Then::Terminated(tries) => ask_again(ctx, place, tries),
-                Then::Fenced(None)
-                | Then::Added(Adder::Peer(_))
-                | Then::Completed
-                | Then::Taken => {}
+        for (place, continuation) in lost {
+            match continuation {
+                Continuation::Initialised(request)
+                | Continuation::Ended(request)
+                | Continuation::Fenced(Some(request))
+                | Continuation::Added(AddRequester::Client(request)) => {
+                    ctx.requests.release(request)
+                }
+                Continuation::Terminated(tries) => ask_again(ctx, place, tries),
+                Continuation::Fenced(None)
+                | Continuation::Added(AddRequester::Peer(_))
+                | Continuation::Completed
+                | Continuation::Terminating => {}
             }
         }
         self.transactions

@@ -14,9 +14,9 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionState;
 use crate::kafka::transactions_command::undescribed;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::transaction::IdPlace;
+use crate::sim::cluster::transaction::IdIndex;
 use crate::sim::cluster::transaction::metadata::Decision;
-use crate::sim::cluster::transaction::state_log::Then;
+use crate::sim::cluster::transaction::state_log::Continuation;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
@@ -75,14 +75,14 @@ impl Cluster {
     }
 
     /// Ends one of an id's terminations. The latest deadlines remain, whichever it was.
-    pub(super) fn end_termination(&mut self, index: IdPlace, now: SimTime) {
+    pub(super) fn end_termination(&mut self, index: IdIndex, now: SimTime) {
         let deadlines = &mut self.transactions.id_mut(index).termination_deadlines;
         deadlines.retain(|at| now <= *at);
         deadlines.pop_front();
     }
 
     /// Runs one attempt of the tool's `InitProducerId`.
-    pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
+    pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
         let home = self.transactions.id(place).partition;
         let Some(at) = self.answering_leader(home) else {
             return ask_again(ctx, place, tries);
@@ -96,20 +96,20 @@ impl Cluster {
         match metadata.init_producer_id(None, TIMEOUT_MS, ctx.now, new_producer_id) {
             Decision::Refuse(ErrorCode::ConcurrentTransactions) => {
                 if metadata.state == TransactionState::Ongoing {
-                    self.fence_transaction(ctx, (at, place), Then::Taken);
+                    self.fence_transaction(ctx, (at, place), Continuation::Terminating);
                 }
                 ask_again(ctx, place, tries);
             }
             Decision::Refuse(_) | Decision::Respond => self.end_termination(place, ctx.now),
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Then::Terminated(tries));
+                self.write_state(ctx, (at, place), target, Continuation::Terminated(tries));
             }
         }
     }
 }
 
 /// Schedules the tool's next attempt, unless it has run out of retries.
-pub(super) fn ask_again(ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
+pub(super) fn ask_again(ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
     if tries < TRIES_MAX {
         let tries = tries + 1;
         let event = Event::TransactionTermination { place, tries };

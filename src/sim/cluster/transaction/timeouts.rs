@@ -6,8 +6,8 @@
 use crate::kafka::transaction::TransactionState;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Broker;
-use crate::sim::cluster::transaction::IdPlace;
-use crate::sim::cluster::transaction::state_log::Then;
+use crate::sim::cluster::transaction::IdIndex;
+use crate::sim::cluster::transaction::state_log::Continuation;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -52,7 +52,7 @@ impl Cluster {
             }
         }
         for place in overdue {
-            self.fence_transaction(ctx, (at, place), Then::Fenced(None));
+            self.fence_transaction(ctx, (at, place), Continuation::Fenced(None));
         }
         for place in unused {
             self.forget_id(place);
@@ -62,7 +62,7 @@ impl Cluster {
 
     /// Expires an id. Simplification: no tombstone is awaited, and expiry is checked on every scan
     /// instead of hourly.
-    fn forget_id(&mut self, place: IdPlace) {
+    fn forget_id(&mut self, place: IdIndex) {
         let id = self.transactions.id_mut(place);
         id.loaded = None;
         id.written = Vec::new();

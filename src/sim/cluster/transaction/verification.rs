@@ -13,7 +13,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::client_errors;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::{AddPartitionsRequest, PeerRequest};
-use crate::sim::cluster::transaction::state_log::Adder;
+use crate::sim::cluster::transaction::state_log::AddRequester;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log::transactions::producer_states::Need;
 use crate::sim::protocol::PeerCallId;
@@ -136,9 +136,10 @@ impl Cluster {
                 .collect();
             return self.respond_to_peer(ctx, call, answers);
         }
-        let adder = Adder::Peer(call);
+        let requester = AddRequester::Peer(call);
         let version = ask.version;
-        let outcome = self.add_participants(ctx, (at, adder), &owner, (&ask.participants, version));
+        let outcome =
+            self.add_participants(ctx, (at, requester), &owner, (&ask.participants, version));
         if let Some(outcome) = outcome {
             self.answer_add(ctx, call, outcome.err());
         }
@@ -171,10 +172,10 @@ impl Cluster {
         let Some(place) = known else { return };
         let settings = &self.brokers[at.index()].settings.transactions;
         let backoff = SimSpan::from_millis(settings.add_partitions_retry_backoff_ms.max(1));
-        let patience = SimSpan::from_millis(settings.add_partitions_retry_backoff_max_ms);
+        let timeout = SimSpan::from_millis(settings.add_partitions_retry_backoff_max_ms);
         let is_concurrent = answers.contains(&Some(ErrorCode::ConcurrentTransactions));
         let again_at = ctx.now + backoff;
-        let is_patient = again_at.since(verifications[place].since) <= patience;
+        let is_patient = again_at.since(verifications[place].since) <= timeout;
         if is_concurrent && is_patient && ask.version == TransactionVersion::Two {
             let event = Event::VerifyAgain(ask.request);
             return ctx.queue.push(again_at, Rank::broker(at), event);

@@ -22,13 +22,13 @@ pub struct ProducerState {
     /// The number of retained batches, and the ring index of the last one.
     count: u8,
     last: u8,
-    batches: [Remembered; BATCHES_RETAINED],
+    batches: [BatchMetadata; BATCHES_RETAINED],
     /// The other producer ids of the same application, or of all real clients, sorted by id.
     pub(super) predecessors: Vec<Self>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Remembered {
+struct BatchMetadata {
     base_sequence: i32,
     last_sequence: i32,
     base_offset: u64,
@@ -54,7 +54,7 @@ impl ProducerState {
             epoch,
             count: 0,
             last: 0,
-            batches: [Remembered::default(); BATCHES_RETAINED],
+            batches: [BatchMetadata::default(); BATCHES_RETAINED],
             predecessors: Vec::new(),
         }
     }
@@ -136,7 +136,7 @@ impl ProducerState {
         base_offset: u64,
     ) {
         self.move_to(epoch);
-        self.push(Remembered {
+        self.push(BatchMetadata {
             base_sequence,
             last_sequence: next_sequence(base_sequence, records as i32 - 1),
             base_offset,
@@ -182,16 +182,16 @@ impl ProducerState {
     }
 
     /// The batches that are remembered, the last one first.
-    fn known(&self) -> impl Iterator<Item = &Remembered> {
+    fn known(&self) -> impl Iterator<Item = &BatchMetadata> {
         let last = self.last as usize + BATCHES_RETAINED;
         (0..self.count as usize).map(move |back| &self.batches[(last - back) % BATCHES_RETAINED])
     }
 
-    fn last(&self) -> Option<&Remembered> {
+    fn last(&self) -> Option<&BatchMetadata> {
         (self.count > 0).then(|| &self.batches[self.last as usize])
     }
 
-    fn push(&mut self, batch: Remembered) {
+    fn push(&mut self, batch: BatchMetadata) {
         self.last = (self.last + 1) % BATCHES_RETAINED as u8;
         self.batches[self.last as usize] = batch;
         self.count = (self.count + 1).min(BATCHES_RETAINED as u8);

@@ -2,7 +2,7 @@
 
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::producer::application::Application;
-use crate::sim::producer::application::thread::{Said, Waiting};
+use crate::sim::producer::application::thread::{BlockReported, Waiting};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -19,22 +19,22 @@ impl Application {
         deadline: SimTime,
     ) {
         let thread = &mut self.threads[place];
-        let (since, said) = match thread.waiting {
+        let (since, reported) = match thread.waiting {
             Waiting::Blocked {
                 on: before,
                 since,
-                said,
+                reported,
                 ..
-            } if before == on => (since, said),
-            _ => (ctx.now, Said::No),
+            } if before == on => (since, reported),
+            _ => (ctx.now, BlockReported::No),
         };
         thread.waiting = Waiting::Blocked {
             on,
             since,
             deadline,
-            said,
+            reported,
         };
-        let next = if said == Said::No {
+        let next = if reported == BlockReported::No {
             since + WORTH_SAYING
         } else {
             deadline
@@ -54,13 +54,13 @@ impl Application {
             on,
             since,
             deadline,
-            said,
+            reported,
         } = thread.waiting
         else {
             return;
         };
         if ctx.now < deadline {
-            if said == Said::No {
+            if reported == BlockReported::No {
                 let producer = self.me;
                 let waited = ctx.now.since(since);
                 let fact = Fact::ThreadBlocked {
@@ -75,7 +75,7 @@ impl Application {
                 on,
                 since,
                 deadline,
-                said: Said::Yes,
+                reported: BlockReported::Yes,
             };
             thread.next_at = deadline;
             return;
@@ -108,7 +108,10 @@ impl Application {
     pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, place: usize) {
         let thread = &mut self.threads[place];
         let Waiting::Blocked {
-            on, since, said, ..
+            on,
+            since,
+            reported,
+            ..
         } = thread.waiting
         else {
             return;
@@ -120,7 +123,7 @@ impl Application {
             self.counts.memory_wait += waited;
             self.memory_wait_ended = ctx.now;
         }
-        if said == Said::Yes {
+        if reported == BlockReported::Yes {
             let producer = self.me;
             let thread = place as u32;
             ctx.fact(

@@ -10,8 +10,8 @@ use crate::sim::fact::{BlockedOn, Exception, Fact, Flow, Limit};
 use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::blocking::WORTH_SAYING;
-use crate::sim::producer::application::thread::{InHand, Thread, Waiting};
-use crate::sim::producer::application::{Application, Wish};
+use crate::sim::producer::application::thread::{PendingRecord, Thread, Waiting};
+use crate::sim::producer::application::{Application, ProcessRequest};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -37,7 +37,7 @@ impl Application {
                     self.send(ctx, client, place);
                 } else if thread.load.is_some() && !self.may_send(ctx, client, place) {
                     // A transactional call or the source task must go first.
-                } else if self.threads[place].in_hand.is_some() {
+                } else if self.threads[place].pending_record.is_some() {
                     self.send(ctx, client, place);
                 } else if self.threads[place].load.is_some() {
                     self.next_record(ctx, client, place);
@@ -70,13 +70,13 @@ impl Application {
             return self.close(ctx, client, place, None);
         }
         if (load.left() > 0 || !thread.backlog.is_empty()) && load.take_new_client() {
-            self.wish = Wish::NewClient;
+            self.process_request = ProcessRequest::NewClient;
             return;
         }
         if thread.backlog_open
             && let Some(record) = thread.backlog.pop_front()
         {
-            thread.in_hand = Some(record);
+            thread.pending_record = Some(record);
             thread.from_backlog = true;
         } else if load.waits_for_replay() {
             // Woken when the next fetch returns records.
@@ -95,7 +95,7 @@ impl Application {
                 ));
             }
             load.begun += 1;
-            thread.in_hand = Some(load.next(thread, client));
+            thread.pending_record = Some(load.next(thread, client));
             thread.from_backlog = false;
         } else if thread.backlog.is_empty() {
             self.end_of_load(ctx, client, place);
@@ -113,7 +113,7 @@ impl Application {
     fn send<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
         let on_full = self.on_full(place);
         let thread = &mut self.threads[place];
-        let Some(record) = &mut thread.in_hand else {
+        let Some(record) = &mut thread.pending_record else {
             return;
         };
         record.called = record.called.min(ctx.now);
@@ -162,7 +162,7 @@ impl Application {
         place: usize,
         taken: u32,
     ) {
-        if let Some(record) = self.threads[place].in_hand {
+        if let Some(record) = self.threads[place].pending_record {
             self.note_record(ctx, client, place, (&record, taken));
             self.trace_again(ctx, client.identity(taken), record.before);
         }
@@ -170,7 +170,7 @@ impl Application {
             self.count_in_transaction();
         }
         let thread = &mut self.threads[place];
-        let record = thread.in_hand.take();
+        let record = thread.pending_record.take();
         thread.call = None;
         thread.waiting = Waiting::Working;
         thread.backlog_open = true;
@@ -244,7 +244,7 @@ impl Application {
             },
         );
         let Some(load) = thread.load.map(|at| &self.loads[at]) else {
-            thread.in_hand = None;
+            thread.pending_record = None;
             self.drop_records(ctx, topic, call.first_called, 1);
             self.call_returned(ctx, place, Some(exception.clone()));
             return;
@@ -271,7 +271,7 @@ impl Application {
         thread.waiting = Waiting::Working;
         match policy {
             OnRefused::Drop => {
-                if let Some(record) = thread.in_hand.take() {
+                if let Some(record) = thread.pending_record.take() {
                     self.note_failed_send(ctx.now, record.topic);
                     self.drop_records(ctx, record.topic, record.called, 1);
                 }
@@ -285,7 +285,7 @@ impl Application {
             }
             OnRefused::Spill => {
                 thread.backlog_open = false;
-                let Some(record) = thread.in_hand.take() else {
+                let Some(record) = thread.pending_record.take() else {
                     return;
                 };
                 if thread.backlog.len() >= BACKLOG_MAX {
@@ -425,7 +425,7 @@ impl Application {
             AtEnd::Idle => {}
             AtEnd::Flush => self.flush(ctx, client, place),
             AtEnd::Close => self.close(ctx, client, place, None),
-            AtEnd::Exit => self.wish = Wish::Exit,
+            AtEnd::Exit => self.process_request = ProcessRequest::Exit,
         }
     }
 
@@ -440,18 +440,18 @@ impl Application {
         };
         match &step.call {
             Call::Produce(record) => {
-                thread.in_hand = Some(in_hand(record, client));
+                thread.pending_record = Some(pending_record(record, client));
                 self.send(ctx, client, place);
             }
             Call::Poll(timeout) => self.poll(ctx, client, (place, *timeout)),
             Call::Flush => self.flush(ctx, client, place),
             Call::Close(timeout) => self.close(ctx, client, place, *timeout),
             Call::NewProducer => {
-                self.wish = Wish::NewClient;
+                self.process_request = ProcessRequest::NewClient;
                 self.call_returned(ctx, place, None);
             }
             Call::Exit => {
-                self.wish = Wish::Exit;
+                self.process_request = ProcessRequest::Exit;
                 self.call_returned(ctx, place, None);
             }
             Call::InitTransactions
@@ -489,7 +489,7 @@ impl Application {
                 return self.pace_on(ctx, place);
             }
             if ctx.config.is_tool(self.me) {
-                self.wish = super::Wish::Exit;
+                self.process_request = super::ProcessRequest::Exit;
             }
             let thread = &mut self.threads[place];
             let is_open = self.loads[load].config.at_end == AtEnd::Flush;
@@ -531,14 +531,14 @@ impl Thread {
     }
 }
 
-fn in_hand<C: Dialect>(record: &ScriptRecord, client: &C) -> InHand {
+fn pending_record<C: Dialect>(record: &ScriptRecord, client: &C) -> PendingRecord {
     let length = |bytes: &Option<Vec<u8>>| bytes.as_ref().map(|bytes| bytes.len() as u32);
     let key = record.key.as_deref();
     let route = match record.partition {
         Some(number) => Route::Partition(number),
         None => client.route(key.map(|key| (key, client.hash(key)))),
     };
-    InHand {
+    PendingRecord {
         topic: record.topic,
         route,
         payload: payload_bytes(length(&record.key), length(&record.value), &[]),

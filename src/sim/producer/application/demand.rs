@@ -5,7 +5,7 @@
 //! Simplification: a load may be one record per thread behind schedule without that being counted.
 
 use super::thread::Thread;
-use super::{Application, InHand, Load};
+use super::{Application, Load, PendingRecord};
 use crate::sim::config::{OnFailed, Pacing};
 use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::time::{SimSpan, SimTime};
@@ -159,14 +159,14 @@ impl Application {
             let mut due = load.due(now);
             for thread in self.threads.iter().filter(|it| it.load == Some(index)) {
                 due -= 1.0 + thread.extra_intervals;
-                let is_new = |record: &&InHand| record.before.is_none();
+                let is_new = |record: &&PendingRecord| record.before.is_none();
                 let spilled = match load.config.on_failed {
                     OnFailed::Count => thread.backlog.len(),
                     _ => thread.backlog.iter().filter(is_new).count(),
                 };
                 // At `rate = "max"`, a thread always waits with its next record.
                 let waiting = thread
-                    .in_hand
+                    .pending_record
                     .iter()
                     .filter(|it| has_schedule && is_new(it));
                 unsent.backlog += (spilled + waiting.count()) as u64;

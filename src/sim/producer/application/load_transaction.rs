@@ -13,7 +13,7 @@ use crate::sim::fact::{BlockedOn, Exception, Fact};
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::api::Transacted;
 use crate::sim::producer::application::thread::Waiting;
-use crate::sim::producer::application::{Application, Wish};
+use crate::sim::producer::application::{Application, ProcessRequest};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -111,7 +111,7 @@ impl Application {
             Phase::Calling(_) => self.threads[place].next_at = SimTime::NEVER,
             Phase::Broken(at) if at <= ctx.now => {
                 of_loads.phase = Phase::New;
-                self.wish = Wish::NewClient;
+                self.process_request = ProcessRequest::NewClient;
                 self.threads[place].next_at = ctx.now;
             }
             Phase::Broken(at) => self.threads[place].next_at = at,
@@ -127,14 +127,14 @@ impl Application {
                 };
                 let due_at = of_loads.due_at();
                 let arrives_at = self.threads[place].arrives_at;
-                let is_in_hand = self.threads[place].in_hand.is_some();
+                let has_pending_record = self.threads[place].pending_record.is_some();
                 match end {
                     // A `send()` in progress belongs to this transaction; that thread will end it.
                     Some(_) if is_sending => self.threads[place].next_at = SimTime::NEVER,
                     Some(call) => self.call_of_loads(ctx, client, place, &call),
                     // Another thread is still sending, and will commit.
                     None if is_exhausted => return true,
-                    None if arrives_at <= ctx.now || is_in_hand => return true,
+                    None if arrives_at <= ctx.now || has_pending_record => return true,
                     None => self.threads[place].next_at = arrives_at.min(due_at),
                 }
             }
@@ -148,7 +148,7 @@ impl Application {
         let load = thread.load.map(|at| &self.loads[at]);
         load.is_none_or(|load| load.left() == 0)
             && thread.backlog.is_empty()
-            && thread.in_hand.is_none()
+            && thread.pending_record.is_none()
     }
 
     pub(super) fn call_of_loads<C: Dialect>(
@@ -259,7 +259,7 @@ impl Application {
         match of_loads.config.on_fenced {
             OnFenced::Exit => {
                 self.enter_phase(ctx, Phase::Broken(SimTime::NEVER));
-                self.wish = Wish::Exit;
+                self.process_request = ProcessRequest::Exit;
             }
             OnFenced::Rebuild(after) => {
                 self.enter_phase(ctx, Phase::Broken(ctx.now + after));

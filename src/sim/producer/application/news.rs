@@ -8,7 +8,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Route;
 use crate::sim::producer::application::Application;
 use crate::sim::producer::application::call::BACKLOG_MAX;
-use crate::sim::producer::application::thread::{InHand, Thread, Waiting};
+use crate::sim::producer::application::thread::{PendingRecord, Thread, Waiting};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::producer::java::buffer_pool::Waiter;
 use crate::sim::producer::java::client::Client;
@@ -37,7 +37,7 @@ impl Application {
             else {
                 continue;
             };
-            let wants = thread.in_hand.map(|record| record.route);
+            let wants = thread.pending_record.map(|record| record.route);
             let count = client.metadata.partitions(topic).map_or(0, <[u32]>::len) as u32;
             let is_there = match wants {
                 Some(Route::Partition(number)) => number < count,
@@ -94,7 +94,7 @@ impl Application {
     }
 
     /// Handles records that failed with their batch. The load's first thread may resend them.
-    pub fn on_failed(&mut self, ctx: &mut Context<'_>, record: &InHand, records: u32) {
+    pub fn on_failed(&mut self, ctx: &mut Context<'_>, record: &PendingRecord, records: u32) {
         self.note_failed_send(ctx.now, record.topic);
         self.spoil_transaction(ctx);
         let of_topic = |thread: &Thread| {
@@ -122,7 +122,7 @@ impl Application {
                 },
             );
         }
-        let again = (0..u64::from(records)).map(|number| InHand {
+        let again = (0..u64::from(records)).map(|number| PendingRecord {
             before: record.before.map(|(at, first)| (at, first + number)),
             ..*record
         });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::sim::config::{Call, ValueConfig};
 use crate::sim::fact::{Fact, Limit};
 use crate::sim::ids::PartitionIndex;
-use crate::sim::producer::application::{Application, InHand};
+use crate::sim::producer::application::{Application, PendingRecord};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::trace::{Trace, TraceStep};
@@ -20,7 +20,7 @@ impl Application {
         ctx: &mut Context<'_>,
         client: &mut C,
         place: usize,
-        (record, taken): (&InHand, u32),
+        (record, taken): (&PendingRecord, u32),
     ) {
         // Records typed into a producer tool are logged on every topic, to be read back.
         let is_typed = || self.threads[place].load.is_none() && ctx.config.is_tool(self.me);

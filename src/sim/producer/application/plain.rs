@@ -7,7 +7,7 @@
 use crate::kafka::size::upper_bound_estimate;
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, ValueConfig};
 use crate::sim::producer::application::{Application, Load};
-use crate::sim::producer::java::accumulator::Room;
+use crate::sim::producer::java::accumulator::AppendResult;
 use crate::sim::producer::java::client::Client;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -48,11 +48,11 @@ impl Application {
             let queue = queues[target.partition as usize];
             let now = thread.next_at;
             let mut room = client.accumulator.append_to_open(queue, target.size, now);
-            if room == Room::None {
+            if room == AppendResult::None {
                 room = client.open_at_once(queue, target.size.payload, now);
                 limit = limit.min(client.sleep.wakes_at());
             }
-            if room == Room::None {
+            if room == AppendResult::None {
                 stopped = Some(key);
                 break;
             }
@@ -61,7 +61,7 @@ impl Application {
                 *count += 1;
             }
             thread.advance(step.interval);
-            if room == Room::Filled {
+            if room == AppendResult::Filled {
                 client.sleep.wake_by(now);
                 break;
             }
@@ -75,7 +75,8 @@ impl Application {
         thread.end_loop(&load.pace, step, ctx.now);
         if let Some(key) = stopped {
             load.begun += 1;
-            thread.in_hand = Some(load.in_hand(client, Some(key), load.config.values.fixed()));
+            thread.pending_record =
+                Some(load.pending_record(client, Some(key), load.config.values.fixed()));
             let before = ctx.now;
             ctx.now = thread.next_at;
             self.act(ctx, client, place);

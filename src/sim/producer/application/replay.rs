@@ -1,7 +1,7 @@
 //! Producer loads that replay a topic: they send fetched records instead of generated ones.
 
 use crate::kafka::size::{key_bytes, payload_bytes};
-use crate::sim::producer::application::{Application, InHand, Load, Thread, Waiting};
+use crate::sim::producer::application::{Application, Load, PendingRecord, Thread, Waiting};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::time::SimTime;
 use crate::sim::tracking::records::NotedValue;
@@ -36,7 +36,7 @@ impl Load {
     }
 
     /// The next record: read from another topic, or drawn.
-    pub(super) fn next<C: Dialect>(&mut self, thread: &mut Thread, client: &C) -> InHand {
+    pub(super) fn next<C: Dialect>(&mut self, thread: &mut Thread, client: &C) -> PendingRecord {
         let Some(record) = self.inbox.pop_front() else {
             return self.draw(thread, client);
         };
@@ -52,7 +52,7 @@ impl Load {
         };
         let topic = self.config.topic;
         self.replayed = Some(record);
-        InHand {
+        PendingRecord {
             topic,
             route,
             payload,

@@ -92,7 +92,7 @@ impl Application {
         source.has_failed |= is_spoiled;
         if source.has_failed {
             inbox.clear();
-            thread.in_hand = None;
+            thread.pending_record = None;
             match phase {
                 Some(Phase::Open { .. }) => {
                     self.call_of_loads(ctx, client, 0, &Call::AbortTransaction);
@@ -102,11 +102,11 @@ impl Application {
             }
             return false;
         }
-        let has_records = thread.in_hand.is_some() || !inbox.is_empty();
+        let has_records = thread.pending_record.is_some() || !inbox.is_empty();
         let needs_transaction = has_records || matches!(source.next, Step::SendOffsets(_));
         if phase == Some(Phase::Ready) && needs_transaction {
             self.call_of_loads(ctx, client, 0, &Call::BeginTransaction);
-        } else if thread.in_hand.is_none() && thread.arrives_at > ctx.now {
+        } else if thread.pending_record.is_none() && thread.arrives_at > ctx.now {
             // The previous record is still being processed.
             thread.next_at = thread.arrives_at;
         } else if has_records {

@@ -29,12 +29,12 @@ pub struct Thread {
     /// When the next record of an open-loop load arrives.
     pub arrives_at: SimTime,
     /// The record that it is sending or about to send.
-    pub in_hand: Option<InHand>,
+    pub pending_record: Option<PendingRecord>,
     /// The `send()` call in progress.
     pub call: Option<SendCall>,
     /// Records to send before new ones: spilled, or failed and to be sent again.
-    pub backlog: VecDeque<InHand>,
-    /// Whether `in_hand` came from the backlog.
+    pub backlog: VecDeque<PendingRecord>,
+    /// Whether `pending_record` came from the backlog.
     pub from_backlog: bool,
     /// Whether the backlog may be tried: a send succeeded since the last refusal.
     pub backlog_open: bool,
@@ -56,7 +56,7 @@ pub struct Thread {
 
 /// A record that the application has generated and the client has not yet accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct InHand {
+pub struct PendingRecord {
     /// The destination topic.
     pub topic: TopicIndex,
     /// How its partition is found.
@@ -89,7 +89,7 @@ pub enum Waiting {
         /// When the call times out.
         deadline: SimTime,
         /// Whether `ThreadBlocked` was emitted for this wait.
-        said: Said,
+        reported: BlockReported,
     },
     /// Pausing after a refusal.
     Pausing,
@@ -112,7 +112,7 @@ impl Waiting {
 
 /// Whether a `ThreadBlocked` fact was emitted for a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Said {
+pub enum BlockReported {
     /// Not yet. Short waits are not reported.
     No,
     /// Emitted, so `ThreadUnblocked` must follow.
@@ -133,7 +133,7 @@ impl Thread {
             waiting: Waiting::Working,
             next_at: SimTime::ZERO,
             arrives_at: SimTime::ZERO,
-            in_hand: None,
+            pending_record: None,
             call: None,
             backlog: VecDeque::new(),
             from_backlog: false,
@@ -199,7 +199,7 @@ impl Thread {
     /// Whether the thread is unblocked, with no current record and no backlog.
     #[inline]
     pub fn is_plain(&self) -> bool {
-        self.waiting == Waiting::Working && self.in_hand.is_none() && self.backlog.is_empty()
+        self.waiting == Waiting::Working && self.pending_record.is_none() && self.backlog.is_empty()
     }
 
     /// Advances `next_at` by `interval`, in units of 2^-32 ns.

@@ -60,12 +60,12 @@ impl Application {
     ) {
         self.counts.refused += 1;
         self.spoil_transaction(ctx);
-        if let Some(record) = self.threads[place].in_hand {
+        if let Some(record) = self.threads[place].pending_record {
             self.note_failed_send(ctx.now, record.topic);
             self.note_record(ctx, client, place, (&record, taken));
         }
         let thread = &mut self.threads[place];
-        thread.in_hand = None;
+        thread.pending_record = None;
         if let Some(call) = thread.call.take() {
             let fact = Fact::RecordRefused {
                 producer: self.me,

@@ -164,9 +164,9 @@ impl Queue {
 
 /// Whether a record fitted into its partition's open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Room {
+pub enum AppendResult {
     /// It was appended.
-    Taken,
+    Appended,
     /// It was appended, and the batch is now full.
     Filled,
     /// There is no open batch, or not enough room in it.
@@ -194,7 +194,7 @@ pub enum Urgency {
 }
 
 /// The delays that apply to a head batch.
-pub struct Patience<'a> {
+pub struct BatchDelays<'a> {
     /// `linger.ms`.
     pub linger_ms: u64,
     /// Whether the linger is overridden.
@@ -219,11 +219,11 @@ impl Accumulator {
         reason = "the load loop is this, once for each record"
     )]
     #[inline(always)]
-    pub fn append_to_open(&mut self, queue: u32, record: RecordSize, now: SimTime) -> Room {
+    pub fn append_to_open(&mut self, queue: u32, record: RecordSize, now: SimTime) -> AppendResult {
         let tail = &mut self.tails[queue as usize];
         let delta = now.as_millis().wrapping_sub(tail.created_ms);
         if !tail.size.append(delta as i64, record) {
-            return Room::None;
+            return AppendResult::None;
         }
         tail.payload_max = tail.payload_max.max(record.payload);
         if tail.shared_until <= now {
@@ -234,9 +234,9 @@ impl Accumulator {
                 .push(tail.size.records() - 1, now);
         }
         if tail.size.is_full() {
-            Room::Filled
+            AppendResult::Filled
         } else {
-            Room::Taken
+            AppendResult::Appended
         }
     }
 
@@ -244,7 +244,7 @@ impl Accumulator {
     /// fit, closes the batch and returns `None`.
     pub fn try_append(&mut self, queue: u32, payload: u32, now: SimTime) -> Option<u32> {
         let before = self.tails[queue as usize].size.written();
-        if self.append_to_open(queue, RecordSize::new(payload), now) == Room::None {
+        if self.append_to_open(queue, RecordSize::new(payload), now) == AppendResult::None {
             self.close_open(queue);
             return None;
         }
@@ -387,14 +387,14 @@ impl Accumulator {
         &self,
         queue: u32,
         head: BatchId,
-        patience: &mut Patience<'_>,
+        delays: &mut BatchDelays<'_>,
         now_ms: u64,
     ) -> Readiness {
-        let Patience {
+        let BatchDelays {
             linger_ms,
             urgency,
             backoff,
-        } = patience;
+        } = delays;
         let tail = &self.tails[queue as usize];
         if tail.batch == head {
             // An open batch is the last of its queue and was never sent.

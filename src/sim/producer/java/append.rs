@@ -14,7 +14,7 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::producer::java::accumulator::{Room, Urgency};
+use crate::sim::producer::java::accumulator::{AppendResult, Urgency};
 use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::buffer_pool::Allocation;
 use crate::sim::producer::java::client::Client;
@@ -225,7 +225,7 @@ impl Client {
                 match self.pool.allocate(call.thread, u64::from(size), ctx.now) {
                     Allocation::Granted => call.memory = Some(u64::from(size)),
                     Allocation::Waiting => {
-                        if self.look_spared_at == ctx.now {
+                        if self.ready_check_skipped_at == ctx.now {
                             // The skipped sender wake-up would have found this thread waiting.
                             self.sleep.wake_by(ctx.now);
                         }
@@ -262,15 +262,15 @@ impl Client {
 
     /// Opens the next batch of a partition for a record whose partition is decided, if there is
     /// memory for it now.
-    pub fn open_at_once(&mut self, queue: u32, payload: u32, now: SimTime) -> Room {
+    pub fn open_at_once(&mut self, queue: u32, payload: u32, now: SimTime) -> AppendResult {
         let size = self.settings.batch_size.max(upper_bound_estimate(payload));
         if !self.pool.allocate_at_once(u64::from(size)) {
-            return Room::None;
+            return AppendResult::None;
         }
         self.accumulator.close_open(queue);
         self.accumulator.open_batch(queue, size, payload, now);
         self.wake_for_new_batch(queue, now);
-        Room::Taken
+        AppendResult::Appended
     }
 
     fn appended(&self, queue: u32) -> Sent {
@@ -304,7 +304,7 @@ impl Client {
             self.sleep
                 .wake_by_ms(now.as_millis().saturating_add(linger_ms));
             self.sleep.begin(now);
-            self.look_spared_at = now;
+            self.ready_check_skipped_at = now;
         } else {
             self.sleep.wake_by(now);
         }

@@ -12,7 +12,7 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::{Route, SendCall};
 use crate::sim::producer::java::accumulator::Accumulator;
 use crate::sim::producer::java::client::Client;
-use crate::sim::producer::java::metadata::{ClientMetadata, Standing};
+use crate::sim::producer::java::metadata::{ClientMetadata, RackLocality};
 use crate::sim::producer::java::partitioner::{Backlog, Sticky};
 use crate::sim::producer::java::round_robin::RoundRobin;
 use crate::sim::producer::java::sticky_by_batch::StickyByBatch;
@@ -79,7 +79,7 @@ impl Client {
         let sticky = self.sticky.get_or_insert_with(topic.index(), || {
             Box::new(Sticky::new(threshold, draws_of(ctx, me, topic)))
         });
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         sticky.choose(seen.partitions(topic))
     }
 
@@ -88,7 +88,7 @@ impl Client {
         if call.route != Route::Sticky || !self.accumulator.is_last_batch_full(queue) {
             return false;
         }
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         let sticky = self.sticky.get_mut(call.topic.index());
         sticky.is_some_and(|sticky| sticky.moves_on(true, seen.partitions(call.topic)))
     }
@@ -99,7 +99,7 @@ impl Client {
             return;
         }
         let is_full = self.accumulator.is_last_batch_full(queue);
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         if let Some(sticky) = self.sticky.get_mut(call.topic.index()) {
             sticky.note_appended(bytes, is_full, seen.partitions(call.topic));
         }
@@ -149,7 +149,7 @@ impl Client {
 
     /// Builds the last sender pass's load tables, before leaders or partitions change.
     pub(super) fn fix_weights(&mut self) {
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         for (topic, sticky) in self.sticky.iter_mut() {
             sticky.fix_weights(seen.partitions(TopicIndex(topic as u16)));
         }
@@ -175,7 +175,7 @@ impl Client {
             .get_or_insert_with(topic.index(), || {
                 ClassPartitioner::new(class, || draws_of(ctx, me, topic))
             });
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         match (partitioner, call.route) {
             (ClassPartitioner::RoundRobin(round), _) => round.choose(seen.partitions(topic)),
             (ClassPartitioner::StickyByBatch(sticky), _) => sticky.choose(seen.partitions(topic)),
@@ -198,7 +198,7 @@ impl Client {
         let Some(previous) = call.chosen.filter(|_| is_first_time) else {
             return false;
         };
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        let seen = PartitionerView::by(&self.metadata, &self.accumulator, &self.settings);
         match self.class_partitioners.get_mut(call.topic.index()) {
             Some(ClassPartitioner::StickyByBatch(sticky)) => {
                 sticky.on_new_batch(previous, seen.partitions(call.topic));
@@ -236,13 +236,13 @@ impl ClassPartitioner {
 
 /// What a partitioner sees of its client.
 #[derive(Clone, Copy)]
-struct Seen<'a> {
+struct PartitionerView<'a> {
     metadata: &'a ClientMetadata,
     accumulator: &'a Accumulator,
     prefers_rack: bool,
 }
 
-impl<'a> Seen<'a> {
+impl<'a> PartitionerView<'a> {
     #[inline]
     fn by(
         metadata: &'a ClientMetadata,
@@ -263,7 +263,7 @@ impl<'a> Seen<'a> {
             let Some(leader) = self.accumulator.front(place).leader else {
                 return Leadership::Leaderless;
             };
-            if self.prefers_rack && self.metadata.standing(leader) == Standing::SameRack {
+            if self.prefers_rack && self.metadata.rack_locality(leader) == RackLocality::SameRack {
                 Leadership::InRack
             } else {
                 Leadership::Elsewhere

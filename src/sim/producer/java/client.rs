@@ -2,7 +2,7 @@
 //!
 //! [`Client`] holds the parts. `append` implements `send()`, `sender` the sender thread's loop,
 //! `responses` response handling, and `network` connections and their timeouts. Notifications for
-//! blocked application threads are queued in `woken`.
+//! blocked application threads are queued in `wakeups`.
 
 use std::sync::Arc;
 
@@ -60,16 +60,16 @@ pub struct Client {
     /// By topic, of clients with a class: their own or, before 3.3, the default one.
     pub(crate) class_partitioners: Sparse<ClassPartitioner>,
     /// By broker: the queues of the partitions that it leads, in queue order.
-    pub(crate) led_by: Vec<Led>,
+    pub(crate) leader_partitions: Vec<LeaderPartitions>,
     /// The number of `flush()` calls in progress.
     pub(crate) flushes: u32,
     pub(crate) closing: Closing,
     /// No connection, and no request, times out before this moment of the client's clock.
     pub(crate) timeout_not_before_ms: u64,
     /// When a sender wake-up for a new batch was last skipped as having nothing to do.
-    pub(crate) look_spared_at: SimTime,
+    pub(crate) ready_check_skipped_at: SimTime,
     /// Whether the last sender pass left work undone.
-    pub(crate) left: Left,
+    pub(crate) remaining_work: RemainingWork,
     pub(crate) time: ThreadTime,
     /// The Produce response whose callbacks the sender is running.
     pub(crate) completing: Option<RequestId>,
@@ -80,7 +80,7 @@ pub struct Client {
     pub(crate) draws: Draws,
     /// The client's fatal error, if any.
     pub(crate) fatal: Option<Arc<Exception>>,
-    pub(crate) woken: Vec<Woken>,
+    pub(crate) wakeups: Vec<Wakeup>,
     pub(crate) counts: Counts,
     /// By partition: the ordinal of this client's first record, after those of earlier clients.
     pub(crate) first_ordinals: SortedMap<PartitionIndex, u64>,
@@ -91,16 +91,16 @@ pub struct Client {
 
 /// Whether the last sender pass left batches that were due, or that a response may unblock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Left {
+pub enum RemainingWork {
     /// Any queued batches are only lingering.
-    Nothing,
+    None,
     /// Such batches may remain.
-    Something,
+    Possible,
 }
 
 /// The partitions that one broker leads, according to the client's metadata.
 #[derive(Clone, Debug, Default)]
-pub struct Led {
+pub struct LeaderPartitions {
     /// Indexes of their queues.
     pub queues: SmallVec<[u32; 4]>,
     /// Where the next drain starts.
@@ -117,7 +117,7 @@ pub struct Draws {
 
 /// A notification for application threads.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Woken {
+pub enum Wakeup {
     /// A thread has its memory.
     Memory(Waiter),
     /// Metadata changed.
@@ -175,14 +175,14 @@ impl Client {
             correlation_id: 0,
             sticky: Sparse::default(),
             class_partitioners: Sparse::default(),
-            led_by: vec![Led::default(); brokers],
+            leader_partitions: vec![LeaderPartitions::default(); brokers],
             flushes: 0,
             closing: Closing::No,
             sleep: Sleep::none(SimTime::ZERO),
             expiry_not_before_ms: 0,
             timeout_not_before_ms: 0,
-            look_spared_at: SimTime::NEVER,
-            left: Left::Something,
+            ready_check_skipped_at: SimTime::NEVER,
+            remaining_work: RemainingWork::Possible,
             draws: Draws {
                 retry_backoff: stream(Purpose::RetryBackoff),
                 reconnect: stream(Purpose::Reconnect),
@@ -193,7 +193,7 @@ impl Client {
             producer_id_retry_ms: 0,
             authentication_errors: SortedMap::new(),
             fatal: None,
-            woken: Vec::new(),
+            wakeups: Vec::new(),
             counts: Counts::default(),
             first_ordinals: SortedMap::new(),
             settings,
@@ -245,14 +245,14 @@ impl Client {
 
     /// Builds the lists of what each broker leads, after leaders changed.
     pub(crate) fn sort_by_leader(&mut self) {
-        for led in &mut self.led_by {
+        for led in &mut self.leader_partitions {
             led.queues.clear();
         }
         for (place, front) in (0..).zip(self.accumulator.fronts()) {
             let Some(leader) = front.leader else { continue };
-            self.led_by[leader.index()].queues.push(place);
+            self.leader_partitions[leader.index()].queues.push(place);
         }
-        for led in &mut self.led_by {
+        for led in &mut self.leader_partitions {
             led.cursor = if led.queues.is_empty() {
                 0
             } else {
@@ -309,8 +309,8 @@ impl Client {
 
     /// Notifies threads that wait for batches. Consecutive notifications are merged.
     pub(crate) fn say_completed(&mut self) {
-        if self.woken.last() != Some(&Woken::Completed) {
-            self.woken.push(Woken::Completed);
+        if self.wakeups.last() != Some(&Wakeup::Completed) {
+            self.wakeups.push(Wakeup::Completed);
         }
     }
 
@@ -321,7 +321,7 @@ impl Client {
             let Some(waiter) = self.pool.serve() else {
                 break;
             };
-            self.woken.push(Woken::Memory(waiter));
+            self.wakeups.push(Wakeup::Memory(waiter));
         }
     }
 

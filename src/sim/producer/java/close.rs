@@ -51,7 +51,7 @@ impl Client {
         }
         self.closing = Closing::Done;
         self.sleep = Sleep::for_good();
-        self.woken.clear();
+        self.wakeups.clear();
     }
 }
 
@@ -122,7 +122,7 @@ impl Application {
             let Some(load) = thread.load.map(|at| &self.loads[at]) else {
                 continue;
             };
-            for record in thread.in_hand.iter_mut().chain(&mut thread.backlog) {
+            for record in thread.pending_record.iter_mut().chain(&mut thread.backlog) {
                 record.route = load.route(client, record.key);
             }
         }

@@ -16,7 +16,7 @@ use crate::sim::producer::java::accumulator::Queue;
 use crate::sim::producer::java::batch::{Batch, BatchId};
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::idempotence::Gate;
-use crate::sim::producer::java::metadata::Standing;
+use crate::sim::producer::java::metadata::RackLocality;
 use crate::sim::producer::java::metrics::Drained;
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
@@ -85,7 +85,7 @@ impl Client {
     ) -> Drain {
         let mut lap = Drain::Nothing;
         let now_ms = ctx.now.as_millis();
-        let led = &mut self.led_by[broker.index()];
+        let led = &mut self.leader_partitions[broker.index()];
         let Some(&start) = led.queues.get(led.cursor) else {
             return lap;
         };
@@ -108,7 +108,7 @@ impl Client {
                 }
                 Pick::Skip => continue,
                 Pick::Stop => {
-                    let led = &mut self.led_by[broker.index()];
+                    let led = &mut self.leader_partitions[broker.index()];
                     led.cursor = led.queues.partition_point(|&other| other < place);
                     break;
                 }
@@ -202,7 +202,7 @@ impl Client {
             }
         }
         let bytes = self.measure(ctx, id, batches);
-        if self.metadata.standing(broker) == Standing::OtherRack {
+        if self.metadata.rack_locality(broker) == RackLocality::OtherRack {
             self.counts.cross_rack_bytes += u64::from(bytes);
         }
         self.transmit(ctx, slot, id, bytes);

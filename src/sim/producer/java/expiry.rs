@@ -10,7 +10,7 @@ use crate::kafka::message;
 use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::{Exception, Fact, Flow};
 use crate::sim::producer::java::batch::{Batch, BatchId, Origin, Stage};
-use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::client::{Client, Wakeup};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
@@ -158,7 +158,7 @@ impl Client {
             },
         );
         let payload = batch.payload_max;
-        self.woken.push(Woken::Failed {
+        self.wakeups.push(Wakeup::Failed {
             queue: batch.queue,
             records,
             payload,

@@ -8,7 +8,7 @@ use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::fact::log_event::{Endpoint, NetworkEvent};
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::producer::connections::Slot;
-use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::client::{Client, Wakeup};
 use crate::sim::producer::java::idempotence::ProducerIdState;
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::runtime::access::Progress;
@@ -92,7 +92,7 @@ impl Client {
                     NetworkEvent::AuthenticationFailed(to, exception.clone()),
                 );
                 self.metadata.authentication_error = Some(exception);
-                self.woken.push(Woken::Metadata);
+                self.wakeups.push(Wakeup::Metadata);
                 // The sender loses its InitProducerId request to the exception and never makes
                 // another, so this client cannot send again.
                 if self.transaction.is_none() && self.idempotence.state == ProducerIdState::Wanted {

@@ -17,7 +17,7 @@ pub struct ClientMetadata {
     /// Brokers from the last response; none means that bootstrap addresses are used.
     pub nodes: Vec<BrokerIndex>,
     /// By broker: its rack relative to the client's, from the last response that listed it.
-    standings: Vec<Standing>,
+    standings: Vec<RackLocality>,
     /// Incremented by every update.
     pub version: u64,
     /// Last successful full update (milliseconds of the client's clock).
@@ -57,7 +57,7 @@ pub struct TopicState {
 
 /// A broker's rack relative to the client's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum RackLocality {
     /// One of the two has no rack, or the broker is not known.
     Unknown,
     /// In the client's own rack.
@@ -66,7 +66,7 @@ pub enum Standing {
     OtherRack,
 }
 
-impl Standing {
+impl RackLocality {
     /// Compares the client's rack with a `broker.rack`.
     pub fn of(client: Option<&str>, broker: Option<&str>) -> Self {
         match (client, broker) {
@@ -149,22 +149,23 @@ impl ClientMetadata {
     }
 
     /// Replaces the broker list with that of a response.
-    pub fn learn_nodes(&mut self, nodes: impl Iterator<Item = (BrokerIndex, Standing)>) {
+    pub fn learn_nodes(&mut self, nodes: impl Iterator<Item = (BrokerIndex, RackLocality)>) {
         self.nodes.clear();
-        for (broker, standing) in nodes {
+        for (broker, rack_locality) in nodes {
             self.nodes.push(broker);
             if self.standings.len() <= broker.index() {
-                self.standings.resize(broker.index() + 1, Standing::Unknown);
+                self.standings
+                    .resize(broker.index() + 1, RackLocality::Unknown);
             }
-            self.standings[broker.index()] = standing;
+            self.standings[broker.index()] = rack_locality;
         }
     }
 
     /// A broker's rack relative to the client's.
     #[inline]
-    pub fn standing(&self, broker: BrokerIndex) -> Standing {
+    pub fn rack_locality(&self, broker: BrokerIndex) -> RackLocality {
         let known = self.standings.get(broker.index());
-        known.copied().unwrap_or(Standing::Unknown)
+        known.copied().unwrap_or(RackLocality::Unknown)
     }
 
     /// How many topics are known.
@@ -270,7 +271,7 @@ impl ClientMetadata {
     /// Records a successful update, and starts the backoff.
     pub fn end_update(
         &mut self,
-        (news, now_ms): (News, u64),
+        (change, now_ms): (MetadataChange, u64),
         asked: &[TopicIndex],
         backoff: ExponentialBackoff,
         draws: &mut Stream,
@@ -287,9 +288,9 @@ impl ClientMetadata {
         for &topic in asked {
             self.topics[topic.index()].is_new = false;
         }
-        self.equivalent_responses = match news {
-            News::Newer => 0,
-            News::Nothing => self.equivalent_responses.saturating_add(1),
+        self.equivalent_responses = match change {
+            MetadataChange::Newer => 0,
+            MetadataChange::Unchanged => self.equivalent_responses.saturating_add(1),
         };
         let left = self.topics.values().iter().any(|topic| topic.is_new);
         self.pending = if !is_full && self.pending == Pending::Everything {
@@ -346,11 +347,11 @@ impl ClientMetadata {
 
 /// Whether a Metadata response changed what the client knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum News {
+pub enum MetadataChange {
     /// A newer leader epoch, or a topic seen for the first time.
     Newer,
     /// It was equivalent to the previous one.
-    Nothing,
+    Unchanged,
 }
 
 #[cfg(test)]
@@ -382,17 +383,21 @@ mod tests {
 
     #[test]
     fn a_broker_is_classified_as_same_rack_other_rack_or_unknown() {
-        let standing = |broker| Standing::of(Some("a"), broker);
-        assert_eq!(standing(Some("a")), Standing::SameRack);
-        assert_eq!(standing(Some("b")), Standing::OtherRack);
-        assert_eq!(standing(None), Standing::Unknown);
-        assert_eq!(Standing::of(None, Some("a")), Standing::Unknown);
+        let rack_locality = |broker| RackLocality::of(Some("a"), broker);
+        assert_eq!(rack_locality(Some("a")), RackLocality::SameRack);
+        assert_eq!(rack_locality(Some("b")), RackLocality::OtherRack);
+        assert_eq!(rack_locality(None), RackLocality::Unknown);
+        assert_eq!(RackLocality::of(None, Some("a")), RackLocality::Unknown);
         let mut metadata = ClientMetadata::new();
-        metadata.learn_nodes([(BrokerIndex(2), Standing::OtherRack)].into_iter());
-        let standings = [0, 2, 9].map(|broker| metadata.standing(BrokerIndex(broker)));
+        metadata.learn_nodes([(BrokerIndex(2), RackLocality::OtherRack)].into_iter());
+        let standings = [0, 2, 9].map(|broker| metadata.rack_locality(BrokerIndex(broker)));
         assert_eq!(
             standings,
-            [Standing::Unknown, Standing::OtherRack, Standing::Unknown]
+            [
+                RackLocality::Unknown,
+                RackLocality::OtherRack,
+                RackLocality::Unknown
+            ]
         );
     }
 

@@ -10,8 +10,8 @@ use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::producer::connections::Slot;
-use crate::sim::producer::java::client::{Client, Woken};
-use crate::sim::producer::java::metadata::{News, Standing};
+use crate::sim::producer::java::client::{Client, Wakeup};
+use crate::sim::producer::java::metadata::{MetadataChange, RackLocality};
 use crate::sim::producer::java::network::LeastLoaded;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
@@ -90,7 +90,7 @@ impl Client {
             self.accumulator.front_mut(place).leader = None;
         }
         self.sort_by_leader();
-        self.woken.push(Woken::Metadata);
+        self.wakeups.push(Wakeup::Metadata);
         self.log(ctx, ProducerEvent::Rebootstrapped);
         ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
     }
@@ -110,7 +110,7 @@ impl Client {
             self.forget_topic(idle);
             topics.retain(|topic| *topic != idle);
         }
-        let mut news = News::Nothing;
+        let mut change = MetadataChange::Unchanged;
         let mut wants_another = false;
         for &topic in &topics {
             if denied.contains(&topic) {
@@ -129,7 +129,7 @@ impl Client {
             let from = before.queues.len();
             let to = known.partitions.len();
             if !before.is_known || from < to {
-                news = News::Newer;
+                change = MetadataChange::Newer;
             }
             self.learn_partitions(topic, &known.partitions);
             if (1..to).contains(&from) {
@@ -147,7 +147,7 @@ impl Client {
                 self.accumulator.front_mut(place).leader = state.leader;
                 wants_another |= state.leader.is_none();
                 if is_newer {
-                    news = News::Newer;
+                    change = MetadataChange::Newer;
                     self.skip_backoff(place);
                 }
             }
@@ -155,14 +155,14 @@ impl Client {
         self.learn_brokers(ctx, &image.unfenced);
         self.sort_by_leader();
         let backoff = self.settings.retry_backoff;
-        let moment = (news, ctx.now.as_millis());
+        let moment = (change, ctx.now.as_millis());
         self.metadata
             .end_update(moment, &topics, backoff, &mut self.draws.retry_backoff);
         if wants_another {
             self.metadata.request_update();
         }
-        self.woken.push(Woken::Metadata);
-        if news == News::Newer {
+        self.wakeups.push(Wakeup::Metadata);
+        if change == MetadataChange::Newer {
             let producer = self.me;
             let topics = self.metadata.topics_known();
             ctx.fact(self.rank, Fact::MetadataUpdated { producer, topics });
@@ -176,8 +176,8 @@ impl Client {
         let nodes = nodes
             .filter(|((_, unfenced), _)| **unfenced)
             .map(|((broker, _), config)| {
-                let standing = Standing::of(own_rack.as_deref(), config.rack.as_deref());
-                (BrokerIndex(broker), standing)
+                let rack_locality = RackLocality::of(own_rack.as_deref(), config.rack.as_deref());
+                (BrokerIndex(broker), rack_locality)
             });
         self.metadata.learn_nodes(nodes);
     }

@@ -7,7 +7,7 @@ use crate::sim::command::operation::Address;
 use crate::sim::fact::{Disconnect, Fact, Node};
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::{Connection, InFlight, Slot, Usable};
-use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::client::{Client, Wakeup};
 use crate::sim::producer::java::idempotence::ProducerIdState;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
@@ -142,7 +142,7 @@ impl Client {
         let now_ms = ctx.now.as_millis();
         let timeout_ms = self.settings.request_timeout_ms;
         let idle_ms = self.settings.connections_max_idle_ms;
-        for slot in 0..self.led_by.len() as Slot * 2 {
+        for slot in 0..self.leader_partitions.len() as Slot * 2 {
             let connection = self.connections.get(slot);
             if deadline_ms(connection, timeout_ms) <= now_ms {
                 let why = if connection.setup_deadline_ms <= now_ms {
@@ -268,7 +268,7 @@ impl Client {
     /// The connections to the brokers in the metadata, or else to the bootstrap addresses.
     pub(super) fn known_nodes(&self) -> Vec<Slot> {
         if self.metadata.nodes.is_empty() {
-            return (0..self.led_by.len() as Slot).collect();
+            return (0..self.leader_partitions.len() as Slot).collect();
         }
         let brokers = self.metadata.nodes.iter();
         brokers.map(|&it| self.connections.slot_of(it)).collect()
@@ -291,8 +291,8 @@ impl Client {
     pub(super) fn end(&mut self, ctx: &mut Context<'_>) {
         self.closing = Closing::Done;
         self.finish_callbacks(ctx);
-        self.close_connections(ctx, 0..self.led_by.len() as Slot * 2);
-        self.woken.push(Woken::Completed);
+        self.close_connections(ctx, 0..self.leader_partitions.len() as Slot * 2);
+        self.wakeups.push(Wakeup::Completed);
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });
     }
 }

@@ -52,7 +52,7 @@ impl Client {
     fn prefetch_leader(&self, network: &Network, place: u32) {
         if let Some(leader) = self.accumulator.front(place).leader {
             self.connections.prefetch_sending(network, leader);
-            prefetch_at(&self.led_by, leader.index());
+            prefetch_at(&self.leader_partitions, leader.index());
             self.metrics
                 .prefetch_node(self.connections.slot_of(leader).into());
         }

@@ -14,7 +14,7 @@ use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::{BatchId, LeaderOfRetry, Stage};
-use crate::sim::producer::java::client::{Client, Left};
+use crate::sim::producer::java::client::{Client, RemainingWork};
 use crate::sim::producer::java::errors::{exception_of, is_fatal};
 use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::idempotence::{Idempotence, ProducerIdState};
@@ -235,7 +235,7 @@ impl Client {
     /// Retries, splits or fails a batch after an error.
     #[cold]
     fn on_error(&mut self, ctx: &mut Context<'_>, sent: &Part, error: ErrorCode, slot: Slot) {
-        self.left = Left::Something;
+        self.remaining_work = RemainingWork::Possible;
         if error.is_invalid_metadata() {
             self.metadata.request_update();
         }

@@ -6,8 +6,8 @@
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
-use crate::sim::producer::java::accumulator::{Patience, Readiness, Urgency};
-use crate::sim::producer::java::client::{Client, Left};
+use crate::sim::producer::java::accumulator::{BatchDelays, Readiness, Urgency};
+use crate::sim::producer::java::client::{Client, RemainingWork};
 use crate::sim::producer::java::drain::Drain;
 use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
@@ -18,18 +18,18 @@ use crate::sim::runtime::pool::ones;
 
 /// Limit on sender passes at one instant. Each sends at least one request, so it is reached only if
 /// `max.in.flight.requests.per.connection` is absurdly large.
-const TURNS_MAX: u32 = 10_000;
+const PASSES_MAX: u32 = 10_000;
 
 /// Whether another pass at the same instant could send more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Turn {
+enum Pass {
     Another,
     Last,
 }
 
 /// The result of one scan of the deques (`ReadyCheckResult`).
 #[derive(Debug, Default)]
-struct Look {
+struct ReadyCheckResult {
     /// Nodes with something to be sent.
     ready: Brokers,
     /// Whether a partition with data has no leader.
@@ -58,7 +58,7 @@ impl Brokers {
     }
 }
 
-impl Look {
+impl ReadyCheckResult {
     #[inline]
     fn wait_until(&mut self, ms: u64) {
         self.next_ms = Some(self.next_ms.map_or(ms, |next| next.min(ms)));
@@ -87,14 +87,14 @@ impl Client {
             self.init_producer_id(ctx);
         }
         let mut serving = Serving::Data;
-        for _ in 0..TURNS_MAX {
+        for _ in 0..PASSES_MAX {
             serving = self.serve_transaction(ctx);
             if serving == Serving::OnlyTransaction {
                 break;
             }
             let before = self.transaction_stage();
-            let turn = self.send_produce(ctx);
-            if turn == Turn::Last && self.transaction_stage() == before {
+            let pass = self.send_produce(ctx);
+            if pass == Pass::Last && self.transaction_stage() == before {
                 break;
             }
         }
@@ -129,7 +129,7 @@ impl Client {
             .timeout_not_before_ms
             .min(self.expiry_not_before_ms)
             .min(self.metadata.due_ms(&self.settings.metadata));
-        let is_spared = self.left == Left::Nothing
+        let can_skip = self.remaining_work == RemainingWork::None
             && now_ms < others_ms
             && self.sleep.is_by_clock(ctx.now, others_ms)
             && self.urgency() == Urgency::None
@@ -137,7 +137,7 @@ impl Client {
             && self.idempotence.is_at_rest()
             && self.transaction.is_none()
             && self.fatal.is_none();
-        if is_spared {
+        if can_skip {
             self.sleep.begin(ctx.now);
         } else {
             self.run_sender(ctx);
@@ -154,18 +154,18 @@ impl Client {
     }
 
     /// One turn: ready nodes, drain, expiry, requests.
-    fn send_produce(&mut self, ctx: &mut Context<'_>) -> Turn {
+    fn send_produce(&mut self, ctx: &mut Context<'_>) -> Pass {
         let now_ms = ctx.now.as_millis();
-        let look = self.look(now_ms);
-        self.left = if look.has_unknown_leaders || look.has_held_back {
-            Left::Something
+        let result = self.check_ready(now_ms);
+        self.remaining_work = if result.has_unknown_leaders || result.has_held_back {
+            RemainingWork::Possible
         } else {
-            Left::Nothing
+            RemainingWork::None
         };
-        if let Some(next_ms) = look.next_ms {
+        if let Some(next_ms) = result.next_ms {
             self.sleep.wake_by_ms(next_ms);
         }
-        if look.has_unknown_leaders {
+        if result.has_unknown_leaders {
             self.metadata.request_update();
             self.update_metadata(ctx);
         }
@@ -173,33 +173,33 @@ impl Client {
             self.weigh_partitions();
         }
         // A backoff that is over by its second jitter draw, but not its first, needs another pass.
-        let mut turn = if look.next_ms.is_some_and(|next_ms| next_ms <= now_ms) {
-            Turn::Another
+        let mut pass = if result.next_ms.is_some_and(|next_ms| next_ms <= now_ms) {
+            Pass::Another
         } else {
-            Turn::Last
+            Pass::Last
         };
-        for broker in ones(look.ready.0).map(|it| BrokerIndex(it as u16)) {
+        for broker in ones(result.ready.0).map(|it| BrokerIndex(it as u16)) {
             if !self.may_send_to(ctx, broker) {
-                self.left = Left::Something;
+                self.remaining_work = RemainingWork::Possible;
                 continue;
             }
             // Once everything ready is sent, another pass would change only the sticky
             // partitioner's load tables.
             match self.drain_to(ctx, broker) {
-                Drain::SomeLeft | Drain::HeldBack => turn = Turn::Another,
-                Drain::NoneLeft if self.weighs_partitions() => turn = Turn::Another,
+                Drain::SomeLeft | Drain::HeldBack => pass = Pass::Another,
+                Drain::NoneLeft if self.weighs_partitions() => pass = Pass::Another,
                 Drain::NoneLeft => {}
-                Drain::Nothing => self.left = Left::Something,
+                Drain::Nothing => self.remaining_work = RemainingWork::Possible,
             }
         }
         self.expire(ctx);
-        turn
+        pass
     }
 
     /// Scans the head of every deque (`RecordAccumulator.ready`).
-    fn look(&mut self, now_ms: u64) -> Look {
-        let mut look = Look::default();
-        let mut patience = Patience {
+    fn check_ready(&mut self, now_ms: u64) -> ReadyCheckResult {
+        let mut result = ReadyCheckResult::default();
+        let mut delays = BatchDelays {
             linger_ms: self.settings.linger_ms,
             urgency: self.urgency(),
             backoff: RetryBackoff {
@@ -213,29 +213,29 @@ impl Client {
                 continue;
             };
             let Some(leader) = front.leader else {
-                look.has_unknown_leaders = true;
+                result.has_unknown_leaders = true;
                 let topic = self.accumulator.queues[place as usize].topic;
                 self.metadata.touch(topic, now_ms);
                 continue;
             };
             if front.is_muted {
-                look.has_held_back = true;
+                result.has_held_back = true;
                 continue;
             }
-            if look.ready.contains(leader) {
+            if result.ready.contains(leader) {
                 continue;
             }
             let accumulator = &self.accumulator;
-            match accumulator.readiness(place, head, &mut patience, now_ms) {
-                Readiness::Ready => look.ready.insert(leader),
-                Readiness::Lingers(until_ms) => look.wait_until(until_ms),
+            match accumulator.readiness(place, head, &mut delays, now_ms) {
+                Readiness::Ready => result.ready.insert(leader),
+                Readiness::Lingers(until_ms) => result.wait_until(until_ms),
                 Readiness::HeldBack(until_ms) => {
-                    look.has_held_back = true;
-                    look.wait_until(until_ms);
+                    result.has_held_back = true;
+                    result.wait_until(until_ms);
                 }
             }
         }
-        look
+        result
     }
 
     /// Whether a node with ready batches can take a Produce request now.

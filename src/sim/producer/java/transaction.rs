@@ -21,7 +21,7 @@ use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::producer::api::Outcome;
-use crate::sim::producer::java::transaction::requests::{Current, TxnRequest};
+use crate::sim::producer::java::transaction::requests::{RequestProgress, TxnRequest};
 use crate::sim::producer::memberships::{Membership, Memberships};
 use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
@@ -53,7 +53,7 @@ pub struct TransactionManager {
     /// Queued requests, by priority and then in FIFO order.
     pending: Vec<TxnRequest>,
     /// The request being sent or awaited.
-    current: Option<Current>,
+    current: Option<RequestProgress>,
     coordinator: Option<BrokerIndex>,
     /// The coordinator of the group whose offsets were sent last.
     group_coordinator: Option<BrokerIndex>,

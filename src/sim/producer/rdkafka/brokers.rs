@@ -9,7 +9,7 @@ use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
-use crate::sim::producer::rdkafka::serve::{BrokerThread, Health, Want};
+use crate::sim::producer::rdkafka::serve::{BrokerThread, Health, TryConnect};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
@@ -109,7 +109,7 @@ impl Rdkafka {
         let is_idle = |&broker: &BrokerIndex| {
             let thread = &self.threads[broker.index()];
             thread.health != Health::Decommissioned
-                && thread.want == Want::No
+                && thread.try_connect == TryConnect::No
                 && self.state_of(broker) == ConnectionState::Disconnected
         };
         let is_untried = |it: &BrokerIndex| self.threads[it.index()].reconnect_at.is_none();
@@ -186,7 +186,7 @@ impl Rdkafka {
         }
         let thread = &mut self.threads[broker.index()];
         thread.health = Health::Fine;
-        thread.want = Want::No;
+        thread.try_connect = TryConnect::No;
         thread.reconnect_at = None;
         thread.is_bootstrap_only = false;
     }

@@ -27,7 +27,7 @@ use crate::sim::trace::{Trace, TraceStep};
 const REQUEST_OVERHEAD: u64 = 94;
 
 /// A batch being filled.
-struct Filling {
+struct BatchBuilder {
     batch: Batch,
     /// `batch.num.messages`.
     messages_max: u64,
@@ -38,7 +38,7 @@ struct Filling {
     first_ms: u64,
 }
 
-impl Filling {
+impl BatchBuilder {
     /// Whether another message goes into it; the first one always does.
     fn takes(&self, message: &Message) -> bool {
         let count = self.batch.len();
@@ -80,15 +80,15 @@ impl Rdkafka {
         let (id, mut batch) = self.batches.blank();
         batch.toppar = place;
         batch.broker = broker.0;
-        let mut filling = Filling {
+        let mut builder = BatchBuilder {
             batch,
             messages_max: u64::from(settings.batch_messages_max),
             bytes: fixed,
             bytes_max: u64::from(limit),
             first_ms: 0,
         };
-        self.fill(&mut filling, place, ctx.now);
-        let mut batch = filling.batch;
+        self.fill(&mut builder, place, ctx.now);
+        let mut batch = builder.batch;
         let Some(oldest) = batch.messages.first().copied() else {
             self.batches.close(id, batch);
             return None;
@@ -122,31 +122,31 @@ impl Rdkafka {
     }
 
     /// Takes messages in order, retries first.
-    fn fill(&mut self, filling: &mut Filling, place: u32, now: SimTime) {
+    fn fill(&mut self, builder: &mut BatchBuilder, place: u32, now: SimTime) {
         let is_idempotent = self.settings.idempotence.is_on();
         let toppar = &mut self.toppars[place as usize];
         while let Some(&head) = toppar.returned.front() {
-            if head.not_before > now || !filling.takes(&head.message) {
+            if head.not_before > now || !builder.takes(&head.message) {
                 return;
             }
             toppar.pop_returned();
-            filling.push(head.ordinal, head.message, (head.retries, head.persisted));
+            builder.push(head.ordinal, head.message, (head.retries, head.persisted));
             if is_idempotent && head.ordinal == head.batch_last {
                 return;
             }
         }
         // An idempotent producer rebuilds a retried batch with exactly the same messages.
-        if is_idempotent && !filling.batch.messages.is_empty() {
+        if is_idempotent && !builder.batch.messages.is_empty() {
             return;
         }
         while let Some(head) = toppar.fresh.front() {
-            if !filling.takes(head) {
+            if !builder.takes(head) {
                 return;
             }
             let Some((ordinal, message)) = toppar.pop_fresh() else {
                 return;
             };
-            filling.push(ordinal, message, (0, Persisted::No));
+            builder.push(ordinal, message, (0, Persisted::No));
         }
     }
 

@@ -14,7 +14,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::retry::Lost;
-use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
+use crate::sim::producer::rdkafka::serve::{Outgoing, TryConnect};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Progress;
@@ -55,7 +55,8 @@ impl Rdkafka {
     pub(super) fn want_connection(&mut self, broker: BrokerIndex, now: SimTime) {
         let is_down = self.state_of(broker) == ConnectionState::Disconnected;
         let thread = &mut self.threads[broker.index()];
-        if is_down && std::mem::replace(&mut thread.want, Want::Yes) == Want::No {
+        if is_down && std::mem::replace(&mut thread.try_connect, TryConnect::Yes) == TryConnect::No
+        {
             self.wake_thread(broker, now);
         }
     }
@@ -76,7 +77,7 @@ impl Rdkafka {
 
     /// Whether a connection is wanted and has not got as far as `ApiVersions`.
     pub(super) fn is_connecting(&self, broker: BrokerIndex) -> bool {
-        self.threads[broker.index()].want == Want::Yes
+        self.threads[broker.index()].try_connect == TryConnect::Yes
             && !self.speaks_kafka(self.connections.slot_of(broker))
     }
 
@@ -87,13 +88,13 @@ impl Rdkafka {
         }
         let is_needed = self.is_coordinator(slot) || self.has_queued(slot);
         if is_needed && self.fatal.is_none() {
-            self.thread_mut(slot).want = Want::Yes;
+            self.thread_mut(slot).try_connect = TryConnect::Yes;
         }
         let thread = self.thread(slot);
-        match (thread.want, thread.reconnect_at) {
-            (Want::No, _) => {}
-            (Want::Yes, Some(at)) if at > ctx.now => return at,
-            (Want::Yes, _) => self.connect(ctx, slot),
+        match (thread.try_connect, thread.reconnect_at) {
+            (TryConnect::No, _) => {}
+            (TryConnect::Yes, Some(at)) if at > ctx.now => return at,
+            (TryConnect::Yes, _) => self.connect(ctx, slot),
         }
         SimTime::NEVER
     }
@@ -200,7 +201,7 @@ impl Rdkafka {
     fn connected(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         let broker = self.connections.broker_of(slot);
         self.statistics_of(slot).state_since = ctx.now;
-        self.thread_mut(slot).want = Want::No;
+        self.thread_mut(slot).try_connect = TryConnect::No;
         let fact = Fact::Connected {
             producer: self.me,
             node: Node::Broker(broker),
@@ -253,11 +254,11 @@ impl Rdkafka {
         self.give_up_all(ctx, slot, lost);
         if spoke_kafka && !is_destroyed {
             // Keeps `connect_any` from selecting the broker that is just failing.
-            self.thread_mut(slot).want = Want::Yes;
+            self.thread_mut(slot).try_connect = TryConnect::Yes;
             self.refresh(ctx, self.used_topics());
         }
         let thread = self.thread_mut(slot);
-        thread.want = Want::No;
+        thread.try_connect = TryConnect::No;
         thread.timed_out = 0;
         thread.scan_at = ctx.now + SCAN_INTERVAL;
         self.interrupt_slot(slot, ctx.now);

@@ -7,7 +7,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::{Disconnect, Fact, Flow, UnassignedEnd};
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::rdkafka::reports::Outcome;
-use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
+use crate::sim::producer::rdkafka::{Rdkafka, Wakeup, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
@@ -80,7 +80,7 @@ impl Rdkafka {
             }
         }
         self.wakes_at = SimTime::NEVER;
-        self.say(Woken::Completed);
+        self.say(Wakeup::Completed);
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });
     }
 
@@ -148,7 +148,7 @@ impl Rdkafka {
         self.connections.hang_up(ctx);
         self.closing = Closing::Done;
         self.wakes_at = SimTime::NEVER;
-        self.woken.clear();
+        self.wakeups.clear();
         self.queue = super::QueueCount::default();
         lost
     }

@@ -16,7 +16,7 @@ use crate::sim::producer::connections::{InFlight, Slot};
 use crate::sim::producer::rdkafka::idempotence::State;
 use crate::sim::producer::rdkafka::partitioning::Unassigned;
 use crate::sim::producer::rdkafka::retry::Lost;
-use crate::sim::producer::rdkafka::serve::Want;
+use crate::sim::producer::rdkafka::serve::TryConnect;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL, exception, next_tick};
@@ -150,7 +150,8 @@ impl Rdkafka {
             return;
         }
         thread.scan_at = next_tick(thread.scan_at, SCAN_INTERVAL, ctx.now);
-        let is_waiting = thread.want == Want::Yes && thread.reconnect_at > Some(ctx.now);
+        let is_waiting =
+            thread.try_connect == TryConnect::Yes && thread.reconnect_at > Some(ctx.now);
         if is_waiting && self.connections.get(slot).state == ConnectionState::Disconnected {
             return;
         }

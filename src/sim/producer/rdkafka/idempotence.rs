@@ -15,7 +15,7 @@ use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::rdkafka::batch::Batch;
-use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader, again};
+use crate::sim::producer::rdkafka::retry::{Counts, Leader, RetryTerms, retry_terms};
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted};
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
@@ -315,7 +315,7 @@ impl Rdkafka {
                 self.fail_fatally(ctx, error, error.text().to_owned());
                 self.fail_batch(ctx, batch, &exception(error));
             }
-            code if again(code).is_some() => return false,
+            code if retry_terms(code).is_some() => return false,
             _ => {
                 self.note_error(batch);
                 self.fail_batch(ctx, batch, &exception(error));
@@ -344,14 +344,14 @@ impl Rdkafka {
         error: RdkafkaError,
         code: ErrorCode,
     ) {
-        let again = Again {
+        let terms = RetryTerms {
             counts: Counts::No,
             persisted: Persisted::No,
             leader: Leader::Same,
             error,
             code,
         };
-        self.send_again(ctx, batch, again);
+        self.send_again(ctx, batch, terms);
         if self.transactions.is_some() {
             let text = "skipped sequence numbers".to_owned();
             return self.fail_transaction(ctx, (error, text), Bump::AfterAbort);
@@ -370,7 +370,7 @@ impl Rdkafka {
             code,
             ErrorCode::DuplicateSequenceNumber | ErrorCode::OutOfOrderSequenceNumber
         );
-        if is_known || again(code).is_some() {
+        if is_known || retry_terms(code).is_some() {
             return false;
         }
         let error = RdkafkaError::of_broker(code);

@@ -15,10 +15,10 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Transacted;
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::api::{Route, SendCall, Sent};
-use crate::sim::producer::application::{Application, InHand, Load};
+use crate::sim::producer::application::{Application, Load, PendingRecord};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
-use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception, plain};
+use crate::sim::producer::rdkafka::{Rdkafka, Wakeup, exception, plain};
 use crate::sim::producer::send_times::{Stopwatch, group_by_age};
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
@@ -190,15 +190,15 @@ impl Dialect for Rdkafka {
             } else if self.has_reports() {
                 application.on_reports(ctx, self);
             }
-            if self.woken.is_empty() {
+            if self.wakeups.is_empty() {
                 return;
             }
-            for woken in std::mem::take(&mut self.woken) {
-                match woken {
-                    Woken::Room => application.on_room(ctx),
-                    Woken::Completed => application.on_completed(ctx, self),
-                    Woken::Transaction => application.on_transacted(ctx, self),
-                    Woken::Failed {
+            for wakeups in std::mem::take(&mut self.wakeups) {
+                match wakeups {
+                    Wakeup::QueueSpace => application.on_room(ctx),
+                    Wakeup::Completed => application.on_completed(ctx, self),
+                    Wakeup::Transaction => application.on_transacted(ctx, self),
+                    Wakeup::Failed {
                         topic,
                         route,
                         records,
@@ -206,7 +206,7 @@ impl Dialect for Rdkafka {
                         value,
                         first,
                     } => {
-                        let record = InHand {
+                        let record = PendingRecord {
                             topic,
                             route,
                             payload,

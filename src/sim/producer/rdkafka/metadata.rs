@@ -9,7 +9,7 @@
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
-use crate::sim::producer::rdkafka::partitioning::{Knowledge, Topic};
+use crate::sim::producer::rdkafka::partitioning::{Topic, TopicState};
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL, next_tick};
 use crate::sim::protocol::request::{ApiKey, RequestId};
@@ -168,7 +168,7 @@ impl Rdkafka {
     /// The fast leader query repeats with the retry backoff while any topic needs it.
     fn query_leaders(&mut self, ctx: &mut Context<'_>) {
         let topics = self.topics_where(|topic| {
-            topic.knowledge != Knowledge::Missing
+            topic.metadata_state != TopicState::Missing
                 && (topic.is_leader_unavailable || topic.toppars.is_empty())
         });
         if topics.is_empty() {
@@ -194,7 +194,7 @@ impl Rdkafka {
             self.expire_unpartitioned(ctx, topic);
             let state = &mut self.topics[topic.index()];
             if !matches!(state.cache, Cache::Valid { .. }) {
-                state.set_knowledge(Knowledge::Unknown, ctx.now);
+                state.set_knowledge(TopicState::Unknown, ctx.now);
             }
         }
         // A partition without a leader stays active.
@@ -203,7 +203,7 @@ impl Rdkafka {
         let places = unreachable.flat_map(|it| &self.threads[it.index()].toppars);
         let lost = leaderless.chain(places.map(|&place| &self.toppars[place as usize]));
         let mut topics = self.topics_where(|topic| {
-            topic.knowledge == Knowledge::Unknown
+            topic.metadata_state == TopicState::Unknown
                 || topic.toppars.is_empty()
                 || self.bootstrap.is_active
         });

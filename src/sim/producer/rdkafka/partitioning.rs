@@ -19,7 +19,7 @@ use crate::sim::workload::HashedKey;
 #[derive(Clone, Debug, Default)]
 pub struct Topic {
     /// The topic's state according to metadata.
-    pub knowledge: Knowledge,
+    pub metadata_state: TopicState,
     /// When that last changed.
     pub since: SimTime,
     /// Its entry in the metadata cache.
@@ -46,7 +46,7 @@ pub struct Topic {
 
 /// A topic's state according to metadata.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Knowledge {
+pub enum TopicState {
     /// Nothing yet, or its cache entry has expired. Messages wait without a partition.
     #[default]
     Unknown,
@@ -66,12 +66,12 @@ pub struct Unassigned {
     /// How its partition is found.
     pub route: Route,
     /// The key and value to log once it has a partition, if the topic keeps per-record history.
-    pub noted: Option<Box<ToNote>>,
+    pub noted: Option<Box<TrackedContent>>,
 }
 
 /// The key and value of a record that has no partition yet.
 #[derive(Clone, Debug)]
-pub struct ToNote {
+pub struct TrackedContent {
     /// Its key.
     pub key: Option<Box<[u8]>>,
     /// Its value.
@@ -87,9 +87,9 @@ struct Sticky {
 }
 
 impl Topic {
-    pub(super) fn set_knowledge(&mut self, knowledge: Knowledge, now: SimTime) {
-        if self.knowledge != knowledge {
-            self.knowledge = knowledge;
+    pub(super) fn set_knowledge(&mut self, metadata_state: TopicState, now: SimTime) {
+        if self.metadata_state != metadata_state {
+            self.metadata_state = metadata_state;
             self.since = now;
         }
     }

@@ -9,7 +9,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::{Closing, Route};
 use crate::sim::producer::application::{Application, Load};
 use crate::sim::producer::rdkafka::Rdkafka;
-use crate::sim::producer::rdkafka::partitioning::Knowledge;
+use crate::sim::producer::rdkafka::partitioning::TopicState;
 use crate::sim::producer::rdkafka::toppar::{Message, Signal};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -112,7 +112,7 @@ impl Rdkafka {
         }
         if let Some(key) = stopped {
             load.begun += 1;
-            thread.in_hand = Some(load.in_hand(self, key, value));
+            thread.pending_record = Some(load.pending_record(self, key, value));
             ctx.now = thread.next_at;
             application.act(ctx, self, place);
         }
@@ -152,7 +152,7 @@ impl Rdkafka {
         };
         let is_open =
             self.closing == Closing::No && self.fatal.is_none() && self.transactions.is_none();
-        if topic.knowledge != Knowledge::Known || !is_open {
+        if topic.metadata_state != TopicState::Known || !is_open {
             return false;
         }
         let count = topic.toppars.len() as u32;

@@ -10,9 +10,9 @@ use crate::sim::fact::Exception;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::{OnFull, Route, SendCall, Sent};
-use crate::sim::producer::rdkafka::partitioning::{Knowledge, ToNote, Unassigned};
+use crate::sim::producer::rdkafka::partitioning::{TopicState, TrackedContent, Unassigned};
 use crate::sim::producer::rdkafka::toppar::{Message, Signal};
-use crate::sim::producer::rdkafka::{QueueCount, Rdkafka, Woken, exception};
+use crate::sim::producer::rdkafka::{QueueCount, Rdkafka, Wakeup, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::{NotedValue, Room};
@@ -65,13 +65,13 @@ impl Rdkafka {
             topic.since = ctx.now;
             self.restart_leader_query(ctx.now);
         }
-        match self.topics[call.topic.index()].knowledge {
-            Knowledge::Unknown => {}
-            Knowledge::Missing => return Sent::Failed(exception(RdkafkaError::UnknownTopic)),
-            Knowledge::Unauthorized => {
+        match self.topics[call.topic.index()].metadata_state {
+            TopicState::Unknown => {}
+            TopicState::Missing => return Sent::Failed(exception(RdkafkaError::UnknownTopic)),
+            TopicState::Unauthorized => {
                 return Sent::Failed(exception(RdkafkaError::TopicAuthorizationFailed));
             }
-            Knowledge::Known => {
+            TopicState::Known => {
                 let number = self.number_of(call.topic, call.route, ctx.now);
                 let toppars = &self.topics[call.topic.index()].toppars;
                 let Some(&place) = toppars.get(number as usize) else {
@@ -206,7 +206,7 @@ impl Rdkafka {
         let topic = &mut self.topics[(place & !UNASSIGNED) as usize];
         if let Some(last) = topic.unassigned.back_mut() {
             let key = key.map(Box::from);
-            last.noted = Some(Box::new(ToNote { key, value }));
+            last.noted = Some(Box::new(TrackedContent { key, value }));
         }
         Room::Left
     }
@@ -253,10 +253,10 @@ impl Rdkafka {
             || crosses(before.messages, self.queue.messages, count_max)
             || crosses(before.value_bytes, self.queue.value_bytes, size_max)
         {
-            self.say(Woken::Room);
+            self.say(Wakeup::QueueSpace);
         }
         if self.queue.messages == 0 {
-            self.say(Woken::Completed);
+            self.say(Wakeup::Completed);
         }
     }
 
@@ -267,9 +267,9 @@ impl Rdkafka {
     }
 
     /// Queues a notification for the application, unless it repeats the last one.
-    pub(super) fn say(&mut self, news: Woken) {
-        if self.woken.last() != Some(&news) {
-            self.woken.push(news);
+    pub(super) fn say(&mut self, news: Wakeup) {
+        if self.wakeups.last() != Some(&news) {
+            self.wakeups.push(news);
         }
     }
 

@@ -17,7 +17,7 @@ use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::Route;
 use crate::sim::producer::dialect::Receipt;
 use crate::sim::producer::rdkafka::toppar::Message;
-use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
+use crate::sim::producer::rdkafka::{Rdkafka, Wakeup, exception};
 use crate::sim::producer::send_times::{SendTimes, Stopwatch};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -223,7 +223,7 @@ impl Rdkafka {
         if let Some(at) = report.at {
             self.reports.close_tickets(at, records);
         }
-        self.say(Woken::Completed);
+        self.say(Wakeup::Completed);
         match report.outcome {
             Outcome::Delivered(mut acknowledged) => {
                 acknowledged.at = ctx.now;
@@ -242,7 +242,7 @@ impl Rdkafka {
                 let first = first.map(|((partition, _), (_, ordinal))| (partition, ordinal));
                 self.say_failed(ctx, at, (report.at, records), exception);
                 if self.settings.delivery_reports != DeliveryReports::None {
-                    self.woken.push(Woken::Failed {
+                    self.wakeups.push(Wakeup::Failed {
                         topic,
                         route,
                         records,

@@ -8,7 +8,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Acknowledged;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
 use crate::sim::producer::rdkafka::reports::{Operation, Outcome, Report, Timing};
-use crate::sim::producer::rdkafka::retry::again;
+use crate::sim::producer::rdkafka::retry::retry_terms;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
@@ -187,9 +187,9 @@ impl Rdkafka {
     fn refuse(&mut self, ctx: &mut Context<'_>, batch: &Batch, error: ErrorCode) {
         let is_handled =
             self.settings.idempotence.is_on() && self.refuse_idempotent(ctx, batch, error);
-        match again(error) {
+        match retry_terms(error) {
             _ if is_handled => {}
-            Some(again) => self.send_again(ctx, batch, again),
+            Some(terms) => self.send_again(ctx, batch, terms),
             None => self.fail_batch(ctx, batch, &exception(RdkafkaError::of_broker(error))),
         }
         if error == ErrorCode::TopicAuthorizationFailed {

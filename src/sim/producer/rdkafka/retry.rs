@@ -35,7 +35,7 @@ pub enum Lost {
 
 /// The terms of a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Again {
+pub struct RetryTerms {
     /// Whether it counts against `retries`.
     pub counts: Counts,
     /// Whether the messages may already be in the log.
@@ -67,7 +67,7 @@ pub enum Leader {
 }
 
 impl Lost {
-    fn again(self) -> Again {
+    fn retry_terms(self) -> RetryTerms {
         let (counts, persisted, leader, error, code) = match self {
             Self::Transport => (
                 Counts::Yes,
@@ -98,7 +98,7 @@ impl Lost {
                 ErrorCode::RequestTimedOut,
             ),
         };
-        Again {
+        RetryTerms {
             counts,
             persisted,
             leader,
@@ -110,7 +110,7 @@ impl Lost {
 
 /// How messages are retried after a broker error, or `None` if they fail. Idempotence overrides
 /// this for some errors.
-pub fn again(code: ErrorCode) -> Option<Again> {
+pub fn retry_terms(code: ErrorCode) -> Option<RetryTerms> {
     use ErrorCode as E;
     let (counts, persisted, leader) = match code {
         E::RequestTimedOut | E::NotEnoughReplicasAfterAppend => {
@@ -126,7 +126,7 @@ pub fn again(code: ErrorCode) -> Option<Again> {
         E::KafkaStorageError => (Counts::Yes, Persisted::No, Leader::Suspect),
         _ => return None,
     };
-    Some(Again {
+    Some(RetryTerms {
         counts,
         persisted,
         leader,
@@ -154,7 +154,7 @@ impl Rdkafka {
                 if let Some(id) = batch {
                     let batch = self.batches.take(id);
                     self.land(&batch);
-                    self.send_again(ctx, &batch, lost.again());
+                    self.send_again(ctx, &batch, lost.retry_terms());
                     self.batches.close(id, batch);
                 }
             }
@@ -183,7 +183,7 @@ impl Rdkafka {
     ///
     /// Without idempotence, a request that is already built stays queued and overtakes them:
     /// `max.in.flight` limits only writing.
-    pub(super) fn send_again(&mut self, ctx: &mut Context<'_>, batch: &Batch, again: Again) {
+    pub(super) fn send_again(&mut self, ctx: &mut Context<'_>, batch: &Batch, terms: RetryTerms) {
         if self.is_removed(batch.toppar) {
             return self.fail_batch(ctx, batch, &exception(RdkafkaError::Destroy));
         }
@@ -201,9 +201,9 @@ impl Rdkafka {
             .last()
             .map_or(0, |run| run.first + u64::from(run.count) - 1);
         for (run, messages) in parts {
-            self.return_run(ctx, batch.toppar, (&run, &messages, last), (again, jitter));
+            self.return_run(ctx, batch.toppar, (&run, &messages, last), (terms, jitter));
         }
-        if again.leader == Leader::Suspect {
+        if terms.leader == Leader::Suspect {
             self.suspect_leader(batch.toppar, ctx.now);
         }
     }
@@ -223,7 +223,7 @@ impl Rdkafka {
             };
             let batch = self.batches.take(part.batch);
             self.land(&batch);
-            let again = Again {
+            let terms = RetryTerms {
                 counts: Counts::No,
                 persisted: Persisted::No,
                 leader: Leader::Same,
@@ -236,7 +236,7 @@ impl Rdkafka {
                 .last()
                 .map_or(0, |run| run.first + u64::from(run.count) - 1);
             for (run, messages) in batch.parts() {
-                self.return_run(ctx, place, (run, messages, last), (again, jitter));
+                self.return_run(ctx, place, (run, messages, last), (terms, jitter));
             }
             self.batches.close(part.batch, batch);
             ctx.requests.release(out.request);
@@ -256,15 +256,15 @@ impl Rdkafka {
         ctx: &mut Context<'_>,
         place: u32,
         (run, messages, batch_last): (&Run, &[Message], u64),
-        (again, jitter): (Again, u64),
+        (terms, jitter): (RetryTerms, u64),
     ) {
         let retries = run
             .retries
-            .saturating_add(u32::from(again.counts == Counts::Yes));
+            .saturating_add(u32::from(terms.counts == Counts::Yes));
         let numbered = (run.first..).zip(messages.iter().copied());
-        if again.counts == Counts::Yes && retries > self.settings.retries {
+        if terms.counts == Counts::Yes && retries > self.settings.retries {
             let failed: Vec<_> = numbered.collect();
-            self.fail(ctx, place, &failed, &exception(again.error));
+            self.fail(ctx, place, &failed, &exception(terms.error));
             return;
         }
         let backoff_us = rdkafka_backoff_us(
@@ -278,7 +278,7 @@ impl Rdkafka {
         let persisted = if run.persisted == Persisted::Possibly {
             run.persisted
         } else {
-            again.persisted
+            terms.persisted
         };
         let returned: Vec<_> = numbered
             .map(|(ordinal, message)| Returned {
@@ -301,9 +301,9 @@ impl Rdkafka {
             partition,
             records: run.count,
             attempts: retries,
-            error: again.code,
+            error: terms.code,
         };
-        let step = TraceStep::Retried { error: again.code };
+        let step = TraceStep::Retried { error: terms.code };
         ctx.trace_now(self.me, partition, run.first, run.count, step);
         ctx.fact(self.rank, fact);
     }
@@ -344,13 +344,13 @@ mod tests {
 
     #[test]
     fn not_leader_errors_do_not_count_against_the_retry_limit() {
-        let moved = again(ErrorCode::NotLeaderOrFollower).unwrap();
+        let moved = retry_terms(ErrorCode::NotLeaderOrFollower).unwrap();
         assert_eq!((moved.counts, moved.leader), (Counts::No, Leader::Suspect));
-        let short = again(ErrorCode::NotEnoughReplicas).unwrap();
+        let short = retry_terms(ErrorCode::NotEnoughReplicas).unwrap();
         assert_eq!(
             (short.counts, short.persisted),
             (Counts::Yes, Persisted::No)
         );
-        assert_eq!(again(ErrorCode::MessageTooLarge), None);
+        assert_eq!(retry_terms(ErrorCode::MessageTooLarge), None);
     }
 }

@@ -12,7 +12,7 @@ use crate::kafka::settings::RdkafkaProducerSettings;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
-use crate::sim::producer::rdkafka::toppar::{Drain, First, Signal, WakeRule};
+use crate::sim::producer::rdkafka::toppar::{Drain, OnFirstMessage, Signal, WakeRule};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
@@ -44,7 +44,7 @@ pub struct BrokerThread {
     /// Requests that are not on the wire yet.
     pub outbufs: VecDeque<Outgoing>,
     /// Whether it tries to connect. Only an attempt ends that, even if the need has passed.
-    pub want: Want,
+    pub try_connect: TryConnect,
     /// Whether its last connection failed.
     pub health: Health,
     /// When it may connect again.
@@ -81,7 +81,7 @@ pub struct Outgoing {
 
 /// Whether a thread tries to connect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Want {
+pub enum TryConnect {
     /// It is up, or in state `INIT`.
     No,
     /// It waits for the end of its backoff, or is connecting.
@@ -119,7 +119,7 @@ impl BrokerThread {
             active: IndexSet::default(),
             lingered_at: now,
             scan_at: now + SCAN_INTERVAL,
-            want: Want::No,
+            try_connect: TryConnect::No,
             health: Health::Fine,
             reconnect_at: None,
             backoff_ms: settings.connections.reconnect_backoff_ms,
@@ -263,7 +263,7 @@ impl Rdkafka {
             return Visit::Held;
         }
         self.toppars[place as usize].take_over();
-        let ready = self.look(place, ctx.now);
+        let ready = self.ready_at(place, ctx.now);
         if self.settings.idempotence.is_on() {
             space = space.min(self.idempotent_space(place));
         }
@@ -282,7 +282,7 @@ impl Rdkafka {
                 break;
             }
         }
-        let rest = self.look(place, ctx.now);
+        let rest = self.ready_at(place, ctx.now);
         match (built, rest) {
             (true, _) => Visit::Built,
             (false, Some(at)) => Visit::NotBefore(at),
@@ -291,7 +291,7 @@ impl Rdkafka {
     }
 
     /// When a partition will be ready to send, or `None` if it is now. Also sets its wake rule.
-    fn look(&mut self, place: u32, now: SimTime) -> Option<SimTime> {
+    fn ready_at(&mut self, place: u32, now: SimTime) -> Option<SimTime> {
         let linger = self.linger();
         let settings = &self.settings;
         let count_max = u64::from(settings.batch_messages_max);
@@ -314,7 +314,7 @@ impl Rdkafka {
         let signals = is_ready || is_full;
         toppar.wake = WakeRule {
             at,
-            first: First::Waits,
+            first: OnFirstMessage::Waits,
             messages: count_max.saturating_sub(queued.messages),
             bytes: size_max.saturating_sub(queued.bytes),
             signal: if signals { Signal::On } else { Signal::Off },
@@ -331,7 +331,7 @@ impl Rdkafka {
     fn wake_rule_when_empty(&self, now: SimTime) -> WakeRule {
         WakeRule {
             at: now + self.linger(),
-            first: First::Wakes,
+            first: OnFirstMessage::Wakes,
             messages: u64::from(self.settings.batch_messages_max),
             bytes: u64::from(self.settings.batch_size_bytes),
             signal: Signal::Off,

@@ -9,7 +9,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::producer::rdkafka::partitioning::Knowledge;
+use crate::sim::producer::rdkafka::partitioning::TopicState;
 use crate::sim::producer::rdkafka::toppar::{Drain, Toppar};
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::metadata::Image;
@@ -31,14 +31,14 @@ impl Rdkafka {
                 RdkafkaError::UnknownPartition,
                 RdkafkaError::UnknownTopicOrPart,
             );
-            self.close_topic(ctx, topic, Knowledge::Missing, errors);
+            self.close_topic(ctx, topic, TopicState::Missing, errors);
         }
     }
 
     /// A broker denied access to the topic.
     pub(super) fn deny_topic(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
         let error = RdkafkaError::TopicAuthorizationFailed;
-        self.close_topic(ctx, topic, Knowledge::Unauthorized, (error, error));
+        self.close_topic(ctx, topic, TopicState::Unauthorized, (error, error));
     }
 
     /// Fails the messages that have a partition, and those that have none.
@@ -46,10 +46,10 @@ impl Rdkafka {
         &mut self,
         ctx: &mut Context<'_>,
         topic: TopicIndex,
-        knowledge: Knowledge,
+        metadata_state: TopicState,
         (partitioned, unassigned): (RdkafkaError, RdkafkaError),
     ) {
-        self.topics[topic.index()].set_knowledge(knowledge, ctx.now);
+        self.topics[topic.index()].set_knowledge(metadata_state, ctx.now);
         self.remove_partitions(ctx, topic, 0, partitioned);
         let count = self.topics[topic.index()].unassigned.len();
         self.expire_unassigned(ctx, topic, count, exception(unassigned));
@@ -66,12 +66,12 @@ impl Rdkafka {
         let is_propagating = self.is_propagating(topic, ctx.now);
         let state = &mut self.topics[topic.index()];
         let is_same_topic = state.id.replace(described.deletions) == Some(described.deletions);
-        if is_same_topic && state.knowledge == Knowledge::Missing && is_propagating {
+        if is_same_topic && state.metadata_state == TopicState::Missing && is_propagating {
             // This broker may not have heard of the deletion yet.
             return false;
         }
-        let mut is_news = state.knowledge != Knowledge::Known;
-        state.set_knowledge(Knowledge::Known, ctx.now);
+        let mut is_news = state.metadata_state != TopicState::Known;
+        state.set_knowledge(TopicState::Known, ctx.now);
         state.told = Some(ctx.now);
         if !is_same_topic {
             let count = described.partitions.len();

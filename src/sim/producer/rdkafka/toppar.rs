@@ -90,7 +90,7 @@ pub struct WakeRule {
     /// The message arrives at or after this time.
     pub at: SimTime,
     /// Whether the first message since the thread's last visit wakes it.
-    pub first: First,
+    pub first: OnFirstMessage,
     /// This many messages have arrived since the last visit.
     pub messages: u64,
     /// More than this many bytes have arrived since the last visit.
@@ -101,7 +101,7 @@ pub struct WakeRule {
 
 /// Whether the first new message wakes the broker thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum First {
+pub enum OnFirstMessage {
     /// It does, because the queue was empty.
     Wakes,
     /// It does not, because the thread already has older messages.
@@ -197,7 +197,7 @@ impl Toppar {
             in_flight: 0,
             wake: WakeRule {
                 at: SimTime::NEVER,
-                first: First::Wakes,
+                first: OnFirstMessage::Wakes,
                 messages: u64::MAX,
                 bytes: u64::MAX,
                 signal: Signal::Off,
@@ -223,7 +223,7 @@ impl Toppar {
         self.arrived.add(&message);
         self.totals.0 += 1;
         let wake = &mut self.wake;
-        let is_first = self.arrived.messages == 1 && wake.first == First::Wakes;
+        let is_first = self.arrived.messages == 1 && wake.first == OnFirstMessage::Wakes;
         let wakes = wake.signal == Signal::Off
             && self.thread.is_some()
             && (is_first
@@ -325,7 +325,7 @@ mod tests {
     #[test]
     fn a_full_batch_wakes_a_thread_that_waits_for_the_linger() {
         let mut toppar = toppar();
-        toppar.wake.first = First::Waits;
+        toppar.wake.first = OnFirstMessage::Waits;
         toppar.wake.messages = 3;
         toppar.wake.bytes = 1_000;
         toppar.wake.at = SimTime::from_millis(100);

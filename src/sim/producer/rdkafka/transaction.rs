@@ -51,9 +51,9 @@ pub struct Transactions {
     init_error: Option<RdkafkaError>,
     coordinator: Option<BrokerIndex>,
     /// The `FindCoordinator` request.
-    query: Timed,
+    query: RequestStage,
     /// The `AddPartitionsToTxn` request for pending partitions.
-    registration: Timed,
+    registration: RequestStage,
     /// By toppar index: whether the partition is in the transaction.
     memberships: Memberships,
     /// Requests after which the coordinator may know of this transaction (`txn_req_cnt`).
@@ -79,7 +79,7 @@ struct SentOffsets {
 
 /// A request of the main thread with a timer of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Timed {
+enum RequestStage {
     /// No request is needed.
     Idle,
     /// The request is due at this time.
@@ -92,7 +92,7 @@ enum Timed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Question {
     kind: QuestionKind,
-    stage: Timed,
+    stage: RequestStage,
     /// Retries so far.
     retries: u32,
 }
@@ -159,8 +159,8 @@ impl Transactions {
             latest: None,
             init_error: None,
             coordinator: None,
-            query: Timed::Idle,
-            registration: Timed::Idle,
+            query: RequestStage::Idle,
+            registration: RequestStage::Idle,
             memberships: Memberships::default(),
             known: 0,
             failed: 0,
@@ -210,21 +210,21 @@ impl Transactions {
 
     /// Starts the registration timer, unless it is running.
     fn schedule_registration(&mut self, at: SimTime) {
-        if self.registration == Timed::Idle {
-            self.registration = Timed::At(at);
+        if self.registration == RequestStage::Idle {
+            self.registration = RequestStage::At(at);
         }
     }
 
     fn schedule_query(&mut self, at: SimTime) {
-        if self.query == Timed::Idle {
-            self.query = Timed::At(at);
+        if self.query == RequestStage::Idle {
+            self.query = RequestStage::At(at);
         }
     }
 
     fn ask_next(&mut self, kind: QuestionKind, at: SimTime, retries: u32) {
         self.question = Some(Question {
             kind,
-            stage: Timed::At(at),
+            stage: RequestStage::At(at),
             retries,
         });
     }

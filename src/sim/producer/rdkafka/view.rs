@@ -108,11 +108,11 @@ impl Rdkafka {
 
     /// Topics that the client has metadata for.
     pub fn topics_known(&self) -> u32 {
-        let known = super::partitioning::Knowledge::Known;
+        let known = super::partitioning::TopicState::Known;
         self.topics
             .values()
             .iter()
-            .filter(|topic| topic.knowledge == known)
+            .filter(|topic| topic.metadata_state == known)
             .count() as u32
     }
 

@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use super::{Socket, Way};
+use super::{Direction, Socket};
 use crate::sim::config::{LinkConfig, Peer};
 use crate::sim::runtime::event::Message;
 use crate::sim::time::{SimSpan, SimTime};
@@ -24,7 +24,7 @@ pub(super) struct Link {
     flags: Flags,
     /// By client lane: the latest connection, and when its last message passed.
     activity: [Activity; 2],
-    /// The host at each end, by the [`Way`] in which it sends.
+    /// The host at each end, by the [`Direction`] in which it sends.
     pub(super) hosts: [u32; 2],
     stalls: Vec<Stall>,
     /// After how long without traffic a middlebox forgets a connection.
@@ -77,7 +77,7 @@ pub enum Arrival {
 #[derive(Clone, Debug)]
 pub struct Stall {
     pub socket: Socket,
-    pub way: Way,
+    pub direction: Direction,
     /// When the first message should have arrived.
     due: SimTime,
     /// When all of them arrive; unknown while the link is cut.
@@ -137,12 +137,12 @@ impl Link {
     #[inline]
     pub(super) fn arrive(
         &mut self,
-        (socket, way): (Socket, Way),
+        (socket, direction): (Socket, Direction),
         now: SimTime,
         message: Message,
     ) -> Arrival {
         if self.passing != Passing::Open || self.flags.has_stalls_or_middlebox {
-            self.meet_obstacles((socket, way), now, message)
+            self.meet_obstacles((socket, direction), now, message)
         } else if self.has_client() {
             self.pass_middlebox(socket, now, None)
         } else {
@@ -153,7 +153,7 @@ impl Link {
     #[inline(never)]
     fn meet_obstacles(
         &mut self,
-        (socket, way): (Socket, Way),
+        (socket, direction): (Socket, Direction),
         now: SimTime,
         message: Message,
     ) -> Arrival {
@@ -169,11 +169,13 @@ impl Link {
             };
         }
         let mut stalls = self.stalls.iter_mut();
-        if let Some(stall) = stalls.find(|stall| (stall.socket, stall.way) == (socket, way)) {
+        if let Some(stall) =
+            stalls.find(|stall| (stall.socket, stall.direction) == (socket, direction))
+        {
             stall.messages.push(message);
             Arrival::Held
         } else if self.passing == Passing::Cut {
-            self.stall((socket, way), (now, None), message);
+            self.stall((socket, direction), (now, None), message);
             Arrival::Held
         } else if self.has_client() {
             self.pass_middlebox(socket, now, self.idle_timeout)
@@ -206,13 +208,13 @@ impl Link {
 
     pub(super) fn stall(
         &mut self,
-        (socket, way): (Socket, Way),
+        (socket, direction): (Socket, Direction),
         (due, until): (SimTime, Option<SimTime>),
         message: Message,
     ) {
         self.stalls.push(Stall {
             socket,
-            way,
+            direction,
             due,
             until,
             messages: vec![message],
@@ -223,7 +225,7 @@ impl Link {
 
     /// A cut has ended. Each connection resumes at its own next retransmission, or meets the
     /// refusal at once. Returns the direction and time of each.
-    pub(super) fn end_cut(&mut self, now: SimTime) -> Vec<(Way, SimTime)> {
+    pub(super) fn end_cut(&mut self, now: SimTime) -> Vec<(Direction, SimTime)> {
         let waiting = self.stalls.iter_mut().filter(|stall| stall.until.is_none());
         let resume = |stall: &mut Stall| {
             let resent = resent(stall.due, now);
@@ -236,7 +238,7 @@ impl Link {
                 Passing::Open | Passing::Cut => resent + self.now.latency,
             };
             stall.until = Some(until);
-            (stall.way, until)
+            (stall.direction, until)
         };
         waiting.map(resume).collect()
     }

@@ -3,7 +3,7 @@
 
 use super::link::{RETRANSMISSION, resent};
 use super::stream::{Path, Stream, wire_time};
-use super::{Lane, LinkIndex, Network, Socket, Way};
+use super::{Direction, Lane, LinkIndex, Network, Socket};
 use crate::sim::config::LinkConfig;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::Utilization;
@@ -18,17 +18,17 @@ const LOSSES_MAX: u32 = 8;
 /// One direction of a link, in one cache line.
 #[derive(Clone, Debug)]
 #[repr(align(64))]
-pub(super) struct Direction {
+pub(super) struct DirectionState {
     wire_free: SimTime,
     regular: Stream,
-    rest: Option<Box<Rest>>,
+    cold: Option<Box<ColdState>>,
 }
 
-const _: () = assert!(size_of::<Direction>() == 64, "one cache line");
+const _: () = assert!(size_of::<DirectionState>() == 64, "one cache line");
 
 /// Rarely needed state, boxed to keep a direction in one cache line.
 #[derive(Clone, Debug, Default)]
-struct Rest {
+struct ColdState {
     /// The lanes after the regular one.
     streams: [Stream; 2],
     window_closed: Utilization,
@@ -89,18 +89,22 @@ impl Host {
     }
 }
 
-impl Direction {
+impl DirectionState {
     pub(super) const NEW: Self = Self {
         wire_free: SimTime::ZERO,
         regular: Stream::NEW,
-        rest: None,
+        cold: None,
     };
 
     /// The extra latency of a message from jitter and loss.
     #[inline(never)]
-    fn delay(&mut self, config: LinkConfig, (seed, link, way): (u64, u32, Way)) -> SimSpan {
-        let purpose = [Purpose::LinkForth, Purpose::LinkBack][way as usize];
-        let draws = &mut self.rest.get_or_insert_default().draws;
+    fn delay(
+        &mut self,
+        config: LinkConfig,
+        (seed, link, direction): (u64, u32, Direction),
+    ) -> SimSpan {
+        let purpose = [Purpose::LinkForward, Purpose::LinkReverse][direction as usize];
+        let draws = &mut self.cold.get_or_insert_default().draws;
         let draws = draws.get_or_insert_with(|| rng::Stream::new(seed, purpose, link, 0));
         let mut late = SimSpan::ZERO;
         let mut timeout = RETRANSMISSION;
@@ -121,28 +125,34 @@ impl Direction {
 impl Network {
     /// Sends a message without records, which no window holds up.
     #[inline]
-    pub fn transmit(&mut self, socket: Socket, way: Way, now: SimTime, bytes: u32) -> Transit {
-        self.transmit_within(None, (socket, way), now, bytes)
+    pub fn transmit(
+        &mut self,
+        socket: Socket,
+        direction: Direction,
+        now: SimTime,
+        bytes: u32,
+    ) -> Transit {
+        self.transmit_within(None, (socket, direction), now, bytes)
     }
 
     /// Sends `bytes` at `now`, at most `window` of them per round trip.
     pub fn transmit_within(
         &mut self,
         window: Option<u32>,
-        (socket, way): (Socket, Way),
+        (socket, direction): (Socket, Direction),
         now: SimTime,
         bytes: u32,
     ) -> Transit {
         let link = &self.links[socket.link.0 as usize];
         let config = link.now;
-        let direction = &mut self.directions[socket.link.0 as usize * 2 + way as usize];
+        let state = &mut self.direction_states[socket.link.0 as usize * 2 + direction as usize];
         let mut written = now;
         if config.bandwidth.is_some() {
-            written = now.max(direction.wire_free) + wire_time(bytes, config.bandwidth);
-            direction.wire_free = written;
+            written = now.max(state.wire_free) + wire_time(bytes, config.bandwidth);
+            state.wire_free = written;
         }
         if self.has_limited_hosts
-            && let host = &mut self.hosts[link.hosts[way as usize] as usize]
+            && let host = &mut self.hosts[link.hosts[direction as usize] as usize]
             && host.bandwidth.is_some()
         {
             let span = wire_time(bytes, host.bandwidth);
@@ -150,11 +160,11 @@ impl Network {
         }
         let mut delay = config.latency;
         if config.jitter > SimSpan::ZERO || config.loss_ppm > 0 {
-            delay += direction.delay(config, (self.seed, link.number, way));
+            delay += state.delay(config, (self.seed, link.number, direction));
         }
         let stream = match socket.lane {
-            Lane::Regular => &mut direction.regular,
-            lane => &mut direction.rest.get_or_insert_default().streams[lane as usize - 1],
+            Lane::Regular => &mut state.regular,
+            lane => &mut state.cold.get_or_insert_default().streams[lane as usize - 1],
         };
         if socket.generation < stream.generation {
             // The receiver has replaced this connection and ignores it.
@@ -181,8 +191,8 @@ impl Network {
         stream.last_arrival = stream.last_arrival.max(written + delay);
         let arrives = stream.last_arrival;
         if waited > SimSpan::ZERO {
-            let rest = direction.rest.get_or_insert_default();
-            rest.window_closed.add(now, waited);
+            let cold = state.cold.get_or_insert_default();
+            cold.window_closed.add(now, waited);
             self.has_closed_windows = true;
         }
         Transit { written, arrives }
@@ -193,18 +203,18 @@ impl Network {
     pub(crate) fn speed_up(
         &mut self,
         index: LinkIndex,
-        way: Way,
+        direction: Direction,
         before: LinkConfig,
         now: SimTime,
     ) -> Option<Speedup> {
         let link = &self.links[index.0 as usize];
-        let sender = &self.hosts[link.hosts[way as usize] as usize];
+        let sender = &self.hosts[link.hosts[direction as usize] as usize];
         let rate = link.now.bandwidth.into_iter().chain(sender.bandwidth).min();
-        let direction = &mut self.directions[index.0 as usize * 2 + way as usize];
-        let speedup = Speedup::new(now, Some(now..direction.wire_free), before.bandwidth, rate)?;
-        direction.wire_free = speedup.apply(direction.wire_free);
-        let others = direction.rest.iter_mut().flat_map(|it| &mut it.streams);
-        for stream in others.chain([&mut direction.regular]) {
+        let state = &mut self.direction_states[index.0 as usize * 2 + direction as usize];
+        let speedup = Speedup::new(now, Some(now..state.wire_free), before.bandwidth, rate)?;
+        state.wire_free = speedup.apply(state.wire_free);
+        let others = state.cold.iter_mut().flat_map(|it| &mut it.streams);
+        for stream in others.chain([&mut state.regular]) {
             stream.speed_up(&speedup, before.latency);
         }
         Some(speedup)
@@ -212,16 +222,21 @@ impl Network {
 
     /// Whether the receiver's bandwidth is limited. A producer receives too little to notice.
     #[inline]
-    pub fn limits_ingress(&self, link: LinkIndex, way: Way) -> bool {
-        let host = || self.links[link.0 as usize].hosts[1 - way as usize];
+    pub fn limits_ingress(&self, link: LinkIndex, direction: Direction) -> bool {
+        let host = || self.links[link.0 as usize].hosts[1 - direction as usize];
         self.has_limited_hosts
             && self.hosts[host() as usize].bandwidth.is_some()
-            && self.receiving_producer(link, way).is_none()
+            && self.receiving_producer(link, direction).is_none()
     }
 
     /// When a message whose last byte is due at `now` has passed the receiver's interface.
-    pub fn receive(&mut self, (link, way): (LinkIndex, Way), now: SimTime, bytes: u32) -> SimTime {
-        let host = self.links[link.0 as usize].hosts[1 - way as usize];
+    pub fn receive(
+        &mut self,
+        (link, direction): (LinkIndex, Direction),
+        now: SimTime,
+        bytes: u32,
+    ) -> SimTime {
+        let host = self.links[link.0 as usize].hosts[1 - direction as usize];
         let host = &mut self.hosts[host as usize];
         let span = wire_time(bytes, host.bandwidth);
         let ingress = &mut host.queues[Side::Ingress as usize];
@@ -258,14 +273,11 @@ impl Network {
     }
 
     /// How long it takes until everything that was sent on a connection has arrived.
-    pub(crate) fn backlog(&self, socket: Socket, way: Way, now: SimTime) -> SimSpan {
-        let direction = &self.directions[socket.link.0 as usize * 2 + way as usize];
+    pub(crate) fn backlog(&self, socket: Socket, direction: Direction, now: SimTime) -> SimSpan {
+        let state = &self.direction_states[socket.link.0 as usize * 2 + direction as usize];
         let stream = match socket.lane {
-            Lane::Regular => Some(&direction.regular),
-            lane => direction
-                .rest
-                .as_ref()
-                .map(|it| &it.streams[lane as usize - 1]),
+            Lane::Regular => Some(&state.regular),
+            lane => state.cold.as_ref().map(|it| &it.streams[lane as usize - 1]),
         };
         stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
     }
@@ -277,11 +289,11 @@ impl Network {
 
     /// The share of recent time in which a sender waited for its window to open.
     #[inline]
-    pub fn window_closed_share(&self, link: LinkIndex, way: Way, now: SimTime) -> f64 {
-        let direction = &self.directions[link.0 as usize * 2 + way as usize];
-        let rest = self.has_closed_windows.then_some(&direction.rest);
-        let rest = rest.and_then(Option::as_ref);
-        rest.map_or(0.0, |it| it.window_closed.share(now))
+    pub fn window_closed_share(&self, link: LinkIndex, direction: Direction, now: SimTime) -> f64 {
+        let state = &self.direction_states[link.0 as usize * 2 + direction as usize];
+        let cold = self.has_closed_windows.then_some(&state.cold);
+        let cold = cold.and_then(Option::as_ref);
+        cold.map_or(0.0, |it| it.window_closed.share(now))
     }
 
     /// How busy a client's interface has been, in its busier direction.

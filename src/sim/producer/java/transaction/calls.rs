@@ -16,7 +16,7 @@ use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::api::Transacted;
 use crate::sim::producer::java::client::Client;
-use crate::sim::producer::java::transaction::requests::{For, TxnRequest, TxnRequestKind};
+use crate::sim::producer::java::transaction::requests::{Requester, TxnRequest, TxnRequestKind};
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::producer::java::transaction::{Awaited, EpochBump, Started, TransactionManager};
 use crate::sim::producer::memberships::Membership;
@@ -148,7 +148,7 @@ impl TransactionManager {
         self.move_to(State::Initializing)?;
         self.wait_for(operation);
         let kind = TxnRequestKind::InitProducerId(None);
-        self.enqueue(TxnRequest::new(kind, For::Call));
+        self.enqueue(TxnRequest::new(kind, Requester::Call));
         Ok(operation)
     }
 
@@ -231,7 +231,7 @@ impl TransactionManager {
         };
         self.offsets = Some((group, offsets.to_vec()));
         self.wait_for(operation);
-        self.enqueue(TxnRequest::new(kind, For::Call));
+        self.enqueue(TxnRequest::new(kind, Requester::Call));
         Ok(Some(operation))
     }
 
@@ -285,11 +285,11 @@ impl TransactionManager {
             version,
         };
         if self.epoch_bump == EpochBump::AfterEnd {
-            self.enqueue(TxnRequest::new(kind, For::Client));
+            self.enqueue(TxnRequest::new(kind, Requester::Client));
             let kind = TxnRequestKind::InitProducerId(Some(producer));
-            self.enqueue(TxnRequest::new(kind, For::Call));
+            self.enqueue(TxnRequest::new(kind, Requester::Call));
         } else {
-            self.enqueue(TxnRequest::new(kind, For::Call));
+            self.enqueue(TxnRequest::new(kind, Requester::Call));
         }
     }
 }

@@ -19,7 +19,7 @@ pub struct TxnRequest {
     /// Whether it is a retry, which waits for the backoff.
     pub attempt: Attempt,
     /// Whether a call waits for its outcome.
-    pub is_for: For,
+    pub is_for: Requester,
 }
 
 /// Whether a request was tried before.
@@ -31,7 +31,7 @@ pub enum Attempt {
 
 /// The originator of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum For {
+pub enum Requester {
     /// The blocked application call.
     Call,
     /// The client itself.
@@ -67,7 +67,7 @@ pub enum CoordinatorType {
 
 /// The progress of the current request.
 #[derive(Clone, Debug)]
-pub enum Current {
+pub enum RequestProgress {
     /// The thread waits for the node to be ready, until a deadline.
     AwaitingNode(TxnRequest, Slot, SimTime),
     /// Any node will do; the thread waits for this one, which was already being connected.
@@ -81,7 +81,7 @@ pub enum Current {
 }
 
 /// The result of `next_request`.
-pub enum Next {
+pub enum NextRequest {
     Request(TxnRequest),
     /// A request was dropped without being sent; there may be more.
     GivenUp,
@@ -89,7 +89,7 @@ pub enum Next {
 }
 
 impl TxnRequest {
-    pub fn new(kind: TxnRequestKind, is_for: For) -> Self {
+    pub fn new(kind: TxnRequestKind, is_for: Requester) -> Self {
         Self {
             kind,
             attempt: Attempt::First,
@@ -150,7 +150,7 @@ impl TransactionManager {
             CoordinatorType::Group => self.group_coordinator = None,
         }
         let kind = TxnRequestKind::FindCoordinator(who);
-        self.enqueue(TxnRequest::new(kind, For::Client));
+        self.enqueue(TxnRequest::new(kind, Requester::Client));
     }
 
     pub(super) fn known_coordinator(&self, who: CoordinatorType) -> Option<BrokerIndex> {
@@ -172,38 +172,38 @@ impl TransactionManager {
             queues,
             backoff_ms: self.retry_backoff_ms,
         };
-        self.enqueue(TxnRequest::new(kind, For::Client));
+        self.enqueue(TxnRequest::new(kind, Requester::Client));
     }
 
     /// The next request, if it may be sent now (`nextRequest`).
-    pub(super) fn next_request(&mut self, has_incomplete_batches: bool) -> Next {
+    pub(super) fn next_request(&mut self, has_incomplete_batches: bool) -> NextRequest {
         self.enqueue_new_partitions();
         let Some(first) = self.pending.first() else {
-            return Next::Nothing;
+            return NextRequest::Nothing;
         };
         let is_end = matches!(first.kind, TxnRequestKind::EndTxn { .. });
         if is_end && has_incomplete_batches {
-            return Next::Nothing;
+            return NextRequest::Nothing;
         }
         let request = self.pending.remove(0);
         if let Some(error) = self.last_error.clone().filter(|_| self.has_error()) {
             let finds = matches!(request.kind, TxnRequestKind::FindCoordinator(_));
             if !finds || self.state == State::FatalError {
-                if request.is_for == For::Call {
+                if request.is_for == Requester::Call {
                     self.finish(Err(error));
                 }
-                return Next::GivenUp;
+                return NextRequest::GivenUp;
             }
         }
         if is_end && self.started == Started::No {
             // The coordinator never heard of this transaction, so there is nothing to end.
             self.reset();
-            if request.is_for == For::Call {
+            if request.is_for == Requester::Call {
                 self.finish(Ok(()));
             }
-            return Next::GivenUp;
+            return NextRequest::GivenUp;
         }
-        Next::Request(request)
+        NextRequest::Request(request)
     }
 
     /// The `transactional.id`.

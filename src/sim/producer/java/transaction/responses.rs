@@ -19,7 +19,7 @@ use crate::sim::fact::Exception;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::errors::exception_of;
 use crate::sim::producer::java::transaction::requests::{
-    CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
+    CoordinatorType, RequestProgress, Requester, TxnRequest, TxnRequestKind,
 };
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::producer::java::transaction::{Started, TransactionManager};
@@ -45,7 +45,7 @@ impl Client {
             return;
         };
         match manager.current.take() {
-            Some(Current::InFlight(request)) => match answer {
+            Some(RequestProgress::InFlight(request)) => match answer {
                 TxnAnswer::Error(error) => {
                     let exception = self.exception_of_request(ctx, &manager, &request, error);
                     manager.on_error(request, error, exception);
@@ -126,7 +126,7 @@ impl Client {
             (TxnRequestKind::AddOffsets, _) => {
                 manager.started = Started::Yes;
                 let kind = TxnRequestKind::CommitOffsets;
-                manager.enqueue(TxnRequest::new(kind, For::Call));
+                manager.enqueue(TxnRequest::new(kind, Requester::Call));
                 return;
             }
             (TxnRequestKind::CommitOffsets, _) => manager.offsets = None,
@@ -139,7 +139,7 @@ impl Client {
             }
             _ => {}
         }
-        if request.is_for == For::Call {
+        if request.is_for == Requester::Call {
             manager.finish(Ok(()));
         }
     }
@@ -197,7 +197,7 @@ impl TransactionManager {
                 self.give_up(&request, error);
             }
             Verdict::Fatal(error) => {
-                if request.is_for == For::Call {
+                if request.is_for == Requester::Call {
                     self.finish(Err(Arc::clone(&error)));
                 }
                 self.fatal(error);
@@ -211,7 +211,7 @@ impl TransactionManager {
                 self.memberships.set(queue, Membership::Out);
             }
         }
-        if request.is_for == For::Call {
+        if request.is_for == Requester::Call {
             self.finish(Err(Arc::clone(&error)));
         }
         self.abortable(error);

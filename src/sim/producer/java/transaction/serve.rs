@@ -12,12 +12,12 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction_message as message;
 use crate::sim::fact::Exception;
 use crate::sim::producer::connections::Slot;
-use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::client::{Client, Wakeup};
 use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::network::LeastLoaded;
 use crate::sim::producer::java::transaction::TransactionManager;
 use crate::sim::producer::java::transaction::requests::{
-    Attempt, CoordinatorType, Current, Next, TxnRequest, TxnRequestKind,
+    Attempt, CoordinatorType, NextRequest, RequestProgress, TxnRequest, TxnRequestKind,
 };
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::protocol::request::ApiKey;
@@ -77,7 +77,7 @@ impl Client {
     pub(in crate::sim::producer) fn put_back(&mut self, manager: Box<TransactionManager>) {
         let is_known = manager.awaited.as_ref();
         if is_known.is_some_and(|awaited| awaited.outcome.is_some()) {
-            self.woken.push(Woken::Transaction);
+            self.wakeups.push(Wakeup::Transaction);
         }
         self.transaction = Some(manager);
     }
@@ -97,28 +97,28 @@ impl Client {
             return Step::Another;
         }
         match manager.current.take() {
-            Some(Current::InFlight(request)) => {
-                manager.current = Some(Current::InFlight(request));
+            Some(RequestProgress::InFlight(request)) => {
+                manager.current = Some(RequestProgress::InFlight(request));
                 return Step::Wait;
             }
-            Some(Current::Pausing(until)) if until > ctx.now => {
+            Some(RequestProgress::Pausing(until)) if until > ctx.now => {
                 self.sleep.wake_by(until);
-                manager.current = Some(Current::Pausing(until));
+                manager.current = Some(RequestProgress::Pausing(until));
                 return Step::Wait;
             }
-            None | Some(Current::Pausing(_)) => {}
-            Some(Current::Sleeping(request, slot, until)) if until > ctx.now => {
+            None | Some(RequestProgress::Pausing(_)) => {}
+            Some(RequestProgress::Sleeping(request, slot, until)) if until > ctx.now => {
                 self.sleep.wake_by(until);
-                manager.current = Some(Current::Sleeping(request, slot, until));
+                manager.current = Some(RequestProgress::Sleeping(request, slot, until));
                 return Step::Wait;
             }
-            Some(Current::Sleeping(request, slot, _)) => {
+            Some(RequestProgress::Sleeping(request, slot, _)) => {
                 return self.send_after_backoff(ctx, manager, (request, slot));
             }
-            Some(Current::AwaitingNode(request, slot, deadline)) => {
+            Some(RequestProgress::AwaitingNode(request, slot, deadline)) => {
                 return self.await_node(ctx, manager, (request, slot, deadline));
             }
-            Some(Current::AwaitingAny(request, slot)) => {
+            Some(RequestProgress::AwaitingAny(request, slot)) => {
                 if self.connections.get(slot).state == ConnectionState::Disconnected {
                     return self.retry_elsewhere(ctx, manager, request);
                 }
@@ -139,9 +139,9 @@ impl Client {
             self.abort_batches(ctx, &error, Abort::Undrained);
         }
         match manager.next_request(!self.accumulator.is_empty()) {
-            Next::Nothing => Step::Data,
-            Next::GivenUp => Step::Another,
-            Next::Request(request) => self.address(ctx, manager, request),
+            NextRequest::Nothing => Step::Data,
+            NextRequest::GivenUp => Step::Another,
+            NextRequest::Request(request) => self.address(ctx, manager, request),
         }
     }
 
@@ -149,7 +149,7 @@ impl Client {
     /// waits for it is then dropped, and any other queued request makes the error fatal
     /// (`TransactionManager.authenticationFailed`).
     fn fails_authentication(&self, manager: &mut TransactionManager) -> bool {
-        let Some(Current::AwaitingNode(_, slot, _) | Current::AwaitingAny(_, slot)) =
+        let Some(RequestProgress::AwaitingNode(_, slot, _) | RequestProgress::AwaitingAny(_, slot)) =
             &manager.current
         else {
             return false;
@@ -180,7 +180,7 @@ impl Client {
                     self.await_node(ctx, manager, (request, slot, deadline))
                 }
                 LeastLoaded::Connecting(slot) => {
-                    manager.current = Some(Current::AwaitingAny(request, slot));
+                    manager.current = Some(RequestProgress::AwaitingAny(request, slot));
                     Step::Wait
                 }
                 LeastLoaded::Busy | LeastLoaded::Nobody => {
@@ -209,7 +209,7 @@ impl Client {
     fn pause(&mut self, ctx: &Context<'_>, manager: &mut TransactionManager) {
         let until = ctx.now + SimSpan::from_millis(manager.retry_backoff_ms.max(1));
         self.sleep.wake_by(until);
-        manager.current = Some(Current::Pausing(until));
+        manager.current = Some(RequestProgress::Pausing(until));
     }
 
     /// `NetworkClientUtils.awaitReady`: connects, and waits until a request can be sent.
@@ -230,13 +230,13 @@ impl Client {
             };
             let until = ctx.now + SimSpan::from_millis(backoff_ms);
             self.sleep.wake_by(until);
-            manager.current = Some(Current::Sleeping(request, slot, until));
+            manager.current = Some(RequestProgress::Sleeping(request, slot, until));
             return Step::Wait;
         }
         let state = self.connections.get(slot).state;
         if state != ConnectionState::Disconnected && ctx.now < deadline {
             self.sleep.wake_by(deadline);
-            manager.current = Some(Current::AwaitingNode(request, slot, deadline));
+            manager.current = Some(RequestProgress::AwaitingNode(request, slot, deadline));
             return Step::Wait;
         }
         self.retry_elsewhere(ctx, manager, request)
@@ -287,7 +287,7 @@ impl Client {
         let bytes = ask.bytes(self.client_id.len() as u32, manager.id().len() as u32);
         ctx.requests.get_mut(id).transaction = Some(Box::new(Transact::asking(ask)));
         self.transmit(ctx, slot, id, bytes);
-        manager.current = Some(Current::InFlight(request));
+        manager.current = Some(RequestProgress::InFlight(request));
         Step::Wait
     }
 
@@ -359,7 +359,7 @@ impl Client {
             return;
         };
         match manager.current.take() {
-            Some(Current::InFlight(request)) => manager.redirect(request),
+            Some(RequestProgress::InFlight(request)) => manager.redirect(request),
             other => manager.current = other,
         }
         self.put_back(manager);

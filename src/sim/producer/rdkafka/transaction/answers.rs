@@ -15,7 +15,7 @@ use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdStat
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::transaction::calls::AT_ONCE;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
-use crate::sim::producer::rdkafka::transaction::{Bump, QuestionKind, Timed};
+use crate::sim::producer::rdkafka::transaction::{Bump, QuestionKind, RequestStage};
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAnswer, TxnAsk};
@@ -122,7 +122,7 @@ impl Rdkafka {
 
     fn heard_coordinator(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, answer: Answer) {
         if let Some(own) = &mut self.transactions {
-            own.query = Timed::Idle;
+            own.query = RequestStage::Idle;
         }
         match answer {
             Ok(TxnAnswer::Coordinator(found)) if self.is_learned(found) => {

@@ -10,7 +10,7 @@ use crate::sim::producer::connections::Slot;
 use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
-use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed};
+use crate::sim::producer::rdkafka::transaction::{QuestionKind, RequestStage};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
 use crate::sim::runtime::context::Context;
@@ -40,8 +40,8 @@ impl Rdkafka {
             return SimTime::NEVER;
         };
         let at = match own.query {
-            Timed::At(at) => at,
-            Timed::Idle | Timed::Asked => return SimTime::NEVER,
+            RequestStage::At(at) => at,
+            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
         };
         if at > ctx.now {
             return at;
@@ -51,16 +51,16 @@ impl Rdkafka {
             Some(broker) => {
                 let slot = self.connections.slot_of(broker);
                 self.ask(ctx, slot, TxnAsk::FindCoordinator(key));
-                Timed::Asked
+                RequestStage::Asked
             }
-            None => Timed::At(ctx.now + RETRY_INTERVAL),
+            None => RequestStage::At(ctx.now + RETRY_INTERVAL),
         };
         if let Some(own) = &mut self.transactions {
             own.query = stage;
         }
         match stage {
-            Timed::At(at) => at,
-            Timed::Idle | Timed::Asked => SimTime::NEVER,
+            RequestStage::At(at) => at,
+            RequestStage::Idle | RequestStage::Asked => SimTime::NEVER,
         }
     }
 
@@ -69,9 +69,9 @@ impl Rdkafka {
             return SimTime::NEVER;
         };
         match own.registration {
-            Timed::At(at) if at <= ctx.now => own.registration = Timed::Idle,
-            Timed::At(at) => return at,
-            Timed::Idle | Timed::Asked => return SimTime::NEVER,
+            RequestStage::At(at) if at <= ctx.now => own.registration = RequestStage::Idle,
+            RequestStage::At(at) => return at,
+            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
         }
         let pending = own.memberships.places(Membership::New);
         let is_asking = !own.memberships.places(Membership::Asked).is_empty();
@@ -101,8 +101,8 @@ impl Rdkafka {
             return SimTime::NEVER;
         };
         let at = match question.stage {
-            Timed::At(at) => at,
-            Timed::Idle | Timed::Asked => return SimTime::NEVER,
+            RequestStage::At(at) => at,
+            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
         };
         if at > ctx.now {
             return at;
@@ -123,7 +123,7 @@ impl Rdkafka {
         if let Some(own) = &mut self.transactions {
             own.known += u32::from(question.kind == QuestionKind::AddOffsets);
             if let Some(question) = &mut own.question {
-                question.stage = Timed::Asked;
+                question.stage = RequestStage::Asked;
             }
         }
         SimTime::NEVER

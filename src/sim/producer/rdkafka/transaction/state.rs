@@ -12,7 +12,7 @@ use crate::sim::fact::log_event::RdkafkaEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::{Bump, Caller, Stage, Transactions};
-use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception_for};
+use crate::sim::producer::rdkafka::{Rdkafka, Wakeup, exception_for};
 use crate::sim::runtime::context::Context;
 
 /// `rd_kafka_txn_state_t`.
@@ -180,7 +180,7 @@ impl Rdkafka {
         // An earlier result takes precedence.
         call.outcome.get_or_insert(outcome);
         if call.caller == Caller::Waits && call.stage == Stage::Asking {
-            self.say(Woken::Transaction);
+            self.say(Wakeup::Transaction);
         }
     }
 }
