@@ -2,11 +2,11 @@
 
 mod extending;
 mod files;
+mod invalid_input;
 mod keys;
 mod loading;
 mod problems;
 mod rdkafka;
-mod rubbish;
 mod secrets;
 
 use super::*;

@@ -286,7 +286,7 @@ impl Consumer {
                     return;
                 };
                 if let Some(sent) = self.sent.remove(id, call.wire.broker()) {
-                    self.on_answer(ctx, sent, call);
+                    self.on_response(ctx, sent, call);
                 }
             }
             Message::ConsumerReset(wire) if self.is_current(wire) => {
@@ -298,13 +298,13 @@ impl Consumer {
         }
     }
 
-    fn on_answer(
+    fn on_response(
         &mut self,
         ctx: &mut Context<'_>,
         sent: Sent,
         call: super::protocol::consumer::Call,
     ) {
-        match (sent.kind, call.answer) {
+        match (sent.kind, call.response) {
             (_, ConsumerResponse::Denied(exception)) => self.fail(ctx, exception),
             (RequestKind::Connect, ConsumerResponse::Accepted) | (RequestKind::ApiVersions, _) => {
                 self.shake_hands(ctx, sent.broker, sent.lane);
@@ -318,7 +318,7 @@ impl Consumer {
             }
             (RequestKind::Metadata, _) => self.on_metadata_failed(ctx),
             (RequestKind::Fetch, _) => {
-                if let ConsumerRequest::Fetch(fetch) = call.ask {
+                if let ConsumerRequest::Fetch(fetch) = call.request {
                     self.on_fetched(ctx, &fetch, sent);
                 }
             }
@@ -328,9 +328,9 @@ impl Consumer {
             (RequestKind::Committed, ConsumerResponse::Committed(offsets)) => {
                 self.on_committed(ctx, &offsets);
             }
-            (RequestKind::Commit, answer) => {
+            (RequestKind::Commit, response) => {
                 if let (ConsumerResponse::Error(error), ConsumerRequest::Commit(_, offsets)) =
-                    (&answer, &call.ask)
+                    (&response, &call.request)
                     && let Some((partition, Some(commit))) = offsets.first()
                 {
                     self.log(
@@ -338,9 +338,9 @@ impl Consumer {
                         ConsumerEvent::CommitFailed(*partition, commit.offset, *error),
                     );
                 }
-                self.on_commit_answer(ctx, sent, &answer);
+                self.on_commit_response(ctx, sent, &response);
             }
-            (_, answer) => self.on_group_answer(ctx, sent, answer),
+            (_, response) => self.on_group_response(ctx, sent, response),
         }
     }
 

@@ -247,7 +247,7 @@ impl Producer {
         ctx.now = self.acts_at;
         let mut repeats = 0;
         let mut buffered = 0;
-        let (mut alone, mut asked) = self.horizon(ctx.network, global);
+        let (mut alone, mut awaits_response) = self.horizon(ctx.network, global);
         loop {
             let at = self.next_at().max(ctx.now);
             let horizon = limit.min(alone);
@@ -270,8 +270,8 @@ impl Producer {
             }
             self.act(ctx, horizon);
             // The oldest request sets the horizon, so later requests do not move it.
-            if asked == AwaitsResponse::No {
-                (alone, asked) = self.horizon(ctx.network, global);
+            if awaits_response == AwaitsResponse::No {
+                (alone, awaits_response) = self.horizon(ctx.network, global);
             }
         }
         ctx.now = global;
@@ -284,26 +284,27 @@ impl Producer {
         let Some(client) = &mut self.client else {
             return (SimTime::NEVER, AwaitsResponse::No);
         };
-        let (question, is_unanswered) = with_client!(client, client => {
-            (client.connections_mut().oldest_question(), client.is_unanswered())
+        let (oldest_request, is_unanswered) = with_client!(client, client => {
+            (client.connections_mut().oldest_request(), client.is_unanswered())
         });
-        let answer = question.map_or(SimTime::NEVER, |asked| asked + self.lookahead.times(2));
+        let earliest_response =
+            oldest_request.map_or(SimTime::NEVER, |sent| sent + self.lookahead.times(2));
         let next_trip = global + self.lookahead;
         let unasked = if is_unanswered || self.has_source {
             next_trip
         } else {
             SimTime::NEVER
         };
-        let asked = match question {
+        let awaits_response = match oldest_request {
             Some(_) => AwaitsResponse::Yes,
             None => AwaitsResponse::No,
         };
         // At the horizon itself, outside events come first.
-        let alone = answer
+        let alone = earliest_response
             .max(next_trip)
             .min(unasked)
             .min(network.first_inbound(self.me));
-        (alone, asked)
+        (alone, awaits_response)
     }
 
     fn act(&mut self, ctx: &mut Context<'_>, horizon: SimTime) {

@@ -92,7 +92,7 @@ pub struct Broker {
     pub(super) requests: u32,
     pub(super) produce_requests: u64,
     /// Produce requests with `acks=0` that were handled; they get no response.
-    pub(crate) unanswered_requests: u64,
+    pub(crate) requests_without_response: u64,
     /// Its `AlterPartition` requests to the controller.
     pub(super) isr_requests: IsrRequests,
     throttle: Throttle,
@@ -162,7 +162,7 @@ impl Broker {
             slowed_by: SimSpan::ZERO,
             requests: 0,
             produce_requests: 0,
-            unanswered_requests: 0,
+            requests_without_response: 0,
             isr_requests: IsrRequests::default(),
             throttle: Throttle::default(),
             heartbeats: Heartbeats::Regular,
@@ -294,7 +294,7 @@ impl Broker {
     }
 
     /// Produce responses sent so far.
-    pub fn produce_requests_answered(&self) -> u64 {
+    pub fn produce_responses(&self) -> u64 {
         self.produce_requests
     }
 }

@@ -274,9 +274,9 @@ impl Cluster {
 
     /// Completes waiting state records and markers after the high watermark has moved or the leader
     /// has resigned.
-    pub(super) fn look_at_own_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
-        self.look_at_state_appends(ctx, index);
-        self.look_at_marker_waits(ctx, index);
+    pub(super) fn complete_own_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
+        self.complete_state_appends(ctx, index);
+        self.complete_marker_waits(ctx, index);
     }
 
     /// An id's coordinator: the leader of its `__transaction_state` partition, if it has one.

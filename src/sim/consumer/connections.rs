@@ -61,12 +61,12 @@ impl Connection {
 
 impl Consumer {
     /// Whether a request of this kind is in flight.
-    pub(super) fn is_asking(&self, kind: RequestKind) -> bool {
+    pub(super) fn has_pending_request(&self, kind: RequestKind) -> bool {
         self.sent.has(kind)
     }
 
     /// Whether a request of this kind is in flight to this broker.
-    pub(super) fn is_asking_at(&self, kind: RequestKind, broker: BrokerIndex) -> bool {
+    pub(super) fn has_pending_request_to(&self, kind: RequestKind, broker: BrokerIndex) -> bool {
         let is_it = |sent: &Sent| sent.kind == kind && sent.broker == broker;
         self.sent.has(kind) && self.sent.iter().any(is_it)
     }
@@ -114,15 +114,15 @@ impl Consumer {
             None => Address::Bootstrap,
             Some(_) => Address::Advertised(broker),
         };
-        let ask = (RequestKind::Connect, ConsumerRequest::Connect);
+        let request = (RequestKind::Connect, ConsumerRequest::Connect);
         let Some(fault) = ctx.try_address((ClientIndex::Consumer(self.me), broker), address) else {
-            return self.call(ctx, (broker, lane), ask, SEGMENT_BYTES);
+            return self.call(ctx, (broker, lane), request, SEGMENT_BYTES);
         };
-        let id = self.open_call(ctx, (broker, lane), ask);
+        let id = self.open_call(ctx, (broker, lane), request);
         if fault == AddressFault::Dropped {
             ctx.calls.take(id);
         } else if let Some(call) = ctx.calls.get_mut(id) {
-            call.answer = ConsumerResponse::Refused;
+            call.response = ConsumerResponse::Refused;
             let round_trip = ctx
                 .network
                 .latency(ctx.network.consumer(self.me, broker))
@@ -154,10 +154,10 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         to: (BrokerIndex, Lane),
-        ask: (RequestKind, ConsumerRequest),
+        request: (RequestKind, ConsumerRequest),
         bytes: u32,
     ) {
-        let id = self.open_call(ctx, to, ask);
+        let id = self.open_call(ctx, to, request);
         self.emit(ctx, to, (Message::Call(id), bytes), SimSpan::ZERO);
     }
 
@@ -181,7 +181,7 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         (broker, lane): (BrokerIndex, Lane),
-        (kind, ask): (RequestKind, ConsumerRequest),
+        (kind, request): (RequestKind, ConsumerRequest),
     ) -> CallId {
         let timeout = match kind {
             RequestKind::Connect => {
@@ -194,7 +194,7 @@ impl Consumer {
             }
             _ => self.request_timeout(),
         };
-        let id = ctx.calls.open(self.wire(broker, lane), ask);
+        let id = ctx.calls.open(self.wire(broker, lane), request);
         self.sent.push(Sent {
             number: 0,
             id,

@@ -51,8 +51,8 @@ impl Consumer {
             if is_ready && self.approach(ctx, broker, Lane::Regular) {
                 let (fetch, partitions) = self.subscription.begin_fetch(broker, ctx.now);
                 let bytes = FETCH_REQUEST_BYTES + FETCH_REQUEST_PARTITION_BYTES * partitions;
-                let ask = (RequestKind::Fetch, ConsumerRequest::Fetch(fetch));
-                self.call(ctx, (broker, Lane::Regular), ask, bytes);
+                let request = (RequestKind::Fetch, ConsumerRequest::Fetch(fetch));
+                self.call(ctx, (broker, Lane::Regular), request, bytes);
             }
         }
         if self.subscription.plan(&self.metadata).has_leaderless {

@@ -177,7 +177,7 @@ impl Consumer {
     }
 
     fn find_coordinator(&mut self, ctx: &mut Context<'_>) {
-        if self.is_asking(RequestKind::FindCoordinator) || self.metadata.image.is_none() {
+        if self.has_pending_request(RequestKind::FindCoordinator) || self.metadata.image.is_none() {
             return;
         }
         if self.membership.not_before > ctx.now {
@@ -188,11 +188,11 @@ impl Consumer {
             return;
         };
         if self.approach(ctx, broker, Lane::Regular) {
-            let ask = (
+            let request = (
                 RequestKind::FindCoordinator,
                 ConsumerRequest::FindCoordinator(self.group),
             );
-            self.call(ctx, (broker, Lane::Regular), ask, GROUP_BYTES);
+            self.call(ctx, (broker, Lane::Regular), request, GROUP_BYTES);
         }
     }
 
@@ -208,7 +208,7 @@ impl Consumer {
     /// `onJoinPrepare`: commits, and gives everything up unless the protocol is cooperative.
     fn prepare_to_join(&mut self, ctx: &mut Context<'_>) {
         self.membership.rebalance_since.get_or_insert(ctx.now);
-        if self.is_asking(RequestKind::Commit) {
+        if self.has_pending_request(RequestKind::Commit) {
             return;
         }
         let is_sent = self.commit_positions(ctx);
@@ -269,12 +269,12 @@ impl Consumer {
         // Metadata that arrives during the join is used by it, and needs no second rebalance.
         self.membership.snapshot = None;
         let bytes = GROUP_BYTES + partitions * GROUP_PARTITION_BYTES;
-        let ask = (RequestKind::Join, ConsumerRequest::Join(Box::new(join)));
-        self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
+        let request = (RequestKind::Join, ConsumerRequest::Join(Box::new(join)));
+        self.call(ctx, (coordinator, Lane::Bootstrap), request, bytes);
     }
 
     fn heartbeat(&mut self, ctx: &mut Context<'_>, coordinator: BrokerIndex) {
-        if self.is_asking(RequestKind::Heartbeat) {
+        if self.has_pending_request(RequestKind::Heartbeat) {
             return;
         }
         if self.membership.heartbeat_at > ctx.now {
@@ -284,11 +284,11 @@ impl Consumer {
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
             self.schedule_heartbeat(ctx);
             self.membership.last_heartbeat = ctx.now;
-            let ask = (
+            let request = (
                 RequestKind::Heartbeat,
                 ConsumerRequest::Heartbeat(self.identity()),
             );
-            self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
+            self.call(ctx, (coordinator, Lane::Bootstrap), request, GROUP_BYTES);
         }
     }
 
@@ -347,11 +347,11 @@ impl Consumer {
                     is_closing,
                 },
             );
-            let ask = (
+            let request = (
                 RequestKind::Leave,
                 ConsumerRequest::Leave(self.identity(), why),
             );
-            self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
+            self.call(ctx, (coordinator, Lane::Bootstrap), request, GROUP_BYTES);
         }
     }
 
@@ -372,17 +372,18 @@ impl Consumer {
     }
 
     /// Handles the response to a group request.
-    pub(super) fn on_group_answer(
+    pub(super) fn on_group_response(
         &mut self,
         ctx: &mut Context<'_>,
         sent: Sent,
-        answer: ConsumerResponse,
+        response: ConsumerResponse,
     ) {
         let took = ctx.now.since(sent.at);
-        if !matches!(answer, ConsumerResponse::Error(it) if it != ErrorCode::RebalanceInProgress) {
+        if !matches!(response, ConsumerResponse::Error(it) if it != ErrorCode::RebalanceInProgress)
+        {
             self.membership.last_response = ctx.now;
         }
-        match (sent.kind, answer) {
+        match (sent.kind, response) {
             (RequestKind::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
                 self.log(ctx, ConsumerEvent::CoordinatorFound(broker));
                 self.membership.coordinator = Some(broker);
@@ -527,11 +528,11 @@ impl Consumer {
         let bytes = GROUP_BYTES
             + GROUP_MEMBER_BYTES * assignments.len() as u32
             + GROUP_PARTITION_BYTES * partitions as u32;
-        let ask = (
+        let request = (
             RequestKind::Sync,
             ConsumerRequest::Sync(self.identity(), assignments),
         );
-        self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
+        self.call(ctx, (coordinator, Lane::Bootstrap), request, bytes);
     }
 
     /// `onJoinComplete`: applies the member's new assignment.

@@ -61,7 +61,7 @@ impl Metadata {
 impl Consumer {
     /// The time of the next refresh; never while one is in flight.
     pub(super) fn metadata_due(&self) -> SimTime {
-        if self.is_asking(RequestKind::Metadata) {
+        if self.has_pending_request(RequestKind::Metadata) {
             return SimTime::NEVER;
         }
         let max_age = SimSpan::from_millis(self.settings.metadata_max_age_ms);
@@ -85,11 +85,11 @@ impl Consumer {
             .map(|topic| ctx.config.topics[topic.index()].name.len() as u32)
             .collect();
         let bytes = metadata_request_bytes(self.client_id_bytes(), &name_bytes);
-        let ask = ConsumerRequest::Metadata(self.topics.clone(), self.settings.topic_creation);
+        let request = ConsumerRequest::Metadata(self.topics.clone(), self.settings.topic_creation);
         self.call(
             ctx,
             (broker, Lane::Regular),
-            (RequestKind::Metadata, ask),
+            (RequestKind::Metadata, request),
             bytes,
         );
     }

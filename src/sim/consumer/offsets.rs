@@ -33,7 +33,7 @@ impl Consumer {
             let at = self.membership.offsets_not_before;
             return self.wake_by(at);
         }
-        self.ask_committed(ctx);
+        self.fetch_committed_offsets(ctx);
         if self.subscription.plan(&self.metadata).resets.is_empty() {
             return;
         }
@@ -44,15 +44,15 @@ impl Consumer {
         let leaders: Vec<_> = resets.iter().map(|it| it.0).collect();
         for (index, leader) in leaders.into_iter().enumerate() {
             match leader {
-                Some(broker) => self.ask_offsets(ctx, broker, index),
+                Some(broker) => self.list_offsets(ctx, broker, index),
                 None => self.metadata.request_update(),
             }
         }
     }
 
-    fn ask_committed(&mut self, ctx: &mut Context<'_>) {
+    fn fetch_committed_offsets(&mut self, ctx: &mut Context<'_>) {
         if self.subscription.plan(&self.metadata).unknown.is_empty()
-            || self.is_asking(RequestKind::Committed)
+            || self.has_pending_request(RequestKind::Committed)
         {
             return;
         }
@@ -62,15 +62,15 @@ impl Consumer {
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
             let unknown = self.subscription.plan(&self.metadata).unknown.clone();
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * unknown.len() as u32;
-            let ask = ConsumerRequest::Committed(self.group, unknown);
+            let request = ConsumerRequest::Committed(self.group, unknown);
             let to = (coordinator, Lane::Bootstrap);
-            self.call(ctx, to, (RequestKind::Committed, ask), bytes);
+            self.call(ctx, to, (RequestKind::Committed, request), bytes);
         }
     }
 
     /// Sends `ListOffsets` for the resets with this index in the plan.
-    fn ask_offsets(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, index: usize) {
-        if self.is_asking_at(RequestKind::ListOffsets, broker)
+    fn list_offsets(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, index: usize) {
+        if self.has_pending_request_to(RequestKind::ListOffsets, broker)
             || !self.is_running()
             || !self.approach(ctx, broker, Lane::Regular)
         {
@@ -79,9 +79,9 @@ impl Consumer {
         let plan = self.subscription.plan(&self.metadata);
         let partitions = plan.resets_by_leader[index].1.clone();
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * partitions.len() as u32;
-        let ask = ConsumerRequest::ListOffsets(self.settings.offset_reset, partitions);
+        let request = ConsumerRequest::ListOffsets(self.settings.offset_reset, partitions);
         let to = (broker, Lane::Regular);
-        self.call(ctx, to, (RequestKind::ListOffsets, ask), bytes);
+        self.call(ctx, to, (RequestKind::ListOffsets, request), bytes);
     }
 
     /// `auto.offset.reset=none`: `poll()` throws.
@@ -216,21 +216,21 @@ impl Consumer {
             return false;
         }
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * offsets.len() as u32;
-        let ask = ConsumerRequest::Commit(identity, offsets);
+        let request = ConsumerRequest::Commit(identity, offsets);
         let to = (coordinator, Lane::Bootstrap);
-        self.call(ctx, to, (RequestKind::Commit, ask), bytes);
+        self.call(ctx, to, (RequestKind::Commit, request), bytes);
         true
     }
 
     /// Handles an `OffsetCommit` response.
-    pub(super) fn on_commit_answer(
+    pub(super) fn on_commit_response(
         &mut self,
         ctx: &mut Context<'_>,
         sent: Sent,
-        answer: &ConsumerResponse,
+        response: &ConsumerResponse,
     ) {
         let took = ctx.now.since(sent.at);
-        let ConsumerResponse::Error(error) = *answer else {
+        let ConsumerResponse::Error(error) = *response else {
             self.metrics.committed(took, ctx.now);
             self.note_committed(sent.at);
             return self.go_on_joining(ctx);

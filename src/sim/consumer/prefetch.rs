@@ -16,7 +16,7 @@ impl Consumer {
             self.sent.prefetch(broker);
             prefetch_at(&self.connections, broker.index() * 2);
             prefetch_at(self.buffered.as_slices().0, 0);
-            if let ConsumerRequest::Fetch(fetch) = &call.ask {
+            if let ConsumerRequest::Fetch(fetch) = &call.request {
                 self.subscription.prefetch(broker, &fetch.parts);
             }
         } else {

@@ -378,8 +378,8 @@ impl Subscription {
             assigned.turn = turn;
             if is_in_flight {
                 assigned.fetch = FetchState::InFlight(broker);
-                let asked = assigned.next_offset().map(|it| (assigned.partition, it));
-                self.sessions[broker.index()].ended.extend(asked);
+                let requested = assigned.next_offset().map(|it| (assigned.partition, it));
+                self.sessions[broker.index()].ended.extend(requested);
             } else {
                 self.make_idle(index as usize);
             }

@@ -60,7 +60,7 @@ pub struct SendCall {
     /// The partition that the `partitioner.class` returned.
     pub chosen: Option<u32>,
     /// How many times that partitioner has been called for this record.
-    pub asked: u8,
+    pub partitioner_calls: u8,
     /// The behaviour when the queue is full (librdkafka only).
     pub on_full: OnFull,
 }
@@ -75,7 +75,7 @@ pub enum Sent {
     /// The thread waits for this many bytes of buffer memory until this deadline.
     WaitsForMemory(u32, SimTime),
     /// The queue is full, and the call blocks until there is space.
-    WaitsForRoom,
+    WaitsForSpace,
     /// The future is already failed, or the call threw.
     Failed(Arc<Exception>),
     /// The call threw after appending the record to this batch, outside a transaction.

@@ -6,8 +6,8 @@
 mod blocking;
 mod call;
 mod demand;
+mod events;
 mod load_transaction;
-mod news;
 mod note;
 mod plain;
 mod polling;
@@ -264,7 +264,7 @@ impl Application {
             return;
         }
         if self.throttle_at <= ctx.now {
-            self.look_at_throttles(ctx, client);
+            self.check_throttles(ctx, client);
             return;
         }
         if self.poller.at <= ctx.now {
@@ -303,7 +303,7 @@ impl Application {
     }
 
     /// Checks each throttle's metric. The factor applies at once, and does not compound.
-    fn look_at_throttles<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &C) {
+    fn check_throttles<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &C) {
         self.throttle_at = ctx.now + THROTTLE_PERIOD;
         for (place, load) in self.loads.iter_mut().enumerate() {
             let Some(throttle) = load.config.throttle else {

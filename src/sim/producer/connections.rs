@@ -247,7 +247,7 @@ impl Connections {
 
     /// When the oldest in-flight request or pending connection attempt started.
     #[inline]
-    pub fn oldest_question(&mut self) -> Option<SimTime> {
+    pub fn oldest_request(&mut self) -> Option<SimTime> {
         self.settle();
         let busy = self.busy.iter();
         let oldest = busy.fold(SimTime::NEVER, |oldest, it| oldest.min(it.1));
@@ -276,8 +276,8 @@ impl Connections {
             self.busy.swap_remove(index);
         }
         let blocked = || connection.is_waiting().then_some(SimTime::NEVER);
-        if let Some(asked) = connection.asked().or_else(blocked) {
-            self.busy.push((slot, asked));
+        if let Some(waiting_since) = connection.waiting_since().or_else(blocked) {
+            self.busy.push((slot, waiting_since));
         }
         let idle = |(slot, it): (Slot, &Connection)| it.is_idle().then_some((it.used_ms, slot));
         let own = idle((slot, connection));
@@ -293,7 +293,7 @@ impl Connections {
 
 impl Connection {
     /// When the oldest in-flight request or the pending connection attempt started.
-    fn asked(&self) -> Option<SimTime> {
+    fn waiting_since(&self) -> Option<SimTime> {
         let request = self.in_flight.front().map(|oldest| oldest.sent);
         let is_connecting = self.state == ConnectionState::Connecting;
         request.or(is_connecting.then_some(self.attempted))

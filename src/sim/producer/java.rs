@@ -236,9 +236,9 @@ impl Dialect for Client {
 
     fn hand_over(&mut self, ctx: &mut Context<'_>, application: &mut Application) {
         while !self.wakeups.is_empty() {
-            let mut news = std::mem::take(&mut self.wakeups);
-            for wakeups in news.drain(..) {
-                match wakeups {
+            let mut wakeups = std::mem::take(&mut self.wakeups);
+            for wakeup in wakeups.drain(..) {
+                match wakeup {
                     Wakeup::Memory(waiter) => application.on_memory(ctx, &waiter),
                     Wakeup::Metadata => application.on_metadata(ctx, self),
                     Wakeup::Completed => application.on_completed(ctx, self),
@@ -266,7 +266,7 @@ impl Dialect for Client {
             }
             if self.wakeups.is_empty() {
                 // Reuse the allocation.
-                self.wakeups = news;
+                self.wakeups = wakeups;
             }
         }
     }

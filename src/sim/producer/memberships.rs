@@ -8,7 +8,7 @@ pub(super) enum Membership {
     /// It has records, but no request to add it yet (librdkafka's `txn_pending_rktps`).
     New,
     /// `AddPartitionsToTxn` is queued or in flight (`txn_waitresp_rktps`).
-    Asked,
+    Requested,
     /// In the transaction (`RD_KAFKA_TOPPAR_F_IN_TXN`).
     In,
 }

@@ -205,13 +205,13 @@ impl Producer {
     ) -> Option<f64> {
         let client = self.live_client()?.rdkafka()?;
         match figure {
-            RdkafkaFigure::Client(metric) => Some(client.figure(metric, now)),
+            RdkafkaFigure::Client(metric) => Some(client.metric(metric, now)),
             RdkafkaFigure::Broker(broker, metric) => {
-                client.broker_figure(requests, (broker, metric), now)
+                client.broker_metric(requests, (broker, metric), now)
             }
-            RdkafkaFigure::Topic(topic, metric) => client.topic_figure(topic, metric, now),
+            RdkafkaFigure::Topic(topic, metric) => client.topic_metric(topic, metric, now),
             RdkafkaFigure::Partition(partition, metric) => {
-                client.partition_figure(partition, metric)
+                client.partition_metric(partition, metric)
             }
         }
     }

@@ -97,9 +97,9 @@ pub struct Call {
     /// The connection that carries it.
     pub wire: ConnectionId,
     /// The request.
-    pub ask: ConsumerRequest,
+    pub request: ConsumerRequest,
     /// The response.
-    pub answer: ConsumerResponse,
+    pub response: ConsumerResponse,
     /// The response's size on the wire.
     pub response_bytes: u32,
     /// The real client's request that carried it, and that takes the response back.
@@ -359,14 +359,14 @@ struct Slot {
 
 impl Calls {
     /// A new call.
-    pub fn open(&mut self, wire: ConnectionId, ask: ConsumerRequest) -> CallId {
+    pub fn open(&mut self, wire: ConnectionId, request: ConsumerRequest) -> CallId {
         let slot = self.slots.acquire(Default::default);
         let Slot { uses, call } = &mut self.slots[slot];
         *uses += 1;
         *call = Some(Call {
             wire,
-            ask,
-            answer: ConsumerResponse::Nothing,
+            request,
+            response: ConsumerResponse::Nothing,
             response_bytes: 0,
             origin: None,
         });

@@ -116,7 +116,7 @@ impl Simulation {
                 client.peer(&self.config),
             ),
             (Message::Call(id), Some((client, _))) => (
-                self.calls.get(id).and_then(|call| call.ask.api()),
+                self.calls.get(id).and_then(|call| call.request.api()),
                 client.peer(&self.config),
             ),
             _ => return false,
@@ -206,8 +206,8 @@ impl Simulation {
         let call = self
             .calls
             .get_mut(id)
-            .filter(|it| matches!(it.ask, ConsumerRequest::Connect))?;
-        call.answer = ConsumerResponse::Refused;
+            .filter(|it| matches!(it.request, ConsumerRequest::Connect))?;
+        call.response = ConsumerResponse::Refused;
         Some(call.wire.broker())
     }
 

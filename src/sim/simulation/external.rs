@@ -316,19 +316,19 @@ impl Simulation {
                 details = Details::Produce(invalid, known);
                 self.note_guarantees(channel.producer, acks, is_idempotent);
             }
-            ExternalRequest::Transactional(ask, given) => {
+            ExternalRequest::Transactional(body, given) => {
                 request.api = ApiKey::Transactional;
                 details = given;
-                request.transaction = Some(Box::new(Transact::asking(ask)));
+                request.transaction = Some(Box::new(Transact::asking(body)));
             }
-            ExternalRequest::Consumer(ask, given) => {
-                let slot = match (&ask, &given) {
+            ExternalRequest::Consumer(body, given) => {
+                let slot = match (&body, &given) {
                     (ConsumerRequest::Join(join), Details::Join { client_id, .. }) => {
                         self.reserve_slot(id, join, client_id)
                     }
                     _ => ConsumerIndex(u16::MAX),
                 };
-                call = Some((slot, ask));
+                call = Some((slot, body));
                 details = given;
             }
         }

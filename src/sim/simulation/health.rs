@@ -86,7 +86,7 @@ impl Simulation {
     /// Produce requests that a broker has handled, including those with `acks=0`.
     pub(crate) fn produce_requests_handled(&self, broker: BrokerIndex) -> u64 {
         let broker = self.cluster.broker(broker);
-        broker.produce_requests_answered() + broker.unanswered_requests
+        broker.produce_responses() + broker.requests_without_response
     }
 
     pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {

@@ -174,7 +174,7 @@ impl Simulation {
             disk_backlog: broker.disk_backlog(self.now),
             request_time: broker.time_of_a_request(),
             bytes_appended: broker.bytes_appended(),
-            produce_requests: broker.produce_requests_answered(),
+            produce_requests: broker.produce_responses(),
             throttled: broker.throttled(),
             role: if self.cluster.active_controller() == Some(index) {
                 BrokerRole::ActiveController

@@ -114,8 +114,8 @@ impl Check<'_, '_> {
         }
     }
 
-    fn transactional(&mut self, ask: &TxnAsk) -> Result<(), ErrorCode> {
-        let id = match ask {
+    fn transactional(&mut self, request: &TxnAsk) -> Result<(), ErrorCode> {
+        let id = match request {
             TxnAsk::FindCoordinator(CoordinatorKey::Transaction(id)) => {
                 return self.require(Describe, Resource::TransactionalId(id));
             }
@@ -132,7 +132,7 @@ impl Check<'_, '_> {
             | TxnAsk::EndTxn { owner, .. } => &owner.transactional_id,
         };
         self.require(Write, Resource::TransactionalId(id))?;
-        match ask {
+        match request {
             TxnAsk::AddPartitions(_, partitions) => partitions
                 .iter()
                 .try_for_each(|it| self.require(Write, Resource::Topic(it.name().topic))),
@@ -199,7 +199,7 @@ pub(super) fn call(ctx: &mut Context<'_>, id: CallId) -> Option<Arc<Exception>> 
             .collect()
     };
     let group = vec![Resource::Group(consumer.group)];
-    let (operation, resources) = match call.ask {
+    let (operation, resources) = match call.request {
         ConsumerRequest::Connect | ConsumerRequest::ApiVersions | ConsumerRequest::Leave(..) => {
             return None;
         }

@@ -29,7 +29,7 @@ impl Cluster {
         };
         let wire = call.wire;
         let broker = &mut self.brokers[wire.broker().index()];
-        if matches!(call.ask, ConsumerRequest::Connect) {
+        if matches!(call.request, ConsumerRequest::Connect) {
             if matches!(broker.process, Process::Down | Process::Starting) {
                 return transmit(ctx, id, ConsumerResponse::Refused, SEGMENT_BYTES);
             }
@@ -134,20 +134,20 @@ impl Cluster {
             return;
         };
         let at = call.wire.broker();
-        if matches!(call.ask, ConsumerRequest::Fetch(_)) {
+        if matches!(call.request, ConsumerRequest::Fetch(_)) {
             return self.on_consumer_fetch(ctx, id);
         }
-        match std::mem::replace(&mut call.ask, ConsumerRequest::ApiVersions) {
+        match std::mem::replace(&mut call.request, ConsumerRequest::ApiVersions) {
             ConsumerRequest::Metadata(topics, creation) => {
-                self.tell_metadata(ctx, id, &topics, creation);
+                self.handle_metadata(ctx, id, &topics, creation);
             }
             ConsumerRequest::FindCoordinator(group) => {
                 let coordinator = self.coordinator_of(ctx.config, group);
-                let answer = ConsumerResponse::Coordinator(coordinator);
-                self.respond_to_consumer(ctx, id, answer, SMALL_RESPONSE_BYTES);
+                let response = ConsumerResponse::Coordinator(coordinator);
+                self.respond_to_consumer(ctx, id, response, SMALL_RESPONSE_BYTES);
             }
             ConsumerRequest::ListOffsets(reset, partitions) => {
-                self.tell_offsets(ctx, (at, id), reset, &partitions);
+                self.handle_list_offsets(ctx, (at, id), reset, &partitions);
             }
             ConsumerRequest::ApiVersions | ConsumerRequest::Connect | ConsumerRequest::Fetch(_) => {
                 self.respond_to_consumer(
@@ -157,11 +157,11 @@ impl Cluster {
                     API_VERSIONS_RESPONSE_BYTES,
                 );
             }
-            ask => self.on_group_request(ctx, at, (id, ask)),
+            request => self.on_group_request(ctx, at, (id, request)),
         }
     }
 
-    fn tell_metadata(
+    fn handle_metadata(
         &mut self,
         ctx: &mut Context<'_>,
         id: CallId,
@@ -180,7 +180,7 @@ impl Cluster {
     }
 
     /// Handles `ListOffsets`: the log start offset, or the end of the readable records.
-    fn tell_offsets(
+    fn handle_list_offsets(
         &mut self,
         ctx: &mut Context<'_>,
         (at, id): (BrokerIndex, CallId),
@@ -213,14 +213,14 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         id: CallId,
-        answer: ConsumerResponse,
+        response: ConsumerResponse,
         bytes: u32,
     ) {
         let Some((wire, origin)) = ctx.calls.get(id).map(|call| (call.wire, call.origin)) else {
             return;
         };
         if let Some(origin) = origin {
-            return self.respond_to_external(ctx, (id, origin), answer, bytes);
+            return self.respond_to_external(ctx, (id, origin), response, bytes);
         }
         let sockets = &mut self.brokers[wire.broker().index()].consumers;
         let round_trip = ctx
@@ -231,7 +231,7 @@ impl Cluster {
             .get_mut(wire)
             .map(|socket| socket.write(ctx.now, round_trip))
         {
-            Some(Write::Sent) => transmit(ctx, id, answer, bytes),
+            Some(Write::Sent) => transmit(ctx, id, response, bytes),
             Some(Write::Lost) => drop(ctx.calls.take(id)),
             Some(Write::Failed) | None => {
                 for id in sockets.close(wire).into_iter().chain([id]) {
@@ -246,11 +246,11 @@ impl Cluster {
 }
 
 /// Sends a response.
-fn transmit(ctx: &mut Context<'_>, id: CallId, answer: ConsumerResponse, bytes: u32) {
+fn transmit(ctx: &mut Context<'_>, id: CallId, response: ConsumerResponse, bytes: u32) {
     let Some(call) = ctx.calls.get_mut(id) else {
         return;
     };
-    call.answer = answer;
+    call.response = response;
     call.response_bytes = bytes;
     let wire = call.wire;
     deliver(ctx, wire, Message::ConsumerResponse(id), bytes);

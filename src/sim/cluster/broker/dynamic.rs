@@ -93,8 +93,8 @@ impl Cluster {
         broker: Option<BrokerIndex>,
         changes: &[(String, Option<String>)],
     ) -> Result<(), String> {
-        let answer = broker.map_or(Ok(()), |broker| self.check_answers(broker));
-        answer.map_err(|timeout| format!("{timeout} Call: incrementalAlterConfigs"))?;
+        let serving = broker.map_or(Ok(()), |broker| self.check_answers(broker));
+        serving.map_err(|timeout| format!("{timeout} Call: incrementalAlterConfigs"))?;
         let checked = self.check_broker_changes(config, broker, changes);
         checked.map_err(|(error, why)| format!("{}: {why}", error.exception().simple_name()))
     }

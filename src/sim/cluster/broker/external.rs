@@ -42,7 +42,7 @@ impl Cluster {
                 self.respond_to_consumer(ctx, call_id, ConsumerResponse::Error(error), 0);
             }
             (None, Details::Fetch(limits)) => {
-                call.ask = request;
+                call.request = request;
                 // Real clients get no fetch session, so each fetch has one until the next sweep.
                 self.sweep_fetch_sessions(ctx.calls);
                 let session = self.fetch_sessions.open(wire, limits);
@@ -68,12 +68,12 @@ impl Cluster {
         if exchange.incarnation != self.brokers[at.index()].incarnation {
             return ctx.requests.release(id);
         }
-        if let (ConsumerRequest::Fetch(_), Some((_, own))) = (&call.ask, &mut exchange.call) {
-            *own = call.ask;
+        if let (ConsumerRequest::Fetch(_), Some((_, own))) = (&call.request, &mut exchange.call) {
+            *own = call.request;
         }
         exchange.response = response;
         self.complete_group_response(exchange);
-        self.answer(ctx, at, id, bytes);
+        self.respond(ctx, at, id, bytes);
     }
 
     /// Marks the partition as holding real records. It retains their batches so that they can be

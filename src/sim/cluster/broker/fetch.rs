@@ -212,7 +212,7 @@ fn truncation(partition: &Partition, at: BrokerIndex, part: &FetchPart) -> Optio
 #[inline]
 fn fetch_of(calls: &mut Calls, id: CallId) -> Option<(ConnectionId, &mut Fetch)> {
     let call = calls.get_mut(id)?;
-    match &mut call.ask {
+    match &mut call.request {
         ConsumerRequest::Fetch(fetch) => Some((call.wire, fetch)),
         _ => None,
     }

@@ -128,12 +128,12 @@ impl Cluster {
             ApiKey::ApiVersions if ctx.requests.get(id).consumer_request().is_some() => {
                 self.on_external_call(ctx, (at, id), denied);
             }
-            ApiKey::ApiVersions => self.answer(ctx, at, id, API_VERSIONS_RESPONSE_BYTES),
+            ApiKey::ApiVersions => self.respond(ctx, at, id, API_VERSIONS_RESPONSE_BYTES),
             ApiKey::Metadata => self.respond_to_metadata(ctx, at, id),
             ApiKey::InitProducerId => {
                 let assign = || (self.controller.next_producer_id(at), 0);
                 ctx.requests.get_mut(id).producer_id = denied.is_none().then(assign);
-                self.answer(ctx, at, id, PRODUCER_ID_RESPONSE_BYTES);
+                self.respond(ctx, at, id, PRODUCER_ID_RESPONSE_BYTES);
             }
             ApiKey::Transactional => match denied {
                 Some(error) => self.reply(ctx, (at, id), TxnAnswer::Error(error)),
@@ -163,7 +163,7 @@ impl Cluster {
         let bytes = self.metadata_bytes(ctx.config, &image, &topics);
         self.auto_create(ctx, &topics);
         ctx.requests.get_mut(id).image = Some(image);
-        self.answer(ctx, at, id, bytes);
+        self.respond(ctx, at, id, bytes);
     }
 
     /// Bytes of a Metadata response for these topics.
@@ -200,7 +200,7 @@ impl Cluster {
     pub(crate) fn check_purgatory(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         self.wake_fetches(ctx, index);
         if self.transactions.waits_for_replicas() {
-            self.look_at_own_appends(ctx, index);
+            self.complete_own_appends(ctx, index);
         }
         let partition = &mut self.partitions[index.index()];
         if partition.purgatory.is_empty() {
@@ -309,11 +309,11 @@ impl Cluster {
             }
         }
         let bytes = request.response_bytes;
-        self.answer(ctx, at, id, bytes);
+        self.respond(ctx, at, id, bytes);
     }
 
     /// Completes an `acks=0` request. There is no response; an error closes the connection.
-    pub(crate) fn finish_unanswered(
+    pub(crate) fn finish_without_response(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
@@ -330,7 +330,7 @@ impl Cluster {
         let throttle_ms = self.throttle_ms(ctx, at, id);
         let window = ctx.network.transport(at).listener.receive_window;
         let broker = &mut self.brokers[at.index()];
-        broker.unanswered_requests += 1;
+        broker.requests_without_response += 1;
         let reopens_window = broker.producers.get_mut(channel).is_some_and(|socket| {
             let request = ctx.requests.get(id);
             broker.meters.completed(request, socket.last_used, ctx.now);
@@ -347,7 +347,7 @@ impl Cluster {
     }
 
     /// Sends the response and reads the connection's next request.
-    pub(crate) fn answer(
+    pub(crate) fn respond(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,

@@ -260,7 +260,7 @@ impl Cluster {
             };
             self.change_partition(image, proposal.partition, change);
         }
-        let answered = ctx.now + linger + ctx.network.latency(ctx.network.controller(at));
+        let responded = ctx.now + linger + ctx.network.latency(ctx.network.controller(at));
         let event = Event::IsrAltered {
             broker: at,
             incarnation,
@@ -268,7 +268,7 @@ impl Cluster {
         if let Some(image) = image {
             self.publish(ctx, image);
         }
-        ctx.queue.push(answered, Rank::CONTROLLER, event);
+        ctx.queue.push(responded, Rank::CONTROLLER, event);
     }
 
     /// The controller's checks (`validateAlterPartitionData`): the broker leads in that epoch, and

@@ -150,8 +150,8 @@ impl Cluster {
             replica.caught_up = if is_in_sync { ctx.now } else { SimTime::ZERO };
             replica.previous_fetch = (0, SimTime::ZERO);
         }
-        say_truncated(ctx, index, switch.gone);
-        say_restored(ctx, (at, index), &switch.back);
+        emit_truncated(ctx, index, switch.gone);
+        emit_restored(ctx, (at, index), &switch.back);
         self.check_purgatory(ctx, index);
         self.load_transactions(ctx, at, index);
     }
@@ -159,7 +159,7 @@ impl Cluster {
     /// Truncates a log at an offset that no replica exceeds, and reports the lost records.
     pub(crate) fn cut_log(&mut self, ctx: &mut Context<'_>, index: PartitionIndex, offset: u64) {
         let gone = self.partitions[index.index()].truncate(offset);
-        say_truncated(ctx, index, gone);
+        emit_truncated(ctx, index, gone);
     }
 
     /// Drops all leaderships of a broker whose process has ended.
@@ -175,7 +175,7 @@ impl Cluster {
 }
 
 /// Emits the fact, traces and flows for truncated records.
-fn say_truncated(ctx: &mut Context<'_>, partition: PartitionIndex, gone: Vec<LogBatch>) {
+fn emit_truncated(ctx: &mut Context<'_>, partition: PartitionIndex, gone: Vec<LogBatch>) {
     let Some(first) = gone.first() else { return };
     let records = gone.iter().map(|batch| u64::from(batch.records)).sum();
     let from_offset = first.base_offset;
@@ -208,7 +208,7 @@ fn say_truncated(ctx: &mut Context<'_>, partition: PartitionIndex, gone: Vec<Log
 }
 
 /// Emits a stale leader's records as appended, because that broker has been re-elected.
-fn say_restored(
+fn emit_restored(
     ctx: &mut Context<'_>,
     (at, partition): (BrokerIndex, PartitionIndex),
     back: &[LogBatch],

@@ -55,7 +55,7 @@ impl Cluster {
             (BrokerFault::Stop, _) => return Err("the broker cannot shut down now"),
             (BrokerFault::Pause, Process::Up) => {
                 broker.process = Process::Paused;
-                self.say(ctx, at);
+                self.emit_state(ctx, at);
             }
             (BrokerFault::Pause, _) => return Err("the broker is not running"),
             (BrokerFault::Resume, Process::Paused) => self.resume(ctx, at),
@@ -69,7 +69,7 @@ impl Cluster {
         Ok(())
     }
 
-    fn say(&self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+    fn emit_state(&self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         self.log_process(ctx, broker);
         let state = self.brokers[broker.index()].state(self.controller.fencing(broker));
         ctx.fact(Rank::broker(broker), Fact::BrokerChanged { broker, state });
@@ -84,7 +84,7 @@ impl Cluster {
         for index in self.brokers[at.index()].replica_of.clone() {
             self.lose_tail(ctx, (at, index), lose_tail_records);
         }
-        self.say(ctx, at);
+        self.emit_state(ctx, at);
         self.restart_if_wanted(ctx, at);
     }
 
@@ -220,11 +220,11 @@ impl Cluster {
             ctx.log_broker(at, BrokerEvent::Stopped);
             self.end_process(ctx, at);
             self.hand_over_controller(ctx, at);
-            return self.say(ctx, at);
+            return self.emit_state(ctx, at);
         }
         self.brokers[at.index()].process = Process::ShuttingDown;
         self.has_exit_causes = true;
-        self.say(ctx, at);
+        self.emit_state(ctx, at);
         if self.is_controlled(ctx) {
             self.transfer_leadership(ctx, at);
         } // Else its heartbeats ask for it once somebody answers.
@@ -293,7 +293,7 @@ impl Cluster {
             };
             ctx.queue.push(next, Rank::broker(at), event);
         }
-        self.say(ctx, at);
+        self.emit_state(ctx, at);
         self.send_metadata(ctx, at);
         for id in handled {
             self.on_request_handled(ctx, (at, incarnation), id);
@@ -336,7 +336,7 @@ impl Cluster {
             incarnation,
         };
         ctx.queue.push(registered, Rank::broker(at), event);
-        self.say(ctx, at);
+        self.emit_state(ctx, at);
     }
 
     /// Attempts registration. On success the broker catches up with metadata and is unfenced.

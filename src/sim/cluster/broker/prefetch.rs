@@ -85,7 +85,7 @@ impl Cluster {
         if STEP == 1 {
             sockets.prefetch(call.wire);
         } else if STEP == 2
-            && let ConsumerRequest::Fetch(fetch) = &call.ask
+            && let ConsumerRequest::Fetch(fetch) = &call.request
         {
             if let Some(session) = sockets.get(call.wire).and_then(|it| it.session) {
                 self.fetch_sessions.prefetch(session);

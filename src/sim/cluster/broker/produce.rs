@@ -78,7 +78,7 @@ impl Cluster {
         request.parts = parts;
         request.waiting = waiting;
         if acks == 0 {
-            self.finish_unanswered(ctx, at, id, is_refused);
+            self.finish_without_response(ctx, at, id, is_refused);
         } else if waiting == 0 {
             self.respond_to_produce(ctx, at, id);
         } else {
@@ -130,7 +130,7 @@ impl Cluster {
             None
         };
         // Injected errors that Kafka returns only after an append also follow the append here.
-        let after_append = injected.filter(|error| is_said_after_append(*error));
+        let after_append = injected.filter(|error| is_returned_after_append(*error));
         let refused = if is_full {
             Some(ErrorCode::KafkaStorageError)
         } else if !is_known || partition.is_deleted() {
@@ -158,7 +158,7 @@ impl Cluster {
             Verdict::Refuse(error) => part.error = Some(error),
             Verdict::Duplicate(offset) => {
                 part.base_offset = Some(offset);
-                say_recognised(ctx, (at, offset), producer, part);
+                trace_duplicate(ctx, (at, offset), producer, part);
             }
             Verdict::Append if is_stale => {
                 part.base_offset = Some(partition.append_stale((at, ctx.now), producer, part));
@@ -167,7 +167,7 @@ impl Cluster {
                 let base_offset = append_batch(partition, membership, (producer, ctx.now), part);
                 part.base_offset = Some(base_offset);
                 remember_keys(ctx, (at, base_offset), producer, part);
-                say_appended(ctx, (at, base_offset), producer, part);
+                emit_appended(ctx, (at, base_offset), producer, part);
             }
         }
         part.required_offset = part
@@ -224,7 +224,7 @@ fn append_batch(
     }
 }
 
-fn say_appended(
+fn emit_appended(
     ctx: &mut Context<'_>,
     (broker, base_offset): (BrokerIndex, u64),
     producer: ProducerIndex,
@@ -244,7 +244,7 @@ fn say_appended(
 
 /// Traces a retried batch that the leader recognised as a duplicate.
 #[cold]
-fn say_recognised(
+fn trace_duplicate(
     ctx: &mut Context<'_>,
     (broker, base_offset): (BrokerIndex, u64),
     producer: ProducerIndex,
@@ -264,7 +264,7 @@ fn say_recognised(
 }
 
 /// Whether a leader returns this error only after it has appended the batch.
-const fn is_said_after_append(error: ErrorCode) -> bool {
+const fn is_returned_after_append(error: ErrorCode) -> bool {
     matches!(
         error,
         ErrorCode::RequestTimedOut | ErrorCode::NotEnoughReplicasAfterAppend

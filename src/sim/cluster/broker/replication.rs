@@ -420,10 +420,15 @@ impl Cluster {
         }
         state.bytes = bytes;
         self.brokers[leader.index()].meters.replication_bytes_out += bytes;
-        self.respond(ctx, follower, leader);
+        self.respond_to_follower(ctx, follower, leader);
     }
 
-    fn respond(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
+    fn respond_to_follower(
+        &mut self,
+        ctx: &mut Context<'_>,
+        follower: BrokerIndex,
+        leader: BrokerIndex,
+    ) {
         let place = self.fetcher_place(follower, leader);
         let fetcher = self.fetcher(follower, leader);
         let state = &mut self.fetchers[place];
@@ -461,7 +466,7 @@ impl Cluster {
             return;
         }
         self.fetchers[place].bytes = 0;
-        self.respond(ctx, fetcher.follower, fetcher.leader);
+        self.respond_to_follower(ctx, fetcher.follower, fetcher.leader);
     }
 
     // === The response at the follower

@@ -32,9 +32,9 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        (id, ask): (CallId, ConsumerRequest),
+        (id, request): (CallId, ConsumerRequest),
     ) {
-        let group = match &ask {
+        let group = match &request {
             ConsumerRequest::Join(join) => join.group,
             ConsumerRequest::Sync(identity, _)
             | ConsumerRequest::Heartbeat(identity)
@@ -47,7 +47,7 @@ impl Cluster {
             return self.refuse(ctx, id, ErrorCode::NotCoordinator);
         }
         self.load_group(ctx, at, group);
-        match ask {
+        match request {
             ConsumerRequest::Join(join) => self.on_join(ctx, at, (id, *join)),
             ConsumerRequest::Sync(identity, assignments) => {
                 self.on_sync(ctx, id, identity, assignments);
@@ -96,8 +96,8 @@ impl Cluster {
             group
                 .pending
                 .push((group.last_member, ctx.now + join.session));
-            let answer = ConsumerResponse::MemberIdRequired(group.last_member);
-            return self.respond_to_consumer(ctx, id, answer, GROUP_RESPONSE_BYTES);
+            let response = ConsumerResponse::MemberIdRequired(group.last_member);
+            return self.respond_to_consumer(ctx, id, response, GROUP_RESPONSE_BYTES);
         }
         let member = join.member;
         if let Some(place) = group.pending.iter().position(|it| it.0 == member) {
@@ -115,12 +115,12 @@ impl Cluster {
             || known.join.topics != join.topics
             || known.join.protocols != join.protocols;
         known.join = join;
-        let is_news = match state {
+        let has_changed = match state {
             GroupState::Stable => is_changed || is_leader,
             GroupState::CompletingRebalance => is_changed,
             GroupState::Empty | GroupState::PreparingRebalance => true,
         };
-        if !is_news {
+        if !has_changed {
             let generation = self.groups[index.index()].generation_for(member);
             return self.respond_to_join(ctx, id, generation);
         }

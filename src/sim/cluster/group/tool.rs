@@ -109,9 +109,9 @@ impl Cluster {
     ) -> Result<(), Refusal> {
         self.check_coordinator(config, index)?;
         let mut partitions = self.partitions_in_scope(index, scope);
-        let asked = partitions.len();
+        let requested = partitions.len();
         partitions.retain(|it| self.check_delete_offsets(index, it.name().topic).is_ok());
-        if asked > 0 && partitions.is_empty() {
+        if requested > 0 && partitions.is_empty() {
             return Err(SUBSCRIBED.into());
         }
         let committed = &mut self.groups[index.index()].committed;

@@ -18,7 +18,7 @@ use crate::sim::runtime::context::Context;
 pub(super) fn downgraded(ctx: &Context<'_>, id: RequestId, error: ErrorCode) -> ErrorCode {
     let request = ctx.requests.get(id);
     let client = &ctx.config.producers[request.channel.producer.index()].client;
-    let ask = request.transaction.as_ref().map(|it| &it.ask);
+    let body = request.transaction.as_ref().map(|it| &it.ask);
     let (knows_fenced, knows_abortable) = match (request.details(), client) {
         (Some(&(Details::Errors(known) | Details::Produce(_, known))), _) => (
             known >= KnownErrors::ProducerFenced,
@@ -27,7 +27,7 @@ pub(super) fn downgraded(ctx: &Context<'_>, id: RequestId, error: ErrorCode) -> 
         (Some(_), _) => (false, false),
         (None, ClientConfig::Java(it)) => (it.version.at_least(2, 7), it.version.at_least(3, 8)),
         (None, ClientConfig::Rdkafka(_)) => {
-            (matches!(ask, Some(TxnAsk::InitProducerId { .. })), false)
+            (matches!(body, Some(TxnAsk::InitProducerId { .. })), false)
         }
     };
     let is_abortable = knows_abortable && ctx.config.kafka.reports_transaction_abortable();

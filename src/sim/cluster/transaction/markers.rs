@@ -258,18 +258,18 @@ impl Cluster {
         (at, call): (BrokerIndex, PeerCallId),
         orders: &[MarkerOrder],
     ) {
-        let answers: Vec<_> = orders
+        let errors: Vec<_> = orders
             .iter()
             .map(|order| self.write_marker(ctx, (at, call), order).err())
             .collect();
         if let Some(kept) = self.transactions.peers.get_mut(call) {
-            kept.answers.clone_from(&answers);
+            kept.errors.clone_from(&errors);
         }
         self.serve_fetchers_of(ctx, at);
         for index in orders.iter().filter_map(|it| it.participant.partition()) {
             self.check_purgatory(ctx, index);
         }
-        self.answer_written_markers(ctx, call);
+        self.respond_to_written_markers(ctx, call);
     }
 
     fn write_marker(
@@ -329,7 +329,7 @@ impl Cluster {
     }
 
     /// Completes waiting markers after the high watermark has moved or the leader has resigned.
-    pub(super) fn look_at_marker_waits(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
+    pub(super) fn complete_marker_waits(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
         let high_watermark = partition.high_watermark;
         let serving = partition.serving;
@@ -354,7 +354,7 @@ impl Cluster {
         }
         done.dedup();
         for call in done {
-            self.answer_written_markers(ctx, call);
+            self.respond_to_written_markers(ctx, call);
         }
     }
 
@@ -363,48 +363,48 @@ impl Cluster {
         let Some(call) = self.transactions.peers.get_mut(wait.call) else {
             return;
         };
-        let PeerRequest::Markers(orders) = &call.ask else {
+        let PeerRequest::Markers(orders) = &call.request else {
             return;
         };
         let participant = Participant::Partition(wait.partition);
-        for (order, answer) in orders.iter().zip(&mut call.answers) {
+        for (order, error) in orders.iter().zip(&mut call.errors) {
             if order.participant == participant {
-                answer.get_or_insert(ErrorCode::NotLeaderOrFollower);
+                error.get_or_insert(ErrorCode::NotLeaderOrFollower);
             }
         }
     }
 
     /// Responds to a call once none of its markers awaits replication.
-    fn answer_written_markers(&mut self, ctx: &mut Context<'_>, call: PeerCallId) {
+    fn respond_to_written_markers(&mut self, ctx: &mut Context<'_>, call: PeerCallId) {
         let mut waits = self.transactions.marker_waits.iter();
         if waits.any(|wait| wait.call == call) {
             return;
         }
         if let Some(known) = self.transactions.peers.get(call) {
-            let answers = known.answers.clone();
-            self.respond_to_peer(ctx, call, answers);
+            let errors = known.errors.clone();
+            self.respond_to_peer(ctx, call, errors);
         }
     }
 
     /// Handles the `WriteTxnMarkers` response at the coordinator.
-    pub(super) fn on_markers_answered(
+    pub(super) fn on_markers_response(
         &mut self,
         ctx: &mut Context<'_>,
         (at, leader): (BrokerIndex, BrokerIndex),
         orders: &[MarkerOrder],
-        answers: &[Option<ErrorCode>],
+        errors: &[Option<ErrorCode>],
     ) {
         let queue = self.transactions.queues.entry((at, leader)).or_default();
         queue.in_flight = 0;
         let mut places: Vec<IdIndex> = Vec::new();
         let mut later: Vec<IdIndex> = Vec::new();
-        for (order, answer) in orders.iter().zip(answers) {
+        for (order, error) in orders.iter().zip(errors) {
             let mut completions = self.transactions.completions.iter_mut();
             let own = |known: &&mut Completion| known.place == order.place && known.at == at;
             let Some(completion) = completions.find(own) else {
                 continue;
             };
-            match answer {
+            match error {
                 None => {
                     completion.left.remove(&order.participant);
                     places.push(order.place);

@@ -36,26 +36,26 @@ impl Cluster {
         let group = *group;
         let version = *version;
         if self.coordinator_of(ctx.config, group) != Some(at) {
-            let answer = TxnAnswer::Error(ErrorCode::NotCoordinator);
-            return self.reply(ctx, (at, id), answer);
+            let response = TxnAnswer::Error(ErrorCode::NotCoordinator);
+            return self.reply(ctx, (at, id), response);
         }
         let (producer_id, epoch) = owner.producer;
         let known = self.groups[group.index()].pending_epoch(producer_id);
         if known.is_some_and(|known| epoch < known) {
-            let answer = TxnAnswer::Error(ErrorCode::InvalidProducerEpoch);
-            return self.reply(ctx, (at, id), answer);
+            let response = TxnAnswer::Error(ErrorCode::InvalidProducerEpoch);
+            return self.reply(ctx, (at, id), response);
         }
         if known == Some(epoch) {
             return self.offsets_verified(ctx, (at, id), None);
         }
-        let ask = AddPartitionsRequest {
+        let add = AddPartitionsRequest {
             request: id,
             transactional_id: owner.transactional_id,
             producer: owner.producer,
             participants: vec![Participant::Offsets(group)],
             version,
         };
-        self.send_to_coordinator(ctx, at, ask, Vec::new());
+        self.send_to_coordinator(ctx, at, add, Vec::new());
     }
 
     /// Continues a `TxnOffsetCommit` after verification by the transaction coordinator.

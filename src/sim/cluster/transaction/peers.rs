@@ -45,18 +45,18 @@ pub struct PeerCall {
     pub to: BrokerIndex,
     stage: Stage,
     /// The request.
-    pub ask: PeerRequest,
+    pub request: PeerRequest,
     /// The error for each participant or marker, if any.
-    pub answers: Vec<Option<ErrorCode>>,
+    pub errors: Vec<Option<ErrorCode>>,
 }
 
 /// The progress of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     /// The request is in flight or being handled.
-    Asked,
+    Requested,
     /// The response, or a network error, is on its way back.
-    Answered,
+    Responded,
 }
 
 /// An inter-broker request.
@@ -124,18 +124,18 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (from, to): (BrokerIndex, BrokerIndex),
-        ask: PeerRequest,
+        request: PeerRequest,
     ) -> PeerCallId {
-        let parts = match &ask {
+        let parts = match &request {
             PeerRequest::Add(add) => add.participants.len(),
             PeerRequest::Markers(orders) => orders.len(),
         };
         let id = self.transactions.peers.open(PeerCall {
             from,
             to,
-            stage: Stage::Asked,
-            ask,
-            answers: vec![None; parts],
+            stage: Stage::Requested,
+            request,
+            errors: vec![None; parts],
         });
         let bytes = CALL_BYTES + PART_BYTES * parts as u32;
         carry(ctx, (from, to), Message::PeerRequest(id), bytes);
@@ -167,7 +167,7 @@ impl Cluster {
         let Some(call) = self.transactions.peers.get(id) else {
             return;
         };
-        if call.stage == Stage::Answered {
+        if call.stage == Stage::Responded {
             return;
         }
         let at = call.to;
@@ -177,7 +177,7 @@ impl Cluster {
         ) {
             return self.lose_peer_call(ctx, id);
         }
-        match call.ask.clone() {
+        match call.request.clone() {
             PeerRequest::Add(add) => self.on_add(ctx, (at, id), add),
             PeerRequest::Markers(orders) => self.write_markers(ctx, (at, id), &orders),
         }
@@ -188,16 +188,16 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         id: PeerCallId,
-        answers: Vec<Option<ErrorCode>>,
+        errors: Vec<Option<ErrorCode>>,
     ) {
         let Some(call) = self.transactions.peers.get_mut(id) else {
             return;
         };
-        if call.stage == Stage::Answered {
+        if call.stage == Stage::Responded {
             return;
         }
-        call.stage = Stage::Answered;
-        call.answers = answers;
+        call.stage = Stage::Responded;
+        call.errors = errors;
         let ends = (call.to, call.from);
         let bytes = CALL_BYTES;
         carry(ctx, ends, Message::PeerResponse(id), bytes);
@@ -208,8 +208,8 @@ impl Cluster {
         let Some(call) = self.transactions.peers.get_mut(id) else {
             return;
         };
-        call.stage = Stage::Answered;
-        call.answers.fill(Some(ErrorCode::NetworkException));
+        call.stage = Stage::Responded;
+        call.errors.fill(Some(ErrorCode::NetworkException));
         let from = call.from;
         let to = call.to;
         let latency = ctx.network.latency(ctx.network.replica(from, to));
@@ -227,10 +227,10 @@ impl Cluster {
         let Some(call) = self.transactions.peers.take(id) else {
             return;
         };
-        match call.ask {
-            PeerRequest::Add(add) => self.on_add_answered(ctx, call.from, &add, &call.answers),
+        match call.request {
+            PeerRequest::Add(add) => self.on_add_response(ctx, call.from, &add, &call.errors),
             PeerRequest::Markers(orders) => {
-                self.on_markers_answered(ctx, (call.from, call.to), &orders, &call.answers);
+                self.on_markers_response(ctx, (call.from, call.to), &orders, &call.errors);
             }
         }
     }

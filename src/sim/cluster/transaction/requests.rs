@@ -43,10 +43,10 @@ impl Cluster {
         id: RequestId,
     ) {
         let transaction = ctx.requests.get(id).transaction.as_ref();
-        let Some(ask) = transaction.map(|transact| transact.ask.clone()) else {
+        let Some(body) = transaction.map(|transact| transact.ask.clone()) else {
             return self.reply(ctx, (at, id), TxnAnswer::Done);
         };
-        match ask {
+        match body {
             TxnAsk::FindCoordinator(key) => self.find_coordinator(ctx, (at, id), &key),
             TxnAsk::InitProducerId {
                 transactional_id,
@@ -76,19 +76,19 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (at, id): (BrokerIndex, RequestId),
-        answer: TxnAnswer,
+        response: TxnAnswer,
     ) {
         if !ctx.requests.is_live(id) {
             return;
         }
-        let answer = match answer {
+        let response = match response {
             TxnAnswer::Error(error) => TxnAnswer::Error(client_errors::downgraded(ctx, id, error)),
-            answer => answer,
+            response => response,
         };
         if let Some(transact) = &mut ctx.requests.get_mut(id).transaction {
-            transact.answer = answer;
+            transact.answer = response;
         }
-        self.answer(ctx, at, id, RESPONSE_BYTES);
+        self.respond(ctx, at, id, RESPONSE_BYTES);
     }
 
     fn refuse_transaction(
@@ -110,11 +110,11 @@ impl Cluster {
             CoordinatorKey::Group(group) => self.coordinator_of(ctx.config, *group),
             CoordinatorKey::Transaction(name) => self.transaction_coordinator(at, name),
         };
-        let answer = coordinator.map_or(
+        let response = coordinator.map_or(
             TxnAnswer::Error(ErrorCode::CoordinatorNotAvailable),
             TxnAnswer::Coordinator,
         );
-        self.reply(ctx, (at, id), answer);
+        self.reply(ctx, (at, id), response);
     }
 
     /// An id's coordinator according to a broker's metadata.
@@ -245,8 +245,8 @@ impl Cluster {
             (participants, TransactionVersion::One),
         );
         if let Some(outcome) = outcome {
-            let answer = outcome.map_or_else(TxnAnswer::Error, |()| TxnAnswer::Done);
-            self.reply(ctx, (at, id), answer);
+            let response = outcome.map_or_else(TxnAnswer::Error, |()| TxnAnswer::Done);
+            self.reply(ctx, (at, id), response);
         }
     }
 
@@ -317,8 +317,8 @@ impl Cluster {
         match metadata.end(owner.producer, how, ctx.now, new_producer_id) {
             Decision::Refuse(error) => self.refuse_transaction(ctx, (at, id), error),
             Decision::Respond => {
-                let answer = TxnAnswer::Producer(metadata.producer());
-                self.reply(ctx, (at, id), answer);
+                let response = TxnAnswer::Producer(metadata.producer());
+                self.reply(ctx, (at, id), response);
             }
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Continuation::Ended(id));

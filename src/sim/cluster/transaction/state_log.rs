@@ -11,7 +11,7 @@ use crate::kafka::transaction::NO_PRODUCER_EPOCH;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Space;
 use crate::sim::cluster::transaction::metadata::TransactionMetadata;
-use crate::sim::cluster::transaction::terminate::ask_again;
+use crate::sim::cluster::transaction::terminate::retry_termination;
 use crate::sim::cluster::transaction::{IdIndex, Loaded};
 use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::BrokerEvent;
@@ -146,11 +146,11 @@ impl Cluster {
         ctx.queue.push(ctx.now + timeout, Rank::broker(at), event);
         self.mark_dirty(index, at);
         self.serve_fetchers_of(ctx, at);
-        self.look_at_state_appends(ctx, index);
+        self.complete_state_appends(ctx, index);
     }
 
     /// Completes waiting state records after the high watermark has moved or the leader resigned.
-    pub(super) fn look_at_state_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
+    pub(super) fn complete_state_appends(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         let partition = &self.partitions[index.index()];
         let high_watermark = partition.high_watermark;
         let serving = partition.serving;
@@ -213,7 +213,7 @@ impl Cluster {
         });
         self.transactions
             .note_step(place, ctx.now, continuation.ended_by());
-        self.say_transaction(ctx, at, place);
+        self.emit_transaction(ctx, at, place);
         let id = self.transactions.id(place);
         let name = &id.name;
         let number = id.partition.name().number;
@@ -223,13 +223,13 @@ impl Cluster {
                     at,
                     BrokerEvent::Initialized(Arc::clone(name), target.producer(), number),
                 );
-                let answer = TxnAnswer::Producer(target.producer());
-                self.reply(ctx, (at, request), answer);
+                let response = TxnAnswer::Producer(target.producer());
+                self.reply(ctx, (at, request), response);
             }
             Continuation::Fenced(request) => {
                 if let Some(request) = request {
-                    let answer = TxnAnswer::Error(ErrorCode::ConcurrentTransactions);
-                    self.reply(ctx, (at, request), answer);
+                    let response = TxnAnswer::Error(ErrorCode::ConcurrentTransactions);
+                    self.reply(ctx, (at, request), response);
                 } else {
                     ctx.log_broker(at, BrokerEvent::RolledBack(Arc::clone(name)));
                 }
@@ -237,8 +237,8 @@ impl Cluster {
             }
             Continuation::Added(requester) => self.added(ctx, at, requester, None),
             Continuation::Ended(request) => {
-                let answer = TxnAnswer::Producer(target.after_end());
-                self.reply(ctx, (at, request), answer);
+                let response = TxnAnswer::Producer(target.after_end());
+                self.reply(ctx, (at, request), response);
                 self.begin_completion(ctx, at, place);
             }
             Continuation::Completed => self.forget_completion(place),
@@ -273,7 +273,7 @@ impl Cluster {
                 let later = ctx.now + COMPLETION_RETRY;
                 ctx.queue.push(later, Rank::broker(at), event);
             }
-            Continuation::Terminated(tries) => ask_again(ctx, place, tries),
+            Continuation::Terminated(tries) => retry_termination(ctx, place, tries),
             Continuation::Fenced(None) | Continuation::Completed | Continuation::Terminating => {}
         }
     }
@@ -287,14 +287,14 @@ impl Cluster {
     ) {
         match requester {
             AddRequester::Client(request) => {
-                let answer = error.map_or(TxnAnswer::Done, TxnAnswer::Error);
-                self.reply(ctx, (at, request), answer);
+                let response = error.map_or(TxnAnswer::Done, TxnAnswer::Error);
+                self.reply(ctx, (at, request), response);
             }
-            AddRequester::Peer(call) => self.answer_add(ctx, call, error),
+            AddRequester::Peer(call) => self.respond_to_add(ctx, call, error),
         }
     }
 
-    fn say_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
+    fn emit_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
         let id = self.transactions.id(place);
         let Some(loaded) = &id.loaded else { return };
         let metadata = &loaded.metadata;
@@ -321,7 +321,7 @@ impl Cluster {
         }
         let end_offset = self.partitions[index.index()].log.end_offset();
         let mut decided = Vec::new();
-        let mut news = Vec::new();
+        let mut changed = Vec::new();
         for (place, id) in (0..).zip(&mut self.transactions.ids) {
             if id.partition != index {
                 continue;
@@ -342,13 +342,13 @@ impl Cluster {
             }
             let is_known = id.steps.back();
             if is_known.is_none_or(|step| (step.state, step.producer) != (state, producer)) {
-                news.push(place);
+                changed.push(place);
             }
         }
         // Report the transitions that the previous coordinator wrote but never reported.
-        for place in news {
+        for place in changed {
             self.transactions.note_step(place, ctx.now, None);
-            self.say_transaction(ctx, at, place);
+            self.emit_transaction(ctx, at, place);
         }
         for place in decided {
             self.begin_completion(ctx, at, place);
@@ -376,7 +376,7 @@ impl Cluster {
                 | Continuation::Added(AddRequester::Client(request)) => {
                     ctx.requests.release(request)
                 }
-                Continuation::Terminated(tries) => ask_again(ctx, place, tries),
+                Continuation::Terminated(tries) => retry_termination(ctx, place, tries),
                 Continuation::Fenced(None)
                 | Continuation::Added(AddRequester::Peer(_))
                 | Continuation::Completed

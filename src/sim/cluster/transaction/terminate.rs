@@ -85,12 +85,12 @@ impl Cluster {
     pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
         let home = self.transactions.id(place).partition;
         let Some(at) = self.answering_leader(home) else {
-            return ask_again(ctx, place, tries);
+            return retry_termination(ctx, place, tries);
         };
         let loaded = self.transactions.id(place).loaded.as_ref();
         let ready = loaded.filter(|loaded| loaded.pending.is_none());
         let Some(metadata) = ready.map(|loaded| loaded.metadata.clone()) else {
-            return ask_again(ctx, place, tries);
+            return retry_termination(ctx, place, tries);
         };
         let new_producer_id = || self.controller.next_producer_id(at);
         match metadata.init_producer_id(None, TIMEOUT_MS, ctx.now, new_producer_id) {
@@ -98,7 +98,7 @@ impl Cluster {
                 if metadata.state == TransactionState::Ongoing {
                     self.fence_transaction(ctx, (at, place), Continuation::Terminating);
                 }
-                ask_again(ctx, place, tries);
+                retry_termination(ctx, place, tries);
             }
             Decision::Refuse(_) | Decision::Respond => self.end_termination(place, ctx.now),
             Decision::Write(target) => {
@@ -109,7 +109,7 @@ impl Cluster {
 }
 
 /// Schedules the tool's next attempt, unless it has run out of retries.
-pub(super) fn ask_again(ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
+pub(super) fn retry_termination(ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
     if tries < TRIES_MAX {
         let tries = tries + 1;
         let event = Event::TransactionTermination { place, tries };

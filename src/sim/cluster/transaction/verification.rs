@@ -30,7 +30,7 @@ pub struct Verification {
     request: RequestId,
     at: BrokerIndex,
     since: SimTime,
-    ask: AddPartitionsRequest,
+    add: AddPartitionsRequest,
     /// The index and verification guard of each batch; empty for `TxnOffsetCommit`.
     parts: Vec<(u16, u64)>,
 }
@@ -52,7 +52,7 @@ impl Cluster {
         };
         let transactional_id = transactional_id.clone();
         let version = *version;
-        let is_asked = self.brokers[at.index()]
+        let is_enabled = self.brokers[at.index()]
             .settings
             .transactions
             .partition_verification
@@ -64,7 +64,7 @@ impl Cluster {
         for (place, part) in (0..).zip(&mut request.parts) {
             let partition = &mut self.partitions[part.partition.index()];
             let is_here = image.find(part.partition).is_some() && partition.is_led_by(at);
-            if !is_here || !is_asked || part.error.is_some() {
+            if !is_here || !is_enabled || part.error.is_some() {
                 continue;
             }
             match partition.begin_verification(part, version) {
@@ -80,14 +80,14 @@ impl Cluster {
         if parts.is_empty() {
             return false;
         }
-        let ask = AddPartitionsRequest {
+        let add = AddPartitionsRequest {
             request: id,
             transactional_id,
             producer,
             participants,
             version,
         };
-        self.send_to_coordinator(ctx, at, ask, parts);
+        self.send_to_coordinator(ctx, at, add, parts);
         true
     }
 
@@ -96,25 +96,30 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        ask: AddPartitionsRequest,
+        add: AddPartitionsRequest,
         parts: Vec<(u16, u64)>,
     ) {
         self.transactions.verifications.push(Verification {
-            request: ask.request,
+            request: add.request,
             at,
             since: ctx.now,
-            ask: ask.clone(),
+            add: add.clone(),
             parts,
         });
-        self.send_question(ctx, at, ask);
+        self.send_add_partitions(ctx, at, add);
     }
 
-    fn send_question(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, ask: AddPartitionsRequest) {
-        if let Some(coordinator) = self.transaction_coordinator(at, &ask.transactional_id) {
-            self.send_to_peer(ctx, (at, coordinator), PeerRequest::Add(ask));
+    fn send_add_partitions(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        add: AddPartitionsRequest,
+    ) {
+        if let Some(coordinator) = self.transaction_coordinator(at, &add.transactional_id) {
+            self.send_to_peer(ctx, (at, coordinator), PeerRequest::Add(add));
         } else {
-            let answers = vec![Some(ErrorCode::CoordinatorNotAvailable); ask.participants.len()];
-            self.on_add_answered(ctx, at, &ask, &answers);
+            let errors = vec![Some(ErrorCode::CoordinatorNotAvailable); add.participants.len()];
+            self.on_add_response(ctx, at, &add, &errors);
         }
     }
 
@@ -123,70 +128,70 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (at, call): (BrokerIndex, PeerCallId),
-        ask: AddPartitionsRequest,
+        add: AddPartitionsRequest,
     ) {
         let owner = Owner {
-            transactional_id: ask.transactional_id,
-            producer: ask.producer,
+            transactional_id: add.transactional_id,
+            producer: add.producer,
         };
-        if ask.version == TransactionVersion::One {
-            let participants = ask.participants.iter();
-            let answers = participants
+        if add.version == TransactionVersion::One {
+            let participants = add.participants.iter();
+            let errors = participants
                 .map(|&participant| self.verify_participant(at, &owner, participant).err())
                 .collect();
-            return self.respond_to_peer(ctx, call, answers);
+            return self.respond_to_peer(ctx, call, errors);
         }
         let requester = AddRequester::Peer(call);
-        let version = ask.version;
+        let version = add.version;
         let outcome =
-            self.add_participants(ctx, (at, requester), &owner, (&ask.participants, version));
+            self.add_participants(ctx, (at, requester), &owner, (&add.participants, version));
         if let Some(outcome) = outcome {
-            self.answer_add(ctx, call, outcome.err());
+            self.respond_to_add(ctx, call, outcome.err());
         }
     }
 
     /// Responds to a leader's `AddPartitionsToTxn`, with one result for all participants.
-    pub(super) fn answer_add(
+    pub(super) fn respond_to_add(
         &mut self,
         ctx: &mut Context<'_>,
         call: PeerCallId,
         error: Option<ErrorCode>,
     ) {
         let parts = self.transactions.peers.get(call);
-        let parts = parts.map_or(0, |call| call.answers.len());
+        let parts = parts.map_or(0, |call| call.errors.len());
         self.respond_to_peer(ctx, call, vec![error; parts]);
     }
 
     /// Handles the coordinator's response at the leader.
-    pub(super) fn on_add_answered(
+    pub(super) fn on_add_response(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        ask: &AddPartitionsRequest,
-        answers: &[Option<ErrorCode>],
+        add: &AddPartitionsRequest,
+        errors: &[Option<ErrorCode>],
     ) {
         let verifications = &mut self.transactions.verifications;
         let known = verifications
             .iter()
-            .position(|known| known.request == ask.request && known.at == at);
+            .position(|known| known.request == add.request && known.at == at);
         let Some(place) = known else { return };
         let settings = &self.brokers[at.index()].settings.transactions;
         let backoff = SimSpan::from_millis(settings.add_partitions_retry_backoff_ms.max(1));
         let timeout = SimSpan::from_millis(settings.add_partitions_retry_backoff_max_ms);
-        let is_concurrent = answers.contains(&Some(ErrorCode::ConcurrentTransactions));
+        let is_concurrent = errors.contains(&Some(ErrorCode::ConcurrentTransactions));
         let again_at = ctx.now + backoff;
         let is_patient = again_at.since(verifications[place].since) <= timeout;
-        if is_concurrent && is_patient && ask.version == TransactionVersion::Two {
-            let event = Event::VerifyAgain(ask.request);
+        if is_concurrent && is_patient && add.version == TransactionVersion::Two {
+            let event = Event::VerifyAgain(add.request);
             return ctx.queue.push(again_at, Rank::broker(at), event);
         }
         let verification = verifications.remove(place);
         if verification.parts.is_empty() {
-            let error = answers.first().copied().flatten();
+            let error = errors.first().copied().flatten();
             let error = error.map(client_errors::for_offsets);
-            return self.offsets_verified(ctx, (at, ask.request), error);
+            return self.offsets_verified(ctx, (at, add.request), error);
         }
-        self.produce_verified(ctx, at, &verification, answers);
+        self.produce_verified(ctx, at, &verification, errors);
     }
 
     fn produce_verified(
@@ -194,12 +199,12 @@ impl Cluster {
         ctx: &mut Context<'_>,
         at: BrokerIndex,
         verification: &Verification,
-        answers: &[Option<ErrorCode>],
+        errors: &[Option<ErrorCode>],
     ) {
         let id = verification.request;
-        let version = verification.ask.version;
-        for (&(place, guard), answer) in verification.parts.iter().zip(answers) {
-            let error = answer.map(|error| client_errors::downgraded(ctx, id, error));
+        let version = verification.add.version;
+        for (&(place, guard), result) in verification.parts.iter().zip(errors) {
+            let error = result.map(|error| client_errors::downgraded(ctx, id, error));
             let part = &mut ctx.requests.get_mut(id).parts[place as usize];
             if let Some(error) = error {
                 part.error = Some(client_errors::for_produce(error, version));
@@ -220,9 +225,9 @@ impl Cluster {
         let mut verifications = self.transactions.verifications.iter();
         let found = verifications
             .find(|known| known.request == id)
-            .map(|known| (known.at, known.ask.clone()));
-        if let Some((at, ask)) = found {
-            self.send_question(ctx, at, ask);
+            .map(|known| (known.at, known.add.clone()));
+        if let Some((at, add)) = found {
+            self.send_add_partitions(ctx, at, add);
         }
     }
 

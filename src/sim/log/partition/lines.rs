@@ -243,17 +243,19 @@ impl Partition {
         let Some(latest) = owns.latest() else {
             return (common < own.end_offset).then_some(common);
         };
-        let said = leaders.end_of(latest.epoch, of_leader.end_offset);
-        let agrees =
-            said.is_some_and(|end| end.epoch == latest.epoch && end.end_offset >= own.end_offset);
-        if agrees || said.is_none() {
+        let epoch_end = leaders.end_of(latest.epoch, of_leader.end_offset);
+        let agrees = epoch_end
+            .is_some_and(|end| end.epoch == latest.epoch && end.end_offset >= own.end_offset);
+        if agrees || epoch_end.is_none() {
             return (common < own.end_offset).then_some(common);
         }
-        let said = said?;
-        let target = match owns.end_of(said.epoch, own.end_offset) {
-            Some(known) if known.epoch == said.epoch => known.end_offset.min(said.end_offset),
+        let epoch_end = epoch_end?;
+        let target = match owns.end_of(epoch_end.epoch, own.end_offset) {
+            Some(known) if known.epoch == epoch_end.epoch => {
+                known.end_offset.min(epoch_end.end_offset)
+            }
             Some(known) => known.end_offset,
-            None => said.end_offset,
+            None => epoch_end.end_offset,
         };
         let target = target.min(own.end_offset);
         // Every round must truncate something.

@@ -106,7 +106,7 @@ struct Verification {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    Asked,
+    Requested,
     Verified,
 }
 
@@ -186,7 +186,7 @@ impl ProducerStates {
             epoch,
             lowest_sequence: lowest.min(part.base_sequence),
             version,
-            stage: Stage::Asked,
+            stage: Stage::Requested,
         };
         self.verifying.insert(producer_id, verification);
         Need::Verification(guard)

@@ -119,7 +119,7 @@ impl Application {
         thread.waiting = Waiting::Working;
         thread.next_at = ctx.now;
         let waited = ctx.now.since(since);
-        if thread.is_short_of_room(on) {
+        if thread.waits_for_space(on) {
             self.counts.memory_wait += waited;
             self.memory_wait_ended = ctx.now;
         }

@@ -128,7 +128,7 @@ impl Application {
             has_metadata: None,
             memory: None,
             chosen: None,
-            asked: 0,
+            partitioner_calls: 0,
             on_full,
         });
         match client.send(ctx, call) {
@@ -146,7 +146,7 @@ impl Application {
                 self.memory_wait_ended = ctx.now;
                 self.block(ctx, place, BlockedOn::Memory { bytes }, deadline);
             }
-            Sent::WaitsForRoom => self.block(ctx, place, BlockedOn::Room, SimTime::NEVER),
+            Sent::WaitsForSpace => self.block(ctx, place, BlockedOn::Room, SimTime::NEVER),
             Sent::Failed(exception) => self.refused(ctx, client, place, &exception),
             Sent::TakenAndThrown(taken, exception) => {
                 self.taken_and_thrown(ctx, client, place, (taken, exception));

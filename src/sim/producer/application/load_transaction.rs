@@ -167,7 +167,7 @@ impl Application {
         match (client.transact(ctx, call), call) {
             (Transacted::Returned, Call::BeginTransaction) => self.enter_open(ctx, Open::Whole),
             (Transacted::Threw(thrown), Call::BeginTransaction) => {
-                self.say_thrown(ctx, operation, &thrown);
+                self.emit_thrown(ctx, operation, &thrown);
                 self.broken(ctx);
             }
             (Transacted::Returned, _) => self.after_call(ctx, operation, Ok(())),
@@ -199,7 +199,7 @@ impl Application {
         outcome: Outcome,
     ) {
         if let Err(thrown) = &outcome {
-            self.say_thrown(ctx, operation, thrown);
+            self.emit_thrown(ctx, operation, thrown);
         }
         if sends_offsets(operation) {
             return self.offsets_sent(ctx, &outcome);
@@ -227,7 +227,7 @@ impl Application {
         operation: AwaitedOperation,
     ) {
         let thrown = client.transaction_timed_out(operation);
-        self.say_thrown(ctx, operation, &thrown);
+        self.emit_thrown(ctx, operation, &thrown);
         if sends_offsets(operation) {
             // The call cannot be resumed, so the application gives up the client.
             return self.broken(ctx);
@@ -236,7 +236,7 @@ impl Application {
         self.call_of_loads(ctx, client, place, &call);
     }
 
-    fn say_thrown(
+    fn emit_thrown(
         &self,
         ctx: &mut Context<'_>,
         operation: AwaitedOperation,

@@ -32,7 +32,7 @@ impl Application {
             if let Some(known) = known {
                 let key = known.key.map(|key| Arc::clone(ctx.records.key(key)));
                 let room = client.note(ctx, taken, key.as_deref(), known.value);
-                self.say_full(ctx, room);
+                self.emit_tracking_limit(ctx, room);
             }
             return;
         }
@@ -41,7 +41,7 @@ impl Application {
         let (key, has_value) = if let Some(replayed) = replayed {
             let key = replayed.key.as_deref();
             let room = client.note(ctx, taken, key, replayed.value);
-            self.say_full(ctx, room);
+            self.emit_tracking_limit(ctx, room);
             return;
         } else if let Some(load) = thread.load.map(|at| &self.loads[at]) {
             let keys = &load.config.keys.keys;
@@ -64,7 +64,7 @@ impl Application {
         };
         let key = key.map(Vec::as_slice);
         let room = client.note(ctx, taken, key, value);
-        self.say_full(ctx, room);
+        self.emit_tracking_limit(ctx, room);
     }
 
     /// Links a resent record to the failed original in the record trace.
@@ -91,7 +91,7 @@ impl Application {
         });
     }
 
-    fn say_full(&self, ctx: &mut Context<'_>, room: Room) {
+    fn emit_tracking_limit(&self, ctx: &mut Context<'_>, room: Room) {
         if room == Room::JustFull {
             let limit = Limit::Records;
             ctx.fact(self.rank, Fact::LimitReached { limit });

@@ -33,7 +33,7 @@ impl Application {
     }
 
     /// Wakes the threads that are blocked on a full queue.
-    pub fn on_room(&mut self, ctx: &mut Context<'_>) {
+    pub fn on_queue_space(&mut self, ctx: &mut Context<'_>) {
         for place in 0..self.threads.len() {
             if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Room) {
                 self.unblock(ctx, place);

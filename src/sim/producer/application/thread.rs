@@ -171,7 +171,7 @@ impl Thread {
     }
 
     /// Whether `on` is a wait for buffer memory or queue space.
-    pub fn is_short_of_room(&self, on: BlockedOn) -> bool {
+    pub fn waits_for_space(&self, on: BlockedOn) -> bool {
         match on {
             BlockedOn::Memory { .. } | BlockedOn::Room => true,
             // A load polls only because its queue is full; a script polls by choice.

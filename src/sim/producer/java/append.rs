@@ -217,7 +217,7 @@ impl Client {
                 self.wake_if_full(queue, ctx.now);
                 return self.appended(queue);
             }
-            if self.asks_again(call) {
+            if self.repeats_partitioner(call) {
                 has_left_batch |= !self.accumulator.queues[queue as usize].deque.is_empty();
                 continue;
             }

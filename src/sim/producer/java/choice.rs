@@ -162,11 +162,11 @@ impl Client {
         if let Some(number) = call.chosen.filter(|&number| number < count) {
             return number;
         }
-        call.asked += 1;
-        *call.chosen.insert(self.ask(ctx, call, count))
+        call.partitioner_calls += 1;
+        *call.chosen.insert(self.call_partitioner(ctx, call, count))
     }
 
-    fn ask(&mut self, ctx: &Context<'_>, call: &SendCall, count: u32) -> u32 {
+    fn call_partitioner(&mut self, ctx: &Context<'_>, call: &SendCall, count: u32) -> u32 {
         let class = &self.settings.partitioner.class;
         let me = self.me;
         let topic = call.topic;
@@ -192,9 +192,9 @@ impl Client {
 
     /// Whether the partitioner is called again because the record needs a new batch, as in clients
     /// 2.4 to 3.9. That makes `RoundRobinPartitioner` skip a partition (KAFKA-9965).
-    pub(super) fn asks_again(&mut self, call: &mut SendCall) -> bool {
+    pub(super) fn repeats_partitioner(&mut self, call: &mut SendCall) -> bool {
         let version = self.settings.version;
-        let is_first_time = call.asked == 1 && call.memory.is_none();
+        let is_first_time = call.partitioner_calls == 1 && call.memory.is_none();
         let Some(previous) = call.chosen.filter(|_| is_first_time) else {
             return false;
         };

@@ -308,7 +308,7 @@ impl Client {
     }
 
     /// Notifies threads that wait for batches. Consecutive notifications are merged.
-    pub(crate) fn say_completed(&mut self) {
+    pub(crate) fn notify_completed(&mut self) {
         if self.wakeups.last() != Some(&Wakeup::Completed) {
             self.wakeups.push(Wakeup::Completed);
         }

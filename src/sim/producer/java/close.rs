@@ -50,7 +50,7 @@ impl Client {
             ctx.requests.release(id);
         }
         self.closing = Closing::Done;
-        self.sleep = Sleep::for_good();
+        self.sleep = Sleep::indefinite();
         self.wakeups.clear();
     }
 }
@@ -70,7 +70,7 @@ impl Application {
         let mut counts = self.counts;
         for thread in &self.threads {
             if let Waiting::Blocked { on, since, .. } = thread.waiting
-                && thread.is_short_of_room(on)
+                && thread.waits_for_space(on)
             {
                 counts.memory_wait += now.since(since);
             }
@@ -85,7 +85,7 @@ impl Application {
                 continue;
             }
             if let Waiting::Blocked { on, since, .. } = thread.waiting
-                && thread.is_short_of_room(on)
+                && thread.waits_for_space(on)
             {
                 self.counts.memory_wait += ctx.now.since(since);
             }

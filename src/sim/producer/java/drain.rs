@@ -172,8 +172,8 @@ impl Client {
         request.timeout_ms = self.settings.request_timeout_ms.min(u64::from(u32::MAX)) as u32;
         if let Some(transaction) = &self.transaction {
             let (transactional_id, version) = transaction.produces();
-            let ask = TxnAsk::Produce(transactional_id, version);
-            request.transaction = Some(Box::new(Transact::asking(ask)));
+            let body = TxnAsk::Produce(transactional_id, version);
+            request.transaction = Some(Box::new(Transact::asking(body)));
         }
         request.parts.reserve_exact(batches.len());
         for &batch_id in batches {
@@ -207,7 +207,7 @@ impl Client {
         }
         self.transmit(ctx, slot, id, bytes);
         if self.settings.acks.code() == 0 {
-            self.complete_unanswered(ctx, slot, id);
+            self.complete_without_response(ctx, slot, id);
         }
     }
 
@@ -250,7 +250,7 @@ impl Client {
     }
 
     /// acks=0: the request is done when it is written to the socket.
-    fn complete_unanswered(&mut self, ctx: &mut Context<'_>, slot: u16, id: RequestId) {
+    fn complete_without_response(&mut self, ctx: &mut Context<'_>, slot: u16, id: RequestId) {
         self.connections.get_mut(slot).in_flight.pop_back();
         self.start_callbacks(ctx, id);
         self.complete_produce(ctx, id);

@@ -165,7 +165,7 @@ impl Client {
             first_ordinal,
         });
         self.accumulator.finish(id);
-        self.say_completed();
+        self.notify_completed();
     }
 
     /// Frees the memory and slot of a completed batch that no request refers to.

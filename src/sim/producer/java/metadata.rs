@@ -272,7 +272,7 @@ impl ClientMetadata {
     pub fn end_update(
         &mut self,
         (change, now_ms): (MetadataChange, u64),
-        asked: &[TopicIndex],
+        requested: &[TopicIndex],
         backoff: ExponentialBackoff,
         draws: &mut Stream,
     ) {
@@ -285,7 +285,7 @@ impl ClientMetadata {
         self.attempt_started_ms = None;
         self.version += 1;
         self.updated_ms = now_ms;
-        for &topic in asked {
+        for &topic in requested {
             self.topics[topic.index()].is_new = false;
         }
         self.equivalent_responses = match change {

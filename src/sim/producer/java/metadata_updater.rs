@@ -133,7 +133,7 @@ impl Client {
             }
             self.learn_partitions(topic, &known.partitions);
             if (1..to).contains(&from) {
-                self.say_learned(ctx, topic, (from as u32, to as u32));
+                self.emit_learned(ctx, topic, (from as u32, to as u32));
             }
             for place in self.metadata.topic(topic).queues.clone() {
                 let queue = &mut self.accumulator.queues[place as usize];
@@ -191,7 +191,7 @@ impl Client {
         }
     }
 
-    fn say_learned(&self, ctx: &mut Context<'_>, topic: TopicIndex, (from, to): (u32, u32)) {
+    fn emit_learned(&self, ctx: &mut Context<'_>, topic: TopicIndex, (from, to): (u32, u32)) {
         let producer = self.me;
         let fact = Fact::PartitionsLearned {
             producer,

@@ -92,7 +92,7 @@ impl Client {
             let version = self.settings.version;
             let denied = exception_of(ErrorCode::ClusterAuthorizationFailed, version);
             if !version.survives_denied_producer_id() {
-                return self.fail_for_good(ctx, denied);
+                return self.raise_fatal_error(ctx, denied);
             }
             // `Sender.shouldHandleAuthorizationError`: fail pending batches, and retry the request.
             self.abort_batches(ctx, &denied, Abort::All);
@@ -102,11 +102,11 @@ impl Client {
             return;
         };
         self.idempotence.state = ProducerIdState::Ready { producer_id, epoch };
-        self.say_producer_id(ctx, (producer_id, epoch));
+        self.emit_producer_id(ctx, (producer_id, epoch));
     }
 
     /// Logs and reports another producer id or epoch.
-    pub(super) fn say_producer_id(&self, ctx: &mut Context<'_>, (producer_id, epoch): (i64, i16)) {
+    pub(super) fn emit_producer_id(&self, ctx: &mut Context<'_>, (producer_id, epoch): (i64, i16)) {
         self.log(ctx, ProducerEvent::ProducerId((producer_id, epoch)));
         let fact = Fact::ProducerIdAssigned {
             producer: self.me,
@@ -150,7 +150,7 @@ impl Client {
         if !self.settings.version.skips_backoff_for_new_leaders() {
             return;
         }
-        let mut is_news = false;
+        let mut has_changed = false;
         for part in parts {
             let Some((leader, epoch)) = part.current_leader else {
                 continue;
@@ -164,9 +164,9 @@ impl Client {
             self.accumulator.queues[place as usize].leader_epoch = epoch;
             self.accumulator.front_mut(place).leader = Some(leader);
             self.skip_backoff(place);
-            is_news = true;
+            has_changed = true;
         }
-        if is_news {
+        if has_changed {
             self.sort_by_leader();
         }
     }
@@ -219,7 +219,7 @@ impl Client {
         ctx.flow(self.rank, Flow::Acknowledged(acknowledged));
         self.time_records(ctx, part.batch, RecordState::Acknowledged);
         self.accumulator.finish(part.batch);
-        self.say_completed();
+        self.notify_completed();
         self.release(part.batch, ctx.now);
     }
 
@@ -275,7 +275,7 @@ impl Client {
         let exception = self.exception_of_batch(ctx, sent, error, slot);
         let is_only_idempotent = self.idempotence.is_on() && self.transaction.is_none();
         if is_only_idempotent && is_fatal(&exception, self.settings.version) {
-            self.fail_for_good(ctx, Arc::clone(&exception));
+            self.raise_fatal_error(ctx, Arc::clone(&exception));
         }
         self.fail_batch(ctx, id, exception);
         self.release(id, ctx.now);
@@ -316,7 +316,7 @@ impl Client {
     }
 
     /// Enters the idempotent producer's fatal state. The next sender pass aborts all batches.
-    fn fail_for_good(&mut self, ctx: &mut Context<'_>, fatal: Arc<Exception>) {
+    fn raise_fatal_error(&mut self, ctx: &mut Context<'_>, fatal: Arc<Exception>) {
         if self.fatal.is_some() {
             return;
         }

@@ -68,7 +68,7 @@ impl ReadyCheckResult {
 impl Client {
     /// Runs the sender at the current time, and sets its next wake-up in `sleep`.
     pub fn run_sender(&mut self, ctx: &mut Context<'_>) {
-        self.sleep = Sleep::for_good();
+        self.sleep = Sleep::indefinite();
         if self.closing == Closing::Done || self.waits_for_callbacks(ctx) {
             return;
         }
@@ -82,7 +82,7 @@ impl Client {
         } else if self.idempotence.is_on() && self.transaction.is_none() {
             self.idempotence.resolve(&mut self.accumulator);
             if self.idempotence.bump(&mut self.accumulator) {
-                self.say_producer_id(ctx, self.idempotence.current());
+                self.emit_producer_id(ctx, self.idempotence.current());
             }
             self.init_producer_id(ctx);
         }
@@ -277,7 +277,7 @@ impl Client {
         let Some(manager) = &mut self.transaction else {
             return true;
         };
-        if manager.is_asking() && manager.is_ongoing() {
+        if manager.has_pending_request() && manager.is_ongoing() {
             return false;
         }
         if !manager.is_ongoing() || manager.is_completing() || !manager.abort_to_close() {

@@ -37,7 +37,7 @@ impl Sleep {
     }
 
     /// A sleep with no wake-up scheduled.
-    pub const fn for_good() -> Self {
+    pub const fn indefinite() -> Self {
         Self::none(SimTime::NEVER)
     }
 
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_sleep_timeout_lasts_whole_milliseconds_from_the_start_of_the_sleep() {
-        let mut sleep = Sleep::for_good();
+        let mut sleep = Sleep::indefinite();
         sleep.wake_by_ms(17);
         sleep.begin(SimTime::from_nanos(12_700_000));
         assert_eq!(sleep.wakes_at(), SimTime::from_nanos(17_700_000));
@@ -108,7 +108,7 @@ mod tests {
 
     #[test]
     fn a_one_second_sleep_wakes_one_millisecond_late() {
-        let mut sleep = Sleep::for_good();
+        let mut sleep = Sleep::indefinite();
         sleep.wake_by_ms(1_012);
         sleep.begin(SimTime::from_nanos(12_700_000));
         assert_eq!(sleep.wakes_at(), SimTime::from_nanos(1_013_700_000));
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn an_event_before_the_timeout_ends_the_sleep_at_the_events_exact_time() {
-        let mut sleep = Sleep::for_good();
+        let mut sleep = Sleep::indefinite();
         sleep.wake_by_ms(17);
         sleep.wake_by(SimTime::from_nanos(15_000_001));
         sleep.begin(SimTime::from_millis(12));
@@ -128,7 +128,7 @@ mod tests {
 
     #[test]
     fn a_sleep_without_a_deadline_or_event_never_ends() {
-        let mut sleep = Sleep::for_good();
+        let mut sleep = Sleep::indefinite();
         sleep.begin(SimTime::from_millis(12));
         assert_eq!(sleep.wakes_at(), SimTime::NEVER);
     }

@@ -36,7 +36,7 @@ impl Client {
         let partition = self.accumulator.queues[batch.queue as usize].partition;
         let into = self.accumulator.split(id, target);
         self.release(id, ctx.now);
-        self.say_completed();
+        self.notify_completed();
         self.metrics.batch_split(now_ms);
         let fact = Fact::BatchSplit {
             producer: self.me,

@@ -153,7 +153,7 @@ impl TransactionManager {
     }
 
     /// Whether a request is queued or in progress.
-    pub fn is_asking(&self) -> bool {
+    pub fn has_pending_request(&self) -> bool {
         self.state != State::FatalError && (!self.pending.is_empty() || self.current.is_some())
     }
 

@@ -205,7 +205,7 @@ impl Rdkafka {
         let partition = self.toppars[batch.toppar as usize].partition;
         let request_id = self.connections.open_request(ctx, slot, ApiKey::Produce);
         let request = ctx.requests.get_mut(request_id);
-        request.transaction = self.produce_ask();
+        request.transaction = self.produce_transaction();
         request.acks = self.settings.acks.code().clamp(-1, i16::from(i8::MAX)) as i8;
         request.timeout_ms = self.settings.request_timeout_ms.min(u64::from(u32::MAX)) as u32;
         request.response_bytes = produce_response_bytes(TopicNaming::Names, &[(name_bytes, 1)]);

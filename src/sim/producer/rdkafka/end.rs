@@ -80,7 +80,7 @@ impl Rdkafka {
             }
         }
         self.wakes_at = SimTime::NEVER;
-        self.say(Wakeup::Completed);
+        self.notify(Wakeup::Completed);
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });
     }
 

@@ -50,7 +50,7 @@ pub enum State {
         at: SimTime,
     },
     /// `WaitPID`: `InitProducerId` is in flight.
-    Asked,
+    Requested,
     /// `Assigned`.
     Assigned {
         /// The id.
@@ -131,7 +131,7 @@ impl Rdkafka {
                     ApiKey::InitProducerId,
                     bytes,
                 );
-                self.producer_ids.set(State::Asked, ctx.now);
+                self.producer_ids.set(State::Requested, ctx.now);
                 SimTime::NEVER
             }
             State::Wanted { at } => at,
@@ -159,8 +159,8 @@ impl Rdkafka {
         if self.fatal.is_some() {
             return SimTime::NEVER;
         }
-        if self.ask_for_producer_id(ctx) {
-            self.producer_ids.set(State::Asked, ctx.now);
+        if self.request_transactional_producer_id(ctx) {
+            self.producer_ids.set(State::Requested, ctx.now);
             return SimTime::NEVER;
         }
         let at = ctx.now + RETRY_INTERVAL;
@@ -181,7 +181,7 @@ impl Rdkafka {
             && self.toppars.iter().all(|toppar| toppar.in_flight == 0)
     }
 
-    pub(super) fn producer_id_came(&mut self, ctx: &mut Context<'_>, id: RequestId) {
+    pub(super) fn on_producer_id_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let request = ctx.requests.get(id);
         if let Some(given) = request.producer_id {
             return self.assign_producer_id(ctx, given);
@@ -435,7 +435,7 @@ impl Rdkafka {
     }
 
     /// Raises the client's fatal error, after which nothing is sent.
-    pub(super) fn fail_for_good(
+    pub(super) fn raise_fatal_error(
         &mut self,
         ctx: &mut Context<'_>,
         error: RdkafkaError,

@@ -193,9 +193,9 @@ impl Dialect for Rdkafka {
             if self.wakeups.is_empty() {
                 return;
             }
-            for wakeups in std::mem::take(&mut self.wakeups) {
-                match wakeups {
-                    Wakeup::QueueSpace => application.on_room(ctx),
+            for wakeup in std::mem::take(&mut self.wakeups) {
+                match wakeup {
+                    Wakeup::QueueSpace => application.on_queue_space(ctx),
                     Wakeup::Completed => application.on_completed(ctx, self),
                     Wakeup::Transaction => application.on_transacted(ctx, self),
                     Wakeup::Failed {

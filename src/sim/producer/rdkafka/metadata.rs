@@ -269,7 +269,7 @@ impl Rdkafka {
             self.hasten_producer_id(ctx.now);
         }
         self.learn_brokers(ctx, &image.unfenced);
-        let mut is_news = false;
+        let mut has_changed = false;
         for topic in topics {
             let mut lifetime = SimSpan::from_millis(self.settings.metadata.max_age_ms);
             if denied.contains(&topic) {
@@ -278,14 +278,14 @@ impl Rdkafka {
                 lifetime = lifetime.min(MISSING_TOPIC_LIFETIME);
                 self.miss_topic(ctx, topic);
             } else {
-                is_news |= self.update_topic(ctx, topic, &image);
+                has_changed |= self.update_topic(ctx, topic, &image);
             }
             self.topics[topic.index()].cache = Cache::Valid {
                 inserted: ctx.now,
                 expires: ctx.now + lifetime,
             };
         }
-        if is_news {
+        if has_changed {
             let fact = Fact::MetadataUpdated {
                 producer: self.me,
                 topics: self.topics_known(),

@@ -29,7 +29,7 @@ pub struct Topic {
     /// When it was first produced to.
     pub first_used: Option<SimTime>,
     /// When a Metadata response last listed it.
-    pub told: Option<SimTime>,
+    pub updated_at: Option<SimTime>,
     /// By partition number: the index of its `Toppar`, once known.
     pub toppars: Vec<u32>,
     /// Like `toppars`, but including removed partitions.
@@ -113,8 +113,8 @@ impl Rdkafka {
             return Route::Hash(key.unwrap_or_else(empty).hash);
         }
         // `random` bypasses sticky partitioning for any key, even an empty one.
-        let is_asked = partitioner == P::Random && key.is_some();
-        if is_asked || self.settings.sticky_linger_ms == 0 {
+        let calls_partitioner = partitioner == P::Random && key.is_some();
+        if calls_partitioner || self.settings.sticky_linger_ms == 0 {
             Route::Drawn
         } else {
             Route::Sticky

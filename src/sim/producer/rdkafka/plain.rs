@@ -78,8 +78,8 @@ impl Rdkafka {
             };
             let key = drawn.map(|(key, _)| key);
             let hashed = drawn.map(|(key, target)| (thread.keys.hashed(key), target));
-            let has_room = self.has_room(message.value);
-            let queue = has_room.then(|| self.queue_of((topic, explicit), hashed, now));
+            let has_space = self.has_space(message.value);
+            let queue = has_space.then(|| self.queue_of((topic, explicit), hashed, now));
             let Some(queue) = queue.flatten() else {
                 stopped = Some(key);
                 break;

@@ -54,7 +54,7 @@ impl Rdkafka {
         }
         if !self.queue.takes(message.value, &self.settings) {
             if call.on_full == OnFull::Wait {
-                return Sent::WaitsForRoom;
+                return Sent::WaitsForSpace;
             }
             self.statistics.queue_full += 1;
             return Sent::Failed(exception(RdkafkaError::QueueFull));
@@ -101,7 +101,7 @@ impl Rdkafka {
 
     /// Whether the queue has space for a value of this size.
     #[inline]
-    pub(super) fn has_room(&self, value: u32) -> bool {
+    pub(super) fn has_space(&self, value: u32) -> bool {
         self.queue.takes(value, &self.settings)
     }
 
@@ -243,7 +243,7 @@ impl Rdkafka {
     }
 
     /// Frees messages' space in the producer queue, which may wake blocked `produce()` calls.
-    pub(super) fn give_up_places(&mut self, messages: u64, value_bytes: u64) {
+    pub(super) fn release_queue_space(&mut self, messages: u64, value_bytes: u64) {
         let before = self.queue;
         self.queue.messages -= messages;
         self.queue.value_bytes -= value_bytes;
@@ -253,10 +253,10 @@ impl Rdkafka {
             || crosses(before.messages, self.queue.messages, count_max)
             || crosses(before.value_bytes, self.queue.value_bytes, size_max)
         {
-            self.say(Wakeup::QueueSpace);
+            self.notify(Wakeup::QueueSpace);
         }
         if self.queue.messages == 0 {
-            self.say(Wakeup::Completed);
+            self.notify(Wakeup::Completed);
         }
     }
 
@@ -267,9 +267,9 @@ impl Rdkafka {
     }
 
     /// Queues a notification for the application, unless it repeats the last one.
-    pub(super) fn say(&mut self, news: Wakeup) {
-        if self.wakeups.last() != Some(&news) {
-            self.wakeups.push(news);
+    pub(super) fn notify(&mut self, wakeup: Wakeup) {
+        if self.wakeups.last() != Some(&wakeup) {
+            self.wakeups.push(wakeup);
         }
     }
 
@@ -290,10 +290,10 @@ impl QueueCount {
         settings: &crate::kafka::settings::RdkafkaProducerSettings,
     ) -> bool {
         let queue = &settings.queue;
-        let has_place = queue
+        let has_message_slot = queue
             .messages_max
             .is_none_or(|max| self.messages < u64::from(max));
-        has_place && self.value_bytes + u64::from(value) <= queue.value_bytes_max
+        has_message_slot && self.value_bytes + u64::from(value) <= queue.value_bytes_max
     }
 
     #[inline]

@@ -223,7 +223,7 @@ impl Rdkafka {
         if let Some(at) = report.at {
             self.reports.close_tickets(at, records);
         }
-        self.say(Wakeup::Completed);
+        self.notify(Wakeup::Completed);
         match report.outcome {
             Outcome::Delivered(mut acknowledged) => {
                 acknowledged.at = ctx.now;
@@ -240,7 +240,7 @@ impl Rdkafka {
                 let at = (topic, partition.map(|(partition, _)| partition));
                 let first = partition.zip(report.at);
                 let first = first.map(|((partition, _), (_, ordinal))| (partition, ordinal));
-                self.say_failed(ctx, at, (report.at, records), exception);
+                self.emit_failed(ctx, at, (report.at, records), exception);
                 if self.settings.delivery_reports != DeliveryReports::None {
                     self.wakeups.push(Wakeup::Failed {
                         topic,
@@ -253,11 +253,11 @@ impl Rdkafka {
                 }
             }
         }
-        self.give_up_places(u64::from(records), report.value_bytes);
+        self.release_queue_space(u64::from(records), report.value_bytes);
     }
 
     /// Counts failed messages, with or without a partition, and emits their flow and fact.
-    fn say_failed(
+    fn emit_failed(
         &mut self,
         ctx: &mut Context<'_>,
         (topic, partition): (TopicIndex, Option<PartitionIndex>),

@@ -46,9 +46,9 @@ impl Rdkafka {
         match api {
             ApiKey::ApiVersions => self.shake_hands(ctx, channel.slot),
             ApiKey::Metadata => self.learn(ctx, id),
-            ApiKey::InitProducerId => self.producer_id_came(ctx, id),
+            ApiKey::InitProducerId => self.on_producer_id_response(ctx, id),
             ApiKey::Produce => self.complete_produce(ctx, id),
-            ApiKey::Transactional => self.transactional_came(ctx, id),
+            ApiKey::Transactional => self.on_transactional_response(ctx, id),
         }
         ctx.requests.release(id);
         ctx.requests.release(id);
@@ -62,7 +62,7 @@ impl Rdkafka {
             self.land(&batch);
             match parts.iter().find_map(|part| part.error) {
                 None => self.succeed(ctx, id, &batch, &parts),
-                Some(_) if parts.len() > 1 => self.answer_each(ctx, id, &batch, &parts),
+                Some(_) if parts.len() > 1 => self.complete_each_run(ctx, id, &batch, &parts),
                 Some(error) => self.refuse(ctx, &batch, error),
             }
             if let Some(hint) = parts.iter().find_map(|part| part.current_leader) {
@@ -79,7 +79,13 @@ impl Rdkafka {
     }
 
     /// Completes each run of a batch separately, because the log gave each its own result.
-    fn answer_each(&mut self, ctx: &mut Context<'_>, id: RequestId, batch: &Batch, parts: &[Part]) {
+    fn complete_each_run(
+        &mut self,
+        ctx: &mut Context<'_>,
+        id: RequestId,
+        batch: &Batch,
+        parts: &[Part],
+    ) {
         for ((run, messages), part) in batch.parts().zip(parts) {
             let alone = Batch {
                 broker: batch.broker,

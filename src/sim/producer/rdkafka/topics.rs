@@ -70,15 +70,15 @@ impl Rdkafka {
             // This broker may not have heard of the deletion yet.
             return false;
         }
-        let mut is_news = state.metadata_state != TopicState::Known;
+        let mut has_changed = state.metadata_state != TopicState::Known;
         state.set_knowledge(TopicState::Known, ctx.now);
-        state.told = Some(ctx.now);
+        state.updated_at = Some(ctx.now);
         if !is_same_topic {
             let count = described.partitions.len();
             self.remove_partitions(ctx, topic, count, RdkafkaError::UnknownPartition);
         }
         self.add_partitions(ctx, topic, &described.partitions);
-        if is_news {
+        if has_changed {
             self.assign(ctx, topic);
         }
         let mut has_all_leaders = true;
@@ -92,11 +92,11 @@ impl Rdkafka {
             };
             let leader = current.leader.filter(|&it| self.is_learned(it));
             has_all_leaders &= leader.is_some();
-            is_news |= leader.is_some() && leader != toppar.thread;
+            has_changed |= leader.is_some() && leader != toppar.thread;
             self.set_leader(ctx, place, leader, current.epoch);
         }
         self.topics[topic.index()].is_leader_unavailable &= !has_all_leaders;
-        is_news
+        has_changed
     }
 
     /// A Produce response named the current leader (KIP-951).

@@ -2,7 +2,7 @@
 //! API call in progress.
 //!
 //! `state` has the states and errors, `calls` the application's calls, `ending` commit and abort,
-//! `ask` requests, `answers` responses, `coordinator` the coordinator's connection, and `purge` the
+//! `requests` requests, `responses` responses, `coordinator` the coordinator's connection, and `purge` the
 //! messages of a failed transaction. It uses transaction version 1: the client registers every
 //! partition with the coordinator before it sends to it.
 //!
@@ -10,12 +10,12 @@
 //!
 //! Simplification: a resumed call does not repeat a request that is in flight.
 
-mod answers;
-mod ask;
 mod calls;
 mod coordinator;
 mod ending;
 mod purge;
+mod requests;
+mod responses;
 mod state;
 
 use std::sync::Arc;
@@ -63,7 +63,7 @@ pub struct Transactions {
     /// Whether the epoch is bumped when the transaction has been aborted.
     bump: Bump,
     /// The current call's request, for offsets or `EndTxn`.
-    question: Option<Question>,
+    call_request: Option<CallRequest>,
     /// The offsets being sent, with their group and deadline.
     offsets: Option<SentOffsets>,
     group_coordinator: Option<BrokerIndex>,
@@ -85,13 +85,13 @@ enum RequestStage {
     /// The request is due at this time.
     At(SimTime),
     /// The request is in flight.
-    Asked,
+    Requested,
 }
 
 /// The request that an API call needs next. There is one at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Question {
-    kind: QuestionKind,
+struct CallRequest {
+    kind: CallRequestKind,
     stage: RequestStage,
     /// Retries so far.
     retries: u32,
@@ -99,7 +99,7 @@ struct Question {
 
 /// The API of such a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum QuestionKind {
+enum CallRequestKind {
     /// `AddOffsetsToTxn`, to the transaction coordinator.
     AddOffsets,
     /// `FindCoordinator`, to any broker.
@@ -141,7 +141,7 @@ enum Caller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     /// It waits for a response.
-    Asking,
+    Requesting,
     /// It waits until no message is left, and then ends the transaction.
     Flushing(TransactionResult),
 }
@@ -165,7 +165,7 @@ impl Transactions {
             known: 0,
             failed: 0,
             bump: Bump::No,
-            question: None,
+            call_request: None,
             offsets: None,
             group_coordinator: None,
         }))
@@ -221,8 +221,8 @@ impl Transactions {
         }
     }
 
-    fn ask_next(&mut self, kind: QuestionKind, at: SimTime, retries: u32) {
-        self.question = Some(Question {
+    fn queue_request(&mut self, kind: CallRequestKind, at: SimTime, retries: u32) {
+        self.call_request = Some(CallRequest {
             kind,
             stage: RequestStage::At(at),
             retries,

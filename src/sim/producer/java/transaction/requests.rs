@@ -165,9 +165,10 @@ impl TransactionManager {
         if self.memberships.places(Membership::New).is_empty() {
             return;
         }
-        self.memberships.replace(Membership::New, Membership::Asked);
+        self.memberships
+            .replace(Membership::New, Membership::Requested);
         // Includes partitions that are still being added.
-        let queues = self.memberships.places(Membership::Asked);
+        let queues = self.memberships.places(Membership::Requested);
         let kind = TxnRequestKind::AddPartitions {
             queues,
             backoff_ms: self.retry_backoff_ms,

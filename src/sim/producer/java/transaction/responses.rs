@@ -40,17 +40,17 @@ impl Client {
         id: RequestId,
     ) {
         let transaction = ctx.requests.get(id).transaction.as_ref();
-        let answer = transaction.map_or(TxnAnswer::Done, |transact| transact.answer);
+        let response = transaction.map_or(TxnAnswer::Done, |transact| transact.answer);
         let Some(mut manager) = self.transaction.take() else {
             return;
         };
         match manager.current.take() {
-            Some(RequestProgress::InFlight(request)) => match answer {
+            Some(RequestProgress::InFlight(request)) => match response {
                 TxnAnswer::Error(error) => {
                     let exception = self.exception_of_request(ctx, &manager, &request, error);
                     manager.on_error(request, error, exception);
                 }
-                answer => self.on_success(ctx, &mut manager, (request, answer)),
+                response => self.on_success(ctx, &mut manager, (request, response)),
             },
             other => manager.current = other,
         }
@@ -102,9 +102,9 @@ impl Client {
         &mut self,
         ctx: &mut Context<'_>,
         manager: &mut TransactionManager,
-        (request, answer): (TxnRequest, TxnAnswer),
+        (request, response): (TxnRequest, TxnAnswer),
     ) {
-        match (&request.kind, answer) {
+        match (&request.kind, response) {
             (TxnRequestKind::FindCoordinator(who), TxnAnswer::Coordinator(broker)) => match who {
                 CoordinatorType::Transaction => manager.coordinator = Some(broker),
                 CoordinatorType::Group => manager.group_coordinator = Some(broker),
@@ -152,14 +152,14 @@ impl Client {
         producer: ProducerIdAndEpoch,
     ) {
         let (producer_id, _) = producer;
-        let is_news = manager.state == State::Initializing
+        let has_changed = manager.state == State::Initializing
             || manager
                 .producer
                 .is_none_or(|(known, _)| known != producer_id);
         manager.producer = Some(producer);
         self.idempotence.adopt(producer);
-        if is_news {
-            self.say_producer_id(ctx, producer);
+        if has_changed {
+            self.emit_producer_id(ctx, producer);
         }
     }
 }

@@ -283,9 +283,9 @@ impl Client {
         let id = self
             .connections
             .open_request(ctx, slot, ApiKey::Transactional);
-        let ask = self.body_of(manager, &request);
-        let bytes = ask.bytes(self.client_id.len() as u32, manager.id().len() as u32);
-        ctx.requests.get_mut(id).transaction = Some(Box::new(Transact::asking(ask)));
+        let body = self.body_of(manager, &request);
+        let bytes = body.bytes(self.client_id.len() as u32, manager.id().len() as u32);
+        ctx.requests.get_mut(id).transaction = Some(Box::new(Transact::asking(body)));
         self.transmit(ctx, slot, id, bytes);
         manager.current = Some(RequestProgress::InFlight(request));
         Step::Wait

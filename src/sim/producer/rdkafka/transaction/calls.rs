@@ -19,7 +19,7 @@ use crate::sim::producer::api::Transacted;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
 use crate::sim::producer::rdkafka::transaction::{
-    ApiCall, Caller, QuestionKind, SentOffsets, Stage, Transactions,
+    ApiCall, CallRequestKind, Caller, SentOffsets, Stage, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
 use crate::sim::runtime::context::Context;
@@ -120,7 +120,7 @@ impl Rdkafka {
         own.require(&[State::Init, State::WaitPid, State::ReadyNotAcked])?;
         own.call = Some(ApiCall::new(
             AwaitedOperation::InitProducerId,
-            Stage::Asking,
+            Stage::Requesting,
         ));
         if own.state == State::ReadyNotAcked {
             self.end_call(Ok(()));
@@ -150,7 +150,7 @@ impl Rdkafka {
     pub(in crate::sim::producer::rdkafka) fn transacted(&mut self) -> Option<Outcome> {
         let own = self.transactions.as_mut()?;
         let call = own.call.as_mut()?;
-        if call.caller == Caller::Gone || call.stage != Stage::Asking {
+        if call.caller == Caller::Gone || call.stage != Stage::Requesting {
             return None;
         }
         let outcome = call.outcome.take()?;
@@ -268,10 +268,10 @@ impl Transactions {
             offsets: offsets.to_vec(),
             deadline,
         });
-        self.ask_next(QuestionKind::AddOffsets, now, 0);
+        self.queue_request(CallRequestKind::AddOffsets, now, 0);
         self.call = Some(ApiCall::new(
             AwaitedOperation::AddOffsetsToTxn,
-            Stage::Asking,
+            Stage::Requesting,
         ));
         Ok(())
     }

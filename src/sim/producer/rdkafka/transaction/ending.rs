@@ -11,7 +11,7 @@ use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::State;
 use crate::sim::producer::rdkafka::transaction::{
-    ApiCall, Bump, Caller, QuestionKind, Stage, Transactions,
+    ApiCall, Bump, CallRequestKind, Caller, Stage, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::runtime::context::Context;
@@ -67,19 +67,19 @@ impl Rdkafka {
         if call.caller == Caller::Gone {
             return;
         }
-        call.stage = Stage::Asking;
+        call.stage = Stage::Requesting;
         let outcome = call.outcome.take();
         self.flushes -= 1;
         if let Some(outcome) = outcome {
             return self.end_call(outcome);
         }
         match result {
-            TransactionResult::Commit => self.ask_to_commit(ctx),
-            TransactionResult::Abort => self.ask_to_abort(ctx),
+            TransactionResult::Commit => self.request_commit(ctx),
+            TransactionResult::Abort => self.request_abort(ctx),
         }
     }
 
-    fn ask_to_commit(&mut self, ctx: &mut Context<'_>) {
+    fn request_commit(&mut self, ctx: &mut Context<'_>) {
         let Some(own) = &mut self.transactions else {
             return;
         };
@@ -104,11 +104,15 @@ impl Rdkafka {
             return self.ended(ctx, TransactionResult::Commit);
         }
         own.state = State::CommittingTransaction;
-        own.ask_next(QuestionKind::EndTxn(TransactionResult::Commit), ctx.now, 0);
+        own.queue_request(
+            CallRequestKind::EndTxn(TransactionResult::Commit),
+            ctx.now,
+            0,
+        );
         self.wake_by(ctx.now);
     }
 
-    fn ask_to_abort(&mut self, ctx: &mut Context<'_>) {
+    fn request_abort(&mut self, ctx: &mut Context<'_>) {
         let is_certain = matches!(
             self.producer_ids.state,
             IdState::Assigned { .. } | IdState::WaitTxnAbort { .. }
@@ -130,7 +134,11 @@ impl Rdkafka {
         // Otherwise an epoch bump is pending, and will complete this call.
         if is_certain {
             own.state = State::AbortingTransaction;
-            own.ask_next(QuestionKind::EndTxn(TransactionResult::Abort), ctx.now, 0);
+            own.queue_request(
+                CallRequestKind::EndTxn(TransactionResult::Abort),
+                ctx.now,
+                0,
+            );
             self.wake_by(ctx.now);
         }
     }
@@ -200,7 +208,8 @@ impl Transactions {
         if matches!(self.state, State::InTransaction | State::AbortableError) {
             self.state = State::BeginAbort;
             self.memberships.replace(Membership::New, Membership::Out);
-            self.memberships.replace(Membership::Asked, Membership::Out);
+            self.memberships
+                .replace(Membership::Requested, Membership::Out);
         }
         Ok(())
     }
@@ -211,7 +220,7 @@ impl Transactions {
         self.memberships.clear();
         self.known = 0;
         self.bump = Bump::No;
-        self.question = None;
+        self.call_request = None;
         self.error = None;
     }
 }

@@ -158,12 +158,12 @@ impl Rdkafka {
         if self.fatal.is_some() {
             return;
         }
-        self.fail_for_good(ctx, error, text);
+        self.raise_fatal_error(ctx, error, text);
         let fatal = self.fatal.clone();
         if let (Some(own), Some(fatal)) = (&mut self.transactions, fatal) {
             own.state = State::FatalError;
             own.error = Some(Arc::clone(&fatal));
-            own.question = None;
+            own.call_request = None;
             self.end_call(Err(fatal));
         }
         self.purge_transaction(ctx);
@@ -179,8 +179,8 @@ impl Rdkafka {
         };
         // An earlier result takes precedence.
         call.outcome.get_or_insert(outcome);
-        if call.caller == Caller::Waits && call.stage == Stage::Asking {
-            self.say(Wakeup::Transaction);
+        if call.caller == Caller::Waits && call.stage == Stage::Requesting {
+            self.notify(Wakeup::Transaction);
         }
     }
 }

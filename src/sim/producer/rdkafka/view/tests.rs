@@ -61,7 +61,7 @@ impl Rdkafka {
             let sent = connection.in_flight.iter();
             let parts = sent.flat_map(|it| &requests.get(it.request).parts);
             let awaited: u32 = parts.map(|it| it.records).sum();
-            let read = self.broker_figure(requests, (broker, WaitrespMsgCnt), stopwatch.now);
+            let read = self.broker_metric(requests, (broker, WaitrespMsgCnt), stopwatch.now);
             assert_eq!(read, Some(awaited.into()));
         }
         walk

@@ -15,7 +15,7 @@ use crate::sim::time::SimTime;
 
 impl Rdkafka {
     /// A client-level statistic.
-    pub fn figure(&self, metric: RdkafkaMetric, now: SimTime) -> f64 {
+    pub fn metric(&self, metric: RdkafkaMetric, now: SimTime) -> f64 {
         use RdkafkaMetric as M;
         let sum = |of: fn(&BrokerStatistics) -> u64| -> f64 {
             self.statistics.brokers.iter().map(of).sum::<u64>() as f64
@@ -43,7 +43,7 @@ impl Rdkafka {
     }
 
     /// A statistic of one broker's connection.
-    pub fn broker_figure(
+    pub fn broker_metric(
         &self,
         requests: &Requests,
         (broker, metric): (BrokerIndex, RdkafkaBrokerMetric),
@@ -90,7 +90,7 @@ impl Rdkafka {
     }
 
     /// A statistic of one topic; `None` before its first use.
-    pub fn topic_figure(
+    pub fn topic_metric(
         &self,
         topic: TopicIndex,
         metric: RdkafkaTopicMetric,
@@ -103,14 +103,14 @@ impl Rdkafka {
         let statistics = self.statistics.topics.get(topic.index()).unwrap_or(&none);
         Some(match metric {
             M::Age => now.since(first_used).as_millis() as f64,
-            M::MetadataAge => now.since(state.told?).as_millis() as f64,
+            M::MetadataAge => now.since(state.updated_at?).as_millis() as f64,
             M::Batchsize(field) => window(statistics.batch_size.emitted(), field),
             M::Batchcnt(field) => window(statistics.batch_count.emitted(), field),
         })
     }
 
     /// A statistic of one partition; `None` until the client knows it.
-    pub fn partition_figure(
+    pub fn partition_metric(
         &self,
         partition: TopicPartition,
         metric: RdkafkaPartitionMetric,

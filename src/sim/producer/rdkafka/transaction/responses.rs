@@ -15,7 +15,7 @@ use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdStat
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::transaction::calls::AT_ONCE;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
-use crate::sim::producer::rdkafka::transaction::{Bump, QuestionKind, RequestStage};
+use crate::sim::producer::rdkafka::transaction::{Bump, CallRequestKind, RequestStage};
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAnswer, TxnAsk};
@@ -29,33 +29,33 @@ const REFRESH_INTERVAL: SimSpan = SimSpan::from_millis(50);
 
 /// The kind of request that a response belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum About {
+enum RequestKind {
     Coordinator,
     ProducerId,
     Partitions,
-    Question(QuestionKind),
+    CallRequest(CallRequestKind),
     Nothing,
 }
 
-impl About {
-    fn of(ask: &TxnAsk) -> Self {
-        match ask {
+impl RequestKind {
+    fn of(body: &TxnAsk) -> Self {
+        match body {
             TxnAsk::Produce(..) => Self::Nothing,
             TxnAsk::FindCoordinator(CoordinatorKey::Transaction(_)) => Self::Coordinator,
             TxnAsk::FindCoordinator(CoordinatorKey::Group(_)) => {
-                Self::Question(QuestionKind::FindGroupCoordinator)
+                Self::CallRequest(CallRequestKind::FindGroupCoordinator)
             }
             TxnAsk::InitProducerId { .. } => Self::ProducerId,
             TxnAsk::AddPartitions(..) => Self::Partitions,
-            TxnAsk::AddOffsets(..) => Self::Question(QuestionKind::AddOffsets),
-            TxnAsk::CommitOffsets { .. } => Self::Question(QuestionKind::CommitOffsets),
-            TxnAsk::EndTxn { result, .. } => Self::Question(QuestionKind::EndTxn(*result)),
+            TxnAsk::AddOffsets(..) => Self::CallRequest(CallRequestKind::AddOffsets),
+            TxnAsk::CommitOffsets { .. } => Self::CallRequest(CallRequestKind::CommitOffsets),
+            TxnAsk::EndTxn { result, .. } => Self::CallRequest(CallRequestKind::EndTxn(*result)),
         }
     }
 }
 
 /// A successful response, or a broker or transport error.
-type Answer = Result<TxnAnswer, RdkafkaError>;
+type Response = Result<TxnAnswer, RdkafkaError>;
 
 /// The handling of an `AddPartitionsToTxn` error.
 enum Verdict {
@@ -66,7 +66,7 @@ enum Verdict {
 
 impl Rdkafka {
     /// A transactional request was answered.
-    pub(in crate::sim::producer::rdkafka) fn transactional_came(
+    pub(in crate::sim::producer::rdkafka) fn on_transactional_response(
         &mut self,
         ctx: &mut Context<'_>,
         id: RequestId,
@@ -74,12 +74,12 @@ impl Rdkafka {
         let Some(transact) = ctx.requests.get(id).transaction.as_deref() else {
             return;
         };
-        let answer = match transact.answer {
+        let response = match transact.answer {
             TxnAnswer::Error(error) => Err(RdkafkaError::of_broker(error)),
-            answer => Ok(answer),
+            response => Ok(response),
         };
-        let about = About::of(&transact.ask);
-        self.heard(ctx, (about, id), answer);
+        let about = RequestKind::of(&transact.ask);
+        self.handle_transaction_response(ctx, (about, id), response);
     }
 
     /// A transactional request will not be answered.
@@ -92,17 +92,22 @@ impl Rdkafka {
         let Some(transact) = ctx.requests.get(id).transaction.as_deref() else {
             return;
         };
-        let about = About::of(&transact.ask);
+        let about = RequestKind::of(&transact.ask);
         let error = match lost {
             Lost::Transport | Lost::NeverSent => RdkafkaError::Transport,
             Lost::Decommissioned => RdkafkaError::DestroyBroker,
             Lost::TimedOut => RdkafkaError::TimedOut,
             Lost::TimedOutQueue => RdkafkaError::TimedOutQueue,
         };
-        self.heard(ctx, (about, id), Err(error));
+        self.handle_transaction_response(ctx, (about, id), Err(error));
     }
 
-    fn heard(&mut self, ctx: &mut Context<'_>, (about, id): (About, RequestId), answer: Answer) {
+    fn handle_transaction_response(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (about, id): (RequestKind, RequestId),
+        response: Response,
+    ) {
         let (broker, sent) = {
             let request = ctx.requests.get(id);
             (request.broker, request.sent)
@@ -112,19 +117,24 @@ impl Rdkafka {
         }
         self.wake_by(ctx.now);
         match about {
-            About::Nothing => {}
-            About::Coordinator => self.heard_coordinator(ctx, broker, answer),
-            About::ProducerId => self.heard_producer_id(ctx, broker, answer),
-            About::Partitions => self.heard_partitions(ctx, (broker, sent), answer),
-            About::Question(kind) => self.heard_question(ctx, kind, answer),
+            RequestKind::Nothing => {}
+            RequestKind::Coordinator => self.handle_find_coordinator(ctx, broker, response),
+            RequestKind::ProducerId => self.handle_init_producer_id(ctx, broker, response),
+            RequestKind::Partitions => self.handle_add_partitions(ctx, (broker, sent), response),
+            RequestKind::CallRequest(kind) => self.handle_call_response(ctx, kind, response),
         }
     }
 
-    fn heard_coordinator(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, answer: Answer) {
+    fn handle_find_coordinator(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: BrokerIndex,
+        response: Response,
+    ) {
         if let Some(own) = &mut self.transactions {
             own.query = RequestStage::Idle;
         }
-        match answer {
+        match response {
             Ok(TxnAnswer::Coordinator(found)) if self.is_learned(found) => {
                 self.set_coordinator(ctx, Some(found));
             }
@@ -149,11 +159,16 @@ impl Rdkafka {
         }
     }
 
-    fn heard_producer_id(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, answer: Answer) {
-        if self.producer_ids.state != IdState::Asked {
+    fn handle_init_producer_id(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: BrokerIndex,
+        response: Response,
+    ) {
+        if self.producer_ids.state != IdState::Requested {
             return;
         }
-        let error = match answer {
+        let error = match response {
             Ok(TxnAnswer::Producer(given)) => return self.assign_producer_id(ctx, given),
             Ok(_) => RdkafkaError::Unknown,
             Err(error) => error,
@@ -185,11 +200,11 @@ impl Rdkafka {
         self.producer_id_failed(ctx.now);
     }
 
-    fn heard_partitions(
+    fn handle_add_partitions(
         &mut self,
         ctx: &mut Context<'_>,
         (broker, sent): (BrokerIndex, SimTime),
-        answer: Answer,
+        response: Response,
     ) {
         let Some(own) = &mut self.transactions else {
             return;
@@ -197,19 +212,19 @@ impl Rdkafka {
         if !own.state.sends() {
             // An outdated response does not count, so an abort may need no `EndTxn`.
             let is_lost = matches!(
-                answer,
+                response,
                 Err(RdkafkaError::Transport | RdkafkaError::TimedOut)
             );
             own.known = own.known.saturating_sub(u32::from(!is_lost));
             return;
         }
-        let now_they_are = if answer.is_ok() {
+        let now_they_are = if response.is_ok() {
             Membership::In
         } else {
             Membership::New
         };
-        own.memberships.replace(Membership::Asked, now_they_are);
-        let Err(error) = answer else {
+        own.memberships.replace(Membership::Requested, now_they_are);
+        let Err(error) = response else {
             own.schedule_registration(ctx.now + AT_ONCE);
             return self.wake_all_threads(ctx.now);
         };
@@ -240,56 +255,62 @@ impl Rdkafka {
     }
 
     /// Handles the response or error for the current call's request.
-    pub(super) fn heard_question(
+    pub(super) fn handle_call_response(
         &mut self,
         ctx: &mut Context<'_>,
-        kind: QuestionKind,
-        answer: Answer,
+        kind: CallRequestKind,
+        response: Response,
     ) {
-        let question = self.transactions.as_ref().and_then(|own| own.question);
-        let Some(question) = question.filter(|question| question.kind == kind) else {
+        let call_request = self.transactions.as_ref().and_then(|own| own.call_request);
+        let Some(call_request) = call_request.filter(|call_request| call_request.kind == kind)
+        else {
             return;
         };
-        let error = match answer {
-            Ok(answer) => return self.question_answered(ctx, kind, answer),
+        let error = match response {
+            Ok(response) => return self.on_call_success(ctx, kind, response),
             Err(error) => error,
         };
         let lost = matches!(
             error,
             RdkafkaError::Transport | RdkafkaError::TimedOut | RdkafkaError::TimedOutQueue
         );
-        if let QuestionKind::EndTxn(result) = kind {
-            return self.end_failed(ctx, result, (error, question.retries, lost));
+        if let CallRequestKind::EndTxn(result) = kind {
+            return self.end_failed(ctx, result, (error, call_request.retries, lost));
         }
-        self.offsets_failed(ctx, kind, (error, question.retries, lost));
+        self.offsets_failed(ctx, kind, (error, call_request.retries, lost));
     }
 
-    fn question_answered(&mut self, ctx: &mut Context<'_>, kind: QuestionKind, answer: TxnAnswer) {
-        if let TxnAnswer::Coordinator(broker) = answer {
+    fn on_call_success(
+        &mut self,
+        ctx: &mut Context<'_>,
+        kind: CallRequestKind,
+        response: TxnAnswer,
+    ) {
+        if let TxnAnswer::Coordinator(broker) = response {
             self.add_broker(broker);
         }
         let Some(own) = &mut self.transactions else {
             return;
         };
         let follows = match kind {
-            QuestionKind::EndTxn(result) => {
-                own.question = None;
+            CallRequestKind::EndTxn(result) => {
+                own.call_request = None;
                 return self.ended(ctx, result);
             }
-            QuestionKind::CommitOffsets => {
-                own.question = None;
+            CallRequestKind::CommitOffsets => {
+                own.call_request = None;
                 own.offsets = None;
                 return self.end_call(Ok(()));
             }
-            QuestionKind::AddOffsets => QuestionKind::CommitOffsets,
-            QuestionKind::FindGroupCoordinator => {
-                if let TxnAnswer::Coordinator(broker) = answer {
+            CallRequestKind::AddOffsets => CallRequestKind::CommitOffsets,
+            CallRequestKind::FindGroupCoordinator => {
+                if let TxnAnswer::Coordinator(broker) = response {
                     own.group_coordinator = Some(broker);
                 }
-                QuestionKind::CommitOffsets
+                CallRequestKind::CommitOffsets
             }
         };
-        own.ask_next(follows, ctx.now, 0);
+        own.queue_request(follows, ctx.now, 0);
     }
 
     fn end_failed(
@@ -309,7 +330,7 @@ impl Rdkafka {
                 E::CoordinatorLoadInProgress | E::ConcurrentTransactions
             );
         if is_retried {
-            return self.ask_again(ctx, QuestionKind::EndTxn(result), (retries, lost));
+            return self.retry_request(ctx, CallRequestKind::EndTxn(result), (retries, lost));
         }
         if is_fatal(error) {
             let error = normalized(error);
@@ -325,7 +346,7 @@ impl Rdkafka {
         let Some(own) = &mut self.transactions else {
             return;
         };
-        own.question = None;
+        own.call_request = None;
         if needs_bump && result == TransactionResult::Abort {
             // The coordinator no longer knows this producer id, so only the epoch bump remains.
             own.bump = bump;
@@ -347,10 +368,10 @@ impl Rdkafka {
     fn offsets_failed(
         &mut self,
         ctx: &mut Context<'_>,
-        kind: QuestionKind,
+        kind: CallRequestKind,
         (error, retries, lost): (RdkafkaError, u32, bool),
     ) {
-        let is_adding = kind == QuestionKind::AddOffsets;
+        let is_adding = kind == CallRequestKind::AddOffsets;
         let is_late = self.offsets_deadline(kind) <= ctx.now;
         let Some(own) = &mut self.transactions else {
             return;
@@ -370,19 +391,19 @@ impl Rdkafka {
                     | RdkafkaError::ConcurrentTransactions
                     | RdkafkaError::UnknownTopicOrPart
             )
-            || kind == QuestionKind::FindGroupCoordinator;
+            || kind == CallRequestKind::FindGroupCoordinator;
         if is_retried && !is_late {
             if is_adding {
-                return self.ask_again(ctx, kind, (retries, refreshes));
+                return self.retry_request(ctx, kind, (retries, refreshes));
             }
-            own.ask_next(
-                QuestionKind::CommitOffsets,
+            own.queue_request(
+                CallRequestKind::CommitOffsets,
                 ctx.now + RETRY_INTERVAL,
                 retries + 1,
             );
             return;
         }
-        own.question = None;
+        own.call_request = None;
         let is_forbidden = is_fatal(error)
             || error == RdkafkaError::UnsupportedForMessageFormat
             || (!is_adding && error == RdkafkaError::InvalidProducerIdMapping);
@@ -407,10 +428,10 @@ impl Rdkafka {
     }
 
     /// Retries a request after the request backoff (`rd_kafka_buf_retry`).
-    fn ask_again(
+    fn retry_request(
         &mut self,
         ctx: &Context<'_>,
-        kind: QuestionKind,
+        kind: CallRequestKind,
         (retries, refreshes): (u32, bool),
     ) {
         let limits = (
@@ -425,7 +446,7 @@ impl Rdkafka {
             own.schedule_query(ctx.now + REFRESH_INTERVAL);
         }
         let at = ctx.now + SimSpan::from_micros(wait_us);
-        own.ask_next(kind, at, retries + 1);
+        own.queue_request(kind, at, retries + 1);
     }
 }
 

@@ -10,7 +10,7 @@ use crate::sim::producer::connections::Slot;
 use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
-use crate::sim::producer::rdkafka::transaction::{QuestionKind, RequestStage};
+use crate::sim::producer::rdkafka::transaction::{CallRequestKind, RequestStage};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
 use crate::sim::runtime::context::Context;
@@ -32,7 +32,7 @@ impl Rdkafka {
         }
         let query = self.serve_query(ctx);
         let registration = self.serve_registration(ctx);
-        query.min(registration).min(self.serve_question(ctx))
+        query.min(registration).min(self.serve_call_request(ctx))
     }
 
     fn serve_query(&mut self, ctx: &mut Context<'_>) -> SimTime {
@@ -41,7 +41,7 @@ impl Rdkafka {
         };
         let at = match own.query {
             RequestStage::At(at) => at,
-            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
+            RequestStage::Idle | RequestStage::Requested => return SimTime::NEVER,
         };
         if at > ctx.now {
             return at;
@@ -50,8 +50,8 @@ impl Rdkafka {
         let stage = match self.any_broker_up(ctx.now) {
             Some(broker) => {
                 let slot = self.connections.slot_of(broker);
-                self.ask(ctx, slot, TxnAsk::FindCoordinator(key));
-                RequestStage::Asked
+                self.send_request(ctx, slot, TxnAsk::FindCoordinator(key));
+                RequestStage::Requested
             }
             None => RequestStage::At(ctx.now + RETRY_INTERVAL),
         };
@@ -60,7 +60,7 @@ impl Rdkafka {
         }
         match stage {
             RequestStage::At(at) => at,
-            RequestStage::Idle | RequestStage::Asked => SimTime::NEVER,
+            RequestStage::Idle | RequestStage::Requested => SimTime::NEVER,
         }
     }
 
@@ -71,11 +71,11 @@ impl Rdkafka {
         match own.registration {
             RequestStage::At(at) if at <= ctx.now => own.registration = RequestStage::Idle,
             RequestStage::At(at) => return at,
-            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
+            RequestStage::Idle | RequestStage::Requested => return SimTime::NEVER,
         }
         let pending = own.memberships.places(Membership::New);
-        let is_asking = !own.memberships.places(Membership::Asked).is_empty();
-        if !own.state.sends() || pending.is_empty() || is_asking {
+        let has_pending_request = !own.memberships.places(Membership::Requested).is_empty();
+        if !own.state.sends() || pending.is_empty() || has_pending_request {
             return SimTime::NEVER;
         }
         let (Some(slot), Some(owner)) = (self.coordinator_up(), self.owner()) else {
@@ -84,80 +84,85 @@ impl Rdkafka {
         };
         let places = pending.iter();
         let partitions = places.map(|&place| self.toppars[place as usize].partition);
-        let ask = TxnAsk::AddPartitions(owner, partitions.collect());
-        self.ask(ctx, slot, ask);
+        let body = TxnAsk::AddPartitions(owner, partitions.collect());
+        self.send_request(ctx, slot, body);
         if let Some(own) = &mut self.transactions {
-            own.memberships.replace(Membership::New, Membership::Asked);
+            own.memberships
+                .replace(Membership::New, Membership::Requested);
             own.known += 1;
         }
         SimTime::NEVER
     }
 
-    fn serve_question(&mut self, ctx: &mut Context<'_>) -> SimTime {
+    fn serve_call_request(&mut self, ctx: &mut Context<'_>) -> SimTime {
         let Some(own) = &mut self.transactions else {
             return SimTime::NEVER;
         };
-        let Some(question) = &mut own.question else {
+        let Some(call_request) = &mut own.call_request else {
             return SimTime::NEVER;
         };
-        let at = match question.stage {
+        let at = match call_request.stage {
             RequestStage::At(at) => at,
-            RequestStage::Idle | RequestStage::Asked => return SimTime::NEVER,
+            RequestStage::Idle | RequestStage::Requested => return SimTime::NEVER,
         };
         if at > ctx.now {
             return at;
         }
-        if question.kind == QuestionKind::CommitOffsets && own.group_coordinator.is_none() {
-            question.kind = QuestionKind::FindGroupCoordinator;
+        if call_request.kind == CallRequestKind::CommitOffsets && own.group_coordinator.is_none() {
+            call_request.kind = CallRequestKind::FindGroupCoordinator;
         }
-        let question = *question;
-        let deadline = self.offsets_deadline(question.kind);
+        let call_request = *call_request;
+        let deadline = self.offsets_deadline(call_request.kind);
         if deadline <= ctx.now {
-            self.heard_question(ctx, question.kind, Err(RdkafkaError::TimedOutQueue));
+            self.handle_call_response(ctx, call_request.kind, Err(RdkafkaError::TimedOutQueue));
             return SimTime::NEVER;
         }
-        let Some((slot, ask)) = self.addressed(ctx, question.kind) else {
+        let Some((slot, body)) = self.addressed(ctx, call_request.kind) else {
             return deadline;
         };
-        self.ask(ctx, slot, ask);
+        self.send_request(ctx, slot, body);
         if let Some(own) = &mut self.transactions {
-            own.known += u32::from(question.kind == QuestionKind::AddOffsets);
-            if let Some(question) = &mut own.question {
-                question.stage = RequestStage::Asked;
+            own.known += u32::from(call_request.kind == CallRequestKind::AddOffsets);
+            if let Some(call_request) = &mut own.call_request {
+                call_request.stage = RequestStage::Requested;
             }
         }
         SimTime::NEVER
     }
 
     /// Until when offsets may be sent; without limit for everything else.
-    pub(super) fn offsets_deadline(&self, kind: QuestionKind) -> SimTime {
+    pub(super) fn offsets_deadline(&self, kind: CallRequestKind) -> SimTime {
         let own = self.transactions.as_ref();
         let sent = own.and_then(|own| own.offsets.as_ref());
         match kind {
-            QuestionKind::EndTxn(_) => SimTime::NEVER,
+            CallRequestKind::EndTxn(_) => SimTime::NEVER,
             _ => sent.map_or(SimTime::NEVER, |sent| sent.deadline),
         }
     }
 
     /// The connection and body of a request; `None` if its broker is not available.
-    fn addressed(&mut self, ctx: &mut Context<'_>, kind: QuestionKind) -> Option<(Slot, TxnAsk)> {
+    fn addressed(
+        &mut self,
+        ctx: &mut Context<'_>,
+        kind: CallRequestKind,
+    ) -> Option<(Slot, TxnAsk)> {
         let owner = self.owner()?;
         let own = self.transactions.as_ref()?;
         let group = own.offsets.as_ref().map(|sent| sent.group);
         match kind {
-            QuestionKind::EndTxn(result) => {
+            CallRequestKind::EndTxn(result) => {
                 let version = TransactionVersion::One;
-                let ask = TxnAsk::EndTxn {
+                let body = TxnAsk::EndTxn {
                     owner,
                     result,
                     version,
                 };
-                Some((self.coordinator_up()?, ask))
+                Some((self.coordinator_up()?, body))
             }
-            QuestionKind::AddOffsets => {
+            CallRequestKind::AddOffsets => {
                 Some((self.coordinator_up()?, TxnAsk::AddOffsets(owner, group?)))
             }
-            QuestionKind::FindGroupCoordinator => {
+            CallRequestKind::FindGroupCoordinator => {
                 let key = CoordinatorKey::Group(group?);
                 let broker = self.usable_broker(ctx.now)?;
                 Some((
@@ -165,10 +170,10 @@ impl Rdkafka {
                     TxnAsk::FindCoordinator(key),
                 ))
             }
-            QuestionKind::CommitOffsets => {
+            CallRequestKind::CommitOffsets => {
                 let offsets = own.offsets.as_ref()?.offsets.clone();
                 let broker = own.group_coordinator?;
-                let ask = TxnAsk::CommitOffsets {
+                let body = TxnAsk::CommitOffsets {
                     owner,
                     group: group?,
                     offsets,
@@ -176,7 +181,7 @@ impl Rdkafka {
                 };
                 self.want_connection(broker, ctx.now);
                 let is_up = self.state_of(broker) == ConnectionState::Ready;
-                is_up.then_some((self.connections.slot_of(broker), ask))
+                is_up.then_some((self.connections.slot_of(broker), body))
             }
         }
     }
@@ -196,7 +201,7 @@ impl Rdkafka {
     }
 
     /// Requests a producer id or new epoch from the coordinator. Returns whether it could.
-    pub(in crate::sim::producer::rdkafka) fn ask_for_producer_id(
+    pub(in crate::sim::producer::rdkafka) fn request_transactional_producer_id(
         &mut self,
         ctx: &mut Context<'_>,
     ) -> bool {
@@ -208,7 +213,7 @@ impl Rdkafka {
             self.serve_query(ctx);
             return false;
         }
-        let ask = TxnAsk::InitProducerId {
+        let body = TxnAsk::InitProducerId {
             transactional_id: own.id(),
             timeout_ms: own.timeout_ms,
             current: own.latest,
@@ -216,21 +221,21 @@ impl Rdkafka {
         let Some(slot) = self.coordinator_up() else {
             return false;
         };
-        self.ask(ctx, slot, ask);
+        self.send_request(ctx, slot, body);
         true
     }
 
-    fn ask(&mut self, ctx: &mut Context<'_>, slot: Slot, ask: TxnAsk) {
-        let bytes = ask.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
+    fn send_request(&mut self, ctx: &mut Context<'_>, slot: Slot, body: TxnAsk) {
+        let bytes = body.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
         let request = self.queue_request(ctx, slot, ApiKey::Transactional, bytes);
-        ctx.requests.get_mut(request).transaction = Some(Box::new(Transact::asking(ask)));
+        ctx.requests.get_mut(request).transaction = Some(Box::new(Transact::asking(body)));
     }
 
     /// The transactional fields of a Produce request.
-    pub(in crate::sim::producer::rdkafka) fn produce_ask(&self) -> Option<Box<Transact>> {
+    pub(in crate::sim::producer::rdkafka) fn produce_transaction(&self) -> Option<Box<Transact>> {
         let id = self.transactions.as_ref()?.id();
-        let ask = TxnAsk::Produce(id, TransactionVersion::One);
-        Some(Box::new(Transact::asking(ask)))
+        let body = TxnAsk::Produce(id, TransactionVersion::One);
+        Some(Box::new(Transact::asking(body)))
     }
 
     /// Bytes of the id in a Produce request.
