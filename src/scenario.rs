@@ -260,7 +260,7 @@ fn open_with(
         .iter()
         .map(|note| Note {
             text: note.title().to_owned(),
-            position: note.marks.first().map(|mark| sources.position(mark.place)),
+            position: note.marks.first().map(|mark| sources.position(mark.span)),
             rendered: render::note(note, &sources, Paint::Plain),
         })
         .collect();
@@ -326,20 +326,20 @@ fn read(
     for set in &mut origin.overrides.set {
         *set = set::apply(&mut whole.table, set, sources, diagnostics);
     }
-    let place = Span::new(main, &(0..0));
+    let span = Span::new(main, &(0..0));
     if !whole.torn.is_empty() {
-        shape_of_torn(&whole, place, sources, diagnostics);
+        shape_of_torn(&whole, span, sources, diagnostics);
         return None;
     }
     Shape {
         diagnostics,
         completeness: Completeness::Whole,
     }
-    .table(&ROOT, &whole.table, place);
+    .table(&ROOT, &whole.table, span);
     let root = Fields {
         spec: &ROOT,
         table: &whole.table,
-        place,
+        span,
     };
     // Before lowering opens configuration files, whose comments may hold secrets.
     let question = lower::challenge::own(root, main).and_then(|it| it.text("question"));
@@ -395,7 +395,7 @@ fn check_until(overrides: &Overrides, diagnostics: &mut Diagnostics) {
 /// Checks the shape of a file with syntax errors, dropping errors on the lines already reported.
 fn shape_of_torn(
     whole: &extend::Whole,
-    place: Span,
+    span: Span,
     sources: &Sources,
     diagnostics: &mut Diagnostics,
 ) {
@@ -404,19 +404,14 @@ fn shape_of_torn(
         diagnostics: &mut rest,
         completeness: Completeness::Torn,
     };
-    shape.table(&ROOT, &whole.table, place);
-    let line = |place: Span| {
-        (
-            place.source,
-            parse::line_of(sources.text(place.source), place),
-        )
-    };
-    let torn: Vec<_> = whole.torn.iter().map(|place| line(*place)).collect();
+    shape.table(&ROOT, &whole.table, span);
+    let line = |span: Span| (span.source, parse::line_of(sources.text(span.source), span));
+    let torn: Vec<_> = whole.torn.iter().map(|span| line(*span)).collect();
     for problem in rest.into_problems() {
         let is_torn = problem
             .marks
             .iter()
-            .any(|mark| torn.contains(&line(mark.place)));
+            .any(|mark| torn.contains(&line(mark.span)));
         if !is_torn {
             diagnostics.problem(problem);
         }

@@ -67,7 +67,7 @@ impl Ancestry {
                 changed_from: differences.iter().map(|it| it.from).min(),
                 has_expectations: expectations
                     .iter()
-                    .any(|it| self.is_of_lesson(it.place.source)),
+                    .any(|it| self.is_of_lesson(it.span.source)),
             }
         });
         Changes {

@@ -68,8 +68,8 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, diagnostics: &mut Dia
             match parent(sources, source, &path, &chain) {
                 Ok(parent) => next = Some(parent),
                 Err(problem) => {
-                    torn.push(entry.node.place);
-                    diagnostics.problem(problem.at(entry.node.place, ""));
+                    torn.push(entry.node.span);
+                    diagnostics.problem(problem.at(entry.node.span, ""));
                 }
             }
         }
@@ -178,8 +178,8 @@ fn take_extends(table: &mut Table, diagnostics: &mut Diagnostics) -> Option<Entr
     if let (Some(top), Some(inner)) = (&top, &inner) {
         diagnostics.problem(
             Problem::new("`extends` is set twice")
-                .at(inner.key_place, "remove one of them")
-                .at(top.key_place, "also set here"),
+                .at(inner.key_span, "remove one of them")
+                .at(top.key_span, "also set here"),
         );
     }
     top.or(inner)
@@ -211,7 +211,7 @@ pub(crate) fn merge(spec: &'static TableSpec, parent: &mut Table, child: Table) 
         match (kind, &mut old.value, entry.node.value) {
             (Some(Kind::Table(inner)), Value::Table(old_table), Value::Table(new)) => {
                 merge(inner, old_table, new);
-                old.place = entry.node.place;
+                old.span = entry.node.span;
             }
             (Some(Kind::Kafka), Value::Table(old_table), Value::Table(new)) => {
                 new.entries
@@ -225,12 +225,12 @@ pub(crate) fn merge(spec: &'static TableSpec, parent: &mut Table, child: Table) 
             ) => merge_items(inner, key, old_items, new_items),
             (_, _, value) => {
                 let node = Node {
-                    place: entry.node.place,
+                    span: entry.node.span,
                     value,
                 };
                 parent.put(Entry {
                     key: entry.key,
-                    key_place: entry.key_place,
+                    key_span: entry.key_span,
                     node,
                 });
             }
@@ -250,13 +250,13 @@ fn merge_items(
         let same = old_items[..inherited]
             .iter_mut()
             .find(|old| identity.is_some() && self::identity(old, key) == identity);
-        match (same.map(|old| (&mut old.value, &mut old.place)), item.value) {
-            (Some((Value::Table(old), place)), Value::Table(new)) => {
+        match (same.map(|old| (&mut old.value, &mut old.span)), item.value) {
+            (Some((Value::Table(old), span)), Value::Table(new)) => {
                 merge(spec, old, new);
-                *place = item.place;
+                *span = item.span;
             }
             (_, value) => old_items.push(Node {
-                place: item.place,
+                span: item.span,
                 value,
             }),
         }
@@ -301,11 +301,11 @@ fn duplicates(table: &Table, diagnostics: &mut Diagnostics) {
             match seen.get(&identity) {
                 Some(first) => diagnostics.problem(
                     Problem::new(format!("duplicate [[{}]] `{identity}`", field.name))
-                        .at(node.place, "duplicate")
+                        .at(node.span, "duplicate")
                         .at(*first, "first defined here"),
                 ),
                 None => {
-                    seen.insert(identity, node.place);
+                    seen.insert(identity, node.span);
                 }
             }
         }

@@ -35,7 +35,7 @@ pub(super) fn of(document: &Table, sources: &Sources) -> Vec<String> {
             let name = redact_override(parts.next().unwrap_or_default());
             let mark = Span::new(source, &(offset..offset));
             // A value in the same file can be the translated default of a Python client.
-            let value = setting(document, mark, &name).filter(|it| it.place.source != source);
+            let value = setting(document, mark, &name).filter(|it| it.span.source != source);
             if value.is_none() && !all.contains(&name) {
                 all.push(name);
             }
@@ -50,8 +50,8 @@ fn setting<'a>(document: &'a Table, mark: Span, name: &str) -> Option<&'a Node> 
     let nodes = document.entries.iter().map(|it| &it.node);
     let nodes = nodes.flat_map(|it| it.as_array().unwrap_or(std::slice::from_ref(it)));
     let last_key_before = |table: &&Table| {
-        let places = table.entries.iter().map(|it| it.key_place);
-        let before = places.filter(|it| it.source == mark.source && it.start < mark.start);
+        let spans = table.entries.iter().map(|it| it.key_span);
+        let before = spans.filter(|it| it.source == mark.source && it.start < mark.start);
         before.map(|it| it.start).max()
     };
     let table = nodes
@@ -80,10 +80,10 @@ fn collect<'a>(table: &Table, sources: &'a Sources, guesses: &mut Vec<Guess<'a>>
 
 /// The entry, if it is the whole value of a marked line.
 fn marked<'a>(entry: &Entry, sources: &'a Sources) -> Option<Guess<'a>> {
-    let place = entry.node.place;
+    let span = entry.node.span;
     let (before, after) = sources
-        .text(place.source)
-        .split_at(sources.range(place).start);
+        .text(span.source)
+        .split_at(sources.range(span).start);
     let key = before
         .rsplit('\n')
         .next()?
@@ -96,7 +96,7 @@ fn marked<'a>(entry: &Entry, sources: &'a Sources) -> Option<Guess<'a>> {
             if table
                 .entries
                 .first()
-                .is_some_and(|it| it.node.place.source != place.source) =>
+                .is_some_and(|it| it.node.span.source != span.source) =>
         {
             return None;
         }

@@ -248,7 +248,7 @@ fn lower_run(
 fn check_counts(root: Fields<'_>, diagnostics: &mut Diagnostics) -> Option<()> {
     for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
         if let Some(extra) = root.items(key).get(most) {
-            diagnostics.problem(too_many(&format!("{key}s"), most, extra.place));
+            diagnostics.problem(too_many(&format!("{key}s"), most, extra.span));
             return None;
         }
     }
@@ -299,22 +299,22 @@ impl<'w> World<'w> {
     /// Validates the run's duration, and returns the sampling interval.
     fn times(&mut self, scenario: &Fields<'_>) -> SimSpan {
         self.duration = scenario.duration("duration").unwrap_or(DURATION_MAX);
-        let place = scenario.place_of("duration");
+        let span = scenario.span_of("duration");
         if self.duration == SimSpan::ZERO {
             self.problem(zero(scenario, "duration"));
         }
         if self.duration > DURATION_MAX {
             let days = DURATION_MAX.as_seconds() / 86_400.0;
             let label = format!("the maximum is {days} days");
-            self.problem(Problem::new("`duration` is too long").at(place, label));
+            self.problem(Problem::new("`duration` is too long").at(span, label));
         }
         let sample = scenario
             .duration("sample")
             .unwrap_or(SimSpan::from_millis(100));
         if sample < SAMPLE_MIN {
             let label = "the minimum is 1ms";
-            let place = scenario.place_of("sample");
-            self.problem(Problem::new("`sample` is too short").at(place, label));
+            let span = scenario.span_of("sample");
+            self.problem(Problem::new("`sample` is too short").at(span, label));
             return SAMPLE_MIN;
         }
         sample
@@ -327,7 +327,7 @@ impl<'w> World<'w> {
             let end = crate::command::units::show_duration(self.duration);
             self.problem(
                 Problem::new(format!("`{name}` is after the end of the run"))
-                    .at(fields.place_of(name), format!("the run ends at {end}")),
+                    .at(fields.span_of(name), format!("the run ends at {end}")),
             );
             return None;
         }
@@ -335,12 +335,12 @@ impl<'w> World<'w> {
     }
 
     /// The index of a topic. An undeclared name is added as a nonexistent topic, with a note.
-    fn topic(&mut self, name: &str, place: Span, dialect: Dialect) -> TopicIndex {
-        self.topic_that(name, place, dialect.of_unknown_topic())
+    fn topic(&mut self, name: &str, span: Span, dialect: Dialect) -> TopicIndex {
+        self.topic_that(name, span, dialect.of_unknown_topic())
     }
 
     /// Like `topic`, with `waits` as the note's label for the effect of a missing topic.
-    fn topic_that(&mut self, name: &str, place: Span, waits: &str) -> TopicIndex {
+    fn topic_that(&mut self, name: &str, span: Span, waits: &str) -> TopicIndex {
         if let Some(at) = self.topics.iter().position(|topic| topic.name == name) {
             return TopicIndex(at as u16);
         }
@@ -348,14 +348,14 @@ impl<'w> World<'w> {
             self.problem(too_many(
                 "topics, including undeclared ones",
                 2 * TOPICS_MAX,
-                place,
+                span,
             ));
             return TopicIndex(0);
         }
         let known = self.topics.iter().filter(|topic| topic.existing.is_some());
         let near = crate::text::strings::nearest(name, known.map(|topic| topic.name.as_str()));
         let note = Problem::new(format!("topic `{name}` does not exist"))
-            .at(place, waits)
+            .at(span, waits)
             .maybe(near);
         self.diagnostics.note(note);
         self.topics.push(TopicConfig {
@@ -366,7 +366,7 @@ impl<'w> World<'w> {
     }
 
     /// Takes `count` from the shared budget of keys and sizes; `false` if it is exhausted.
-    fn take_entries(&mut self, count: usize, place: Span) -> bool {
+    fn take_entries(&mut self, count: usize, span: Span) -> bool {
         if count <= self.entries_left {
             self.entries_left -= count;
             return true;
@@ -374,7 +374,7 @@ impl<'w> World<'w> {
         let title = format!("more than {LOAD_ENTRIES_MAX} keys and sampled sizes");
         self.problem(
             Problem::new(title)
-                .at(place, format!("this adds {count}"))
+                .at(span, format!("this adds {count}"))
                 .hint("use fewer keys, or fewer loads"),
         );
         self.entries_left = 0;
@@ -382,7 +382,7 @@ impl<'w> World<'w> {
     }
 
     /// Reserves memory for keys before they are generated.
-    fn take_key_bytes(&mut self, bytes: usize, place: Span) -> Option<()> {
+    fn take_key_bytes(&mut self, bytes: usize, span: Span) -> Option<()> {
         let left = self.key_bytes_left.checked_sub(bytes);
         if left.is_none() {
             let problem = Problem::new(format!(
@@ -391,7 +391,7 @@ impl<'w> World<'w> {
             ));
             self.problem(
                 problem
-                    .at(place, format!("these need {} MiB", bytes >> 20))
+                    .at(span, format!("these need {} MiB", bytes >> 20))
                     .hint("use fewer or shorter keys"),
             );
         }
@@ -400,17 +400,17 @@ impl<'w> World<'w> {
     }
 
     /// The file against which a value's relative paths are resolved.
-    fn home(&self, place: Span) -> SourceId {
-        if self.is_override(place) {
+    fn home(&self, span: Span) -> SourceId {
+        if self.is_override(span) {
             self.main
         } else {
-            place.source
+            span.source
         }
     }
 
     /// Whether a value comes from `--set` or a `set` entry.
-    fn is_override(&self, place: Span) -> bool {
-        self.sources.path(place.source) == super::set::SHOWN_AS
+    fn is_override(&self, span: Span) -> bool {
+        self.sources.path(span.source) == super::set::SHOWN_AS
     }
 }
 
@@ -420,17 +420,17 @@ fn is_reserved(name: &str) -> bool {
 }
 
 fn zero(fields: &Fields<'_>, key: &str) -> Problem {
-    Problem::new(format!("`{key}` is zero")).at(fields.place_of(key), "must be greater than 0")
+    Problem::new(format!("`{key}` is zero")).at(fields.span_of(key), "must be greater than 0")
 }
 
 /// The error for a key that is set together with `at`.
 fn conflicts_with_at(fields: &Fields<'_>, key: &str) -> Problem {
     Problem::new(format!("`{key}` cannot be used with `at`"))
-        .at(fields.place_of(key), "")
-        .at(fields.place_of("at"), "")
+        .at(fields.span_of(key), "")
+        .at(fields.span_of("at"), "")
 }
 
 /// The error for exceeding the maximum count of something.
-fn too_many(what: &str, most: usize, place: Span) -> Problem {
-    Problem::new(format!("too many {what}")).at(place, format!("the maximum is {most}"))
+fn too_many(what: &str, most: usize, span: Span) -> Problem {
+    Problem::new(format!("too many {what}")).at(span, format!("the maximum is {most}"))
 }

@@ -66,8 +66,8 @@ fn inline_config_file(table: &mut Table, scenario: &Loaded) {
         .setup
         .environment
         .client(ClientIndex::Producer(index));
-    for (place, load) in loads.into_iter().flatten().enumerate() {
-        let on_failed = host.loads.get(&place).and_then(|it| it.on_failed);
+    for (load_index, load) in loads.into_iter().flatten().enumerate() {
+        let on_failed = host.loads.get(&load_index).and_then(|it| it.on_failed);
         if let (Some(load), Some(FailedSend::Exit)) = (load.as_table_mut(), on_failed) {
             load.insert("on-failed".into(), "exit".into());
         }

@@ -41,15 +41,15 @@ pub(crate) fn parse(
     for error in errors.into_iter().take(4 * PROBLEMS_MAX) {
         let range = error.span().unwrap_or(0..0);
         let range = range.start.min(text.len())..range.end.clamp(range.start, text.len());
-        let place = Span::new(source, &range);
+        let span = Span::new(source, &range);
         if torn
             .last()
-            .is_some_and(|last| line_of(text, *last) == line_of(text, place))
+            .is_some_and(|last| line_of(text, *last) == line_of(text, span))
         {
             continue; // One slip often makes several errors in its line.
         }
-        torn.push(place);
-        diagnostics.problem(syntax(error.message(), place, text));
+        torn.push(span);
+        diagnostics.problem(syntax(error.message(), span, text));
     }
     let mut tree = table
         .map(|table| from_toml(table.get_ref(), source))
@@ -58,9 +58,9 @@ pub(crate) fn parse(
     Parsed { table: tree, torn }
 }
 
-fn syntax(message: &str, place: Span, text: &str) -> Problem {
-    let problem = Problem::new(format!("invalid TOML: {message}")).at(place, "");
-    let line = text.lines().nth(line_of(text, place)).unwrap_or("");
+fn syntax(message: &str, span: Span, text: &str) -> Problem {
+    let problem = Problem::new(format!("invalid TOML: {message}")).at(span, "");
+    let line = text.lines().nth(line_of(text, span)).unwrap_or("");
     let is_clash = message.contains("dotted key") || message.contains("duplicate key");
     if is_clash && line.trim_start().starts_with("config.") {
         let (key, value) = line.trim().split_once('=').unwrap_or((line.trim(), " …"));
@@ -82,8 +82,8 @@ fn syntax(message: &str, place: Span, text: &str) -> Problem {
 }
 
 /// The zero-based line on which a span starts.
-pub(crate) fn line_of(text: &str, place: Span) -> usize {
-    let before = text.get(..place.start as usize).unwrap_or(text);
+pub(crate) fn line_of(text: &str, span: Span) -> usize {
+    let before = text.get(..span.start as usize).unwrap_or(text);
     before.matches('\n').count()
 }
 
@@ -118,11 +118,11 @@ fn flatten(prefix: &str, start: Option<Span>, table: Table, flat: &mut Table) {
             "" => entry.key,
             _ => format!("{prefix}.{}", entry.key),
         };
-        let first = start.unwrap_or(entry.key_place);
+        let first = start.unwrap_or(entry.key_span);
         // A dotted key is underlined from its first part to its last, where they share a line.
-        let key_place = Span {
+        let key_span = Span {
             start: first.start,
-            ..entry.key_place
+            ..entry.key_span
         };
         match entry.node {
             Node {
@@ -133,7 +133,7 @@ fn flatten(prefix: &str, start: Option<Span>, table: Table, flat: &mut Table) {
             }
             node => flat.entries.push(Entry {
                 key,
-                key_place,
+                key_span,
                 node,
             }),
         }

@@ -36,7 +36,7 @@ pub struct Problem {
 /// A labelled span to underline. A problem's first mark is its primary location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
-    pub(crate) place: Span,
+    pub(crate) span: Span,
     pub(crate) label: String,
 }
 
@@ -73,9 +73,9 @@ impl Problem {
 
     /// Underlines a span; the label may be empty.
     #[must_use]
-    pub(crate) fn at(mut self, place: Span, label: impl AsRef<str>) -> Self {
+    pub(crate) fn at(mut self, span: Span, label: impl AsRef<str>) -> Self {
         self.marks.push(Mark {
-            place,
+            span,
             label: escaped(label.as_ref()),
         });
         self
@@ -163,7 +163,7 @@ impl Problems {
     /// The location of a problem; `None` if it has no span, as for a missing file.
     pub fn position(&self, problem: &Problem) -> Option<Position> {
         let mark = problem.marks.first()?;
-        Some(self.sources.position(mark.place))
+        Some(self.sources.position(mark.span))
     }
 
     /// Renders all errors with carets for a terminal; ends with a line feed.
@@ -227,8 +227,8 @@ impl Diagnostics {
 
     pub(crate) fn note(&mut self, note: Problem) {
         // `extends` can read the same file twice, so drop duplicate notes.
-        if let Some(place) = self.notes.iter().position(|it| *it == note) {
-            self.note_producers[place].take_if(|it| Some(*it) != self.producer);
+        if let Some(index) = self.notes.iter().position(|it| *it == note) {
+            self.note_producers[index].take_if(|it| Some(*it) != self.producer);
         } else if self.notes.len() < PROBLEMS_MAX {
             self.notes.push(note);
             self.note_producers.push(self.producer);
@@ -254,7 +254,7 @@ impl Diagnostics {
             return Ok(self.notes);
         }
         let mut list = self.problems;
-        list.stable_sort_by_key(|problem| problem.marks.first().map(|mark| mark.place));
+        list.stable_sort_by_key(|problem| problem.marks.first().map(|mark| mark.span));
         list.dedup();
         Err(Problems {
             list,

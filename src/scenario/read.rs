@@ -20,7 +20,7 @@ pub(crate) struct Fields<'a> {
     pub(crate) spec: &'static TableSpec,
     pub(crate) table: &'a Table,
     /// The span of the table's header or braces.
-    pub(crate) place: Span,
+    pub(crate) span: Span,
 }
 
 impl<'a> Fields<'a> {
@@ -45,8 +45,8 @@ impl<'a> Fields<'a> {
     }
 
     /// The span of a value, or of the table if the key is absent.
-    pub(crate) fn place_of(&self, name: &str) -> Span {
-        self.node(name).map_or(self.place, |node| node.place)
+    pub(crate) fn span_of(&self, name: &str) -> Span {
+        self.node(name).map_or(self.span, |node| node.span)
     }
 
     /// A scalar as it was written, or its default.
@@ -138,7 +138,7 @@ impl<'a> Fields<'a> {
         Some(Fields {
             spec,
             table: node.as_table()?,
-            place: node.place,
+            span: node.span,
         })
     }
 
@@ -158,7 +158,7 @@ impl<'a> Fields<'a> {
                 Some(Fields {
                     spec,
                     table: item.as_table()?,
-                    place: item.place,
+                    span: item.span,
                 })
             })
             .collect()

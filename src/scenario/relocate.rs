@@ -112,7 +112,7 @@ impl Relocation<'_> {
                     _ => self.path(key, text),
                 };
                 let moved = moved.filter(|it| it != text);
-                edits.extend(moved.map(|it| (node.place.range(), it)));
+                edits.extend(moved.map(|it| (node.span.range(), it)));
             }
             Value::Array(items) => items.iter().for_each(|it| self.collect(key, it, edits)),
             Value::Table(table) => {

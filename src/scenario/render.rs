@@ -32,7 +32,7 @@ fn draw(problem: &Problem, sources: &Sources, level: Level<'static>, paint: Pain
     let mut group: Group<'_> = Group::with_title(level.primary_title(problem.title()));
     let mut drawn: Vec<SourceId> = Vec::new();
     for mark in &problem.marks {
-        let source = mark.place.source;
+        let source = mark.span.source;
         if drawn.contains(&source) {
             continue;
         }
@@ -40,7 +40,7 @@ fn draw(problem: &Problem, sources: &Sources, level: Level<'static>, paint: Pain
         let marks = problem
             .marks
             .iter()
-            .filter(|mark| mark.place.source == source);
+            .filter(|mark| mark.span.source == source);
         group = match excerpt(&marks.collect::<Vec<_>>(), sources) {
             Excerpt::Lines(snippet) => group.element(snippet),
             Excerpt::PartOfLine(origin, snippet) => group.element(origin).element(snippet),
@@ -75,10 +75,10 @@ enum Excerpt<'a> {
 /// The lines that some marks of one text touch. Only these are handed to the renderer, which
 /// would otherwise go through the whole text for every problem.
 fn excerpt<'a>(marks: &[&'a Mark], sources: &'a Sources) -> Excerpt<'a> {
-    let source = marks[0].place.source;
+    let source = marks[0].span.source;
     let path = sources.path(source);
     let text = sources.text(source);
-    let ranges: Vec<_> = marks.iter().map(|mark| sources.range(mark.place)).collect();
+    let ranges: Vec<_> = marks.iter().map(|mark| sources.range(mark.span)).collect();
     let first = ranges.iter().map(|range| range.start).min().unwrap_or(0);
     let last = ranges.iter().map(|range| range.end).max().unwrap_or(0);
     let start = text[..first].rfind('\n').map_or(0, |at| at + 1);
@@ -95,7 +95,7 @@ fn excerpt<'a>(marks: &[&'a Mark], sources: &'a Sources) -> Excerpt<'a> {
         } else {
             AnnotationKind::Context
         };
-        let range = sources.range(mark.place);
+        let range = sources.range(mark.span);
         let before = shown(sources, source, start..range.start).len();
         let length = shown(sources, source, range).len();
         annotate(kind, before..before + length, &mark.label)
@@ -108,9 +108,9 @@ fn excerpt<'a>(marks: &[&'a Mark], sources: &'a Sources) -> Excerpt<'a> {
 
 /// What surrounds the caret of one mark in a long line.
 fn part_of_line<'a>(mark: &'a Mark, sources: &'a Sources, line: Range<usize>) -> Excerpt<'a> {
-    let source = mark.place.source;
+    let source = mark.span.source;
     let text = sources.text(source);
-    let range = sources.range(mark.place);
+    let range = sources.range(mark.span);
     let boundary = |at: usize| {
         let at = at.clamp(line.start, line.end);
         (at..=line.end)
@@ -126,12 +126,12 @@ fn part_of_line<'a>(mark: &'a Mark, sources: &'a Sources, line: Range<usize>) ->
         range.start..range.end.clamp(range.start, end),
     )
     .len();
-    let place = sources.position(mark.place);
+    let location = sources.position(mark.span);
     let path = sources.path(source);
     let origin = Origin::path(path)
-        .line(place.line)
-        .char_column(place.column);
-    let snippet = Snippet::source(shown(sources, source, start..end)).line_start(place.line);
+        .line(location.line)
+        .char_column(location.column);
+    let snippet = Snippet::source(shown(sources, source, start..end)).line_start(location.line);
     let annotation = annotate(AnnotationKind::Primary, caret..caret + length, &mark.label);
     Excerpt::PartOfLine(origin, snippet.annotation(annotation))
 }

@@ -108,7 +108,7 @@ fn search_value(path: &str, node: &Node, found: &mut Edits) {
         }
         Value::Boolean(_) => {}
         _ => found.extend(
-            replacement(path, node.as_text().unwrap_or("0")).map(|safe| (node.place.range(), safe)),
+            replacement(path, node.as_text().unwrap_or("0")).map(|safe| (node.span.range(), safe)),
         ),
     }
 }

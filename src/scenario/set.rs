@@ -22,7 +22,7 @@ const SUGGESTIONS_MAX: usize = 4;
 
 pub(crate) struct Part {
     pub(crate) text: String,
-    pub(crate) place: Span,
+    pub(crate) span: Span,
 }
 
 /// Applies one override to a tree, and returns it with its full path. Errors point into its text.
@@ -63,14 +63,14 @@ fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, diagnostics: &
     let secret = secrets::in_override(set);
     sources.hide(source, secret.into_iter().collect());
     let Some((path, value)) = set.split_once('=') else {
-        let place = Span::new(source, &(0..set.len()));
-        let problem = Problem::new("missing '=' in --set").at(place, "expected path=value");
+        let span = Span::new(source, &(0..set.len()));
+        let problem = Problem::new("missing '=' in --set").at(span, "expected path=value");
         return diagnostics.problem(problem.hint("--set producer.trips.config.linger.ms=20"));
     };
     let Some(parts) = parts(path, source) else {
-        let place = Span::new(source, &(0..path.len()));
+        let span = Span::new(source, &(0..path.len()));
         let problem = Problem::of_path("invalid path in --set");
-        return diagnostics.problem(problem.at(place, "expected dot-separated keys"));
+        return diagnostics.problem(problem.at(span, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
     // `put` leaves an unknown last key to the validation of its table.
@@ -105,13 +105,13 @@ fn misplaced(root: &Table, parts: &[Part]) -> Option<Problem> {
         let is_in = |table: &str, part: &Part| table.split('.').any(|word| word == part.text);
         tables.retain(|table| before.iter().all(|part| is_in(table, part)));
         let paths = tables.iter().map(|table| format!("{table}.{key}"));
-        let place = Span {
-            end: parts.last()?.place.end,
-            ..parts.first()?.place
+        let span = Span {
+            end: parts.last()?.span.end,
+            ..parts.first()?.span
         };
         (!tables.is_empty()).then(|| {
             Problem::of_path(format!("the Kafka property `{key}` needs its full path"))
-                .at(place, "incomplete path")
+                .at(span, "incomplete path")
                 .hint(did_you_mean(paths))
         })
     })
@@ -125,10 +125,10 @@ pub(crate) fn parts(path: &str, source: SourceId) -> Option<Vec<Part>> {
     let mut table = document.get_ref();
     loop {
         let (key, value) = table.iter().next()?;
-        let place = Span::new(source, &key.span());
+        let span = Span::new(source, &key.span());
         parts.push(Part {
             text: key.get_ref().to_string(),
-            place,
+            span,
         });
         match value.get_ref() {
             DeValue::Table(inner) => table = inner,
@@ -148,31 +148,31 @@ pub(crate) fn set_value(text: &str) -> String {
 }
 
 fn value_node(text: &str, offset: usize, source: SourceId) -> Node {
-    let place = Span::new(source, &(offset..offset + text.len()));
+    let span = Span::new(source, &(offset..offset + text.len()));
     let value = match DeValue::parse(text.trim()) {
-        Ok(value) => without_places(&value, place),
+        Ok(value) => without_spans(&value, span),
         Err(_) => Value::Text(text.trim().to_owned()),
     };
-    Node { place, value }
+    Node { span, value }
 }
 
-/// Converts a TOML value, giving all its parts the span `place`.
-fn without_places(value: &Spanned<DeValue<'_>>, place: Span) -> Value {
-    fn move_to(node: &mut Node, place: Span) {
-        node.place = place;
+/// Converts a TOML value, giving all its parts the span `span`.
+fn without_spans(value: &Spanned<DeValue<'_>>, span: Span) -> Value {
+    fn move_to(node: &mut Node, span: Span) {
+        node.span = span;
         match &mut node.value {
-            Value::Array(items) => items.iter_mut().for_each(|item| move_to(item, place)),
+            Value::Array(items) => items.iter_mut().for_each(|item| move_to(item, span)),
             Value::Table(table) => {
                 for entry in &mut table.entries {
-                    entry.key_place = place;
-                    move_to(&mut entry.node, place);
+                    entry.key_span = span;
+                    move_to(&mut entry.node, span);
                 }
             }
             _ => {}
         }
     }
-    let mut moved = node(value, place.source);
-    move_to(&mut moved, place);
+    let mut moved = node(value, span.source);
+    move_to(&mut moved, span);
     moved.value
 }
 
@@ -188,7 +188,7 @@ pub(crate) fn put(
     if rest.is_empty() {
         let entry = Entry {
             key: first.text.clone(),
-            key_place: first.place,
+            key_span: first.span,
             node,
         };
         table.put(entry);
@@ -197,13 +197,13 @@ pub(crate) fn put(
     match spec.field(&first.text).map(|field| &field.kind) {
         Some(Kind::Kafka) => {
             let name: Vec<&str> = rest.iter().map(|part| part.text.as_str()).collect();
-            let key_place = Span {
-                end: rest[rest.len() - 1].place.end,
-                ..rest[0].place
+            let key_span = Span {
+                end: rest[rest.len() - 1].span.end,
+                ..rest[0].span
             };
             let entry = Entry {
                 key: name.join("."),
-                key_place,
+                key_span,
                 node,
             };
             table_inside(table, first).put(entry);
@@ -213,13 +213,13 @@ pub(crate) fn put(
         Some(kind) => match table_spec(kind) {
             Some(inner) => put(inner, table_inside(table, first), rest, node),
             None => Err(Problem::new(format!("`{}` is not a table", first.text))
-                .at(rest[0].place, "unexpected nested key")),
+                .at(rest[0].span, "unexpected nested key")),
         },
         None => {
             let near = nearest(&first.text, spec.names());
             Err(
                 Problem::unknown(format!("key `{}` in {}", first.text, spec.name))
-                    .at(first.place, "unknown key")
+                    .at(first.span, "unknown key")
                     .maybe(near),
             )
         }
@@ -233,12 +233,12 @@ fn table_inside<'a>(table: &'a mut Table, part: &Part) -> &'a mut Table {
         .is_some_and(|node| node.as_table().is_some());
     if !is_table {
         let node = Node {
-            place: part.place,
+            span: part.span,
             value: Value::Table(Table::default()),
         };
         table.put(Entry {
             key: part.text.clone(),
-            key_place: part.place,
+            key_span: part.span,
             node,
         });
     }
@@ -276,18 +276,18 @@ fn put_in_item(
     if let (Merge::Replace, [number], Value::Table(_)) = (merge, rest, &node.value)
         && number.text.parse() == Ok(items.len() + 1)
     {
-        let place = node.place;
+        let span = node.span;
         let value = Value::Array(items.iter().cloned().chain([node]).collect());
         table.put(Entry {
             key: key.text.clone(),
-            key_place: key.place,
-            node: Node { place, value },
+            key_span: key.span,
+            node: Node { span, value },
         });
         return Ok(());
     }
     let none = || {
         Problem::of_path(format!("the scenario has no [[{}]]", key.text))
-            .at(key.place, "not defined")
+            .at(key.span, "not defined")
     };
     let Some(Value::Array(items)) = table.get_mut(&key.text).map(|node| &mut node.value) else {
         return Err(none());
@@ -314,7 +314,7 @@ fn put_in_item(
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let title = format!("unknown {} `{}`", key.text, rest[0].text);
             return Err(Problem::of_path(title)
-                .at(rest[0].place, "not defined")
+                .at(rest[0].span, "not defined")
                 .maybe(near)
                 .hint(format!("available: {}", listed(&names, "and"))));
         }
@@ -329,9 +329,9 @@ fn put_in_item(
 fn add_item(table: &mut Table, key: &Part, name: &Part) {
     let entry = |key: &str, value| Entry {
         key: key.to_owned(),
-        key_place: name.place,
+        key_span: name.span,
         node: Node {
-            place: name.place,
+            span: name.span,
             value,
         },
     };

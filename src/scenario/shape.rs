@@ -37,7 +37,7 @@ pub(crate) struct Shape<'f> {
 
 impl Shape<'_> {
     /// Checks one table and everything in it.
-    pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, place: Span) {
+    pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, span: Span) {
         for entry in &table.entries {
             if self.diagnostics.is_full() {
                 return;
@@ -45,7 +45,7 @@ impl Shape<'_> {
             match spec.field(&entry.key) {
                 None => {
                     self.diagnostics
-                        .problem(unknown_key(spec, table, &entry.key, entry.key_place));
+                        .problem(unknown_key(spec, table, &entry.key, entry.key_span));
                 }
                 Some(field) => self.value(field, &field.kind, &entry.node),
             }
@@ -72,7 +72,7 @@ impl Shape<'_> {
                 };
                 self.diagnostics.problem(
                     Problem::new(format!("{} has no {name}", spec.name))
-                        .at(place, format!("{name} is missing"))
+                        .at(span, format!("{name} is missing"))
                         .hint(format!("{name}: {}", field.help)),
                 );
             }
@@ -81,11 +81,11 @@ impl Shape<'_> {
 
     fn value(&mut self, field: &Field, kind: &'static Kind, node: &Node) {
         match (kind, &node.value) {
-            (Kind::Table(spec), Value::Table(table)) => self.table(spec, table, node.place),
+            (Kind::Table(spec), Value::Table(table)) => self.table(spec, table, node.span),
             (Kind::Tables(spec, _), Value::Array(items)) => {
                 for item in items {
                     match item.as_table() {
-                        Some(table) => self.table(spec, table, item.place),
+                        Some(table) => self.table(spec, table, item.span),
                         None => self.diagnostics.problem(wrong_type(field, kind, item)),
                     }
                 }
@@ -109,7 +109,7 @@ impl Shape<'_> {
                     if entry.key.parse::<u32>().is_err() {
                         let problem = Problem::new(format!("`{}` is not a number", entry.key));
                         self.diagnostics
-                            .problem(problem.at(entry.key_place, expected(kind)));
+                            .problem(problem.at(entry.key_span, expected(kind)));
                     }
                     self.value(field, inner, &entry.node);
                 }
@@ -132,7 +132,7 @@ impl Shape<'_> {
             let problem = Problem::new(format!(
                 "too many configuration keys (limit: {CONFIG_KEYS_MAX})"
             ));
-            return self.diagnostics.problem(problem.at(entry.key_place, ""));
+            return self.diagnostics.problem(problem.at(entry.key_span, ""));
         }
         for (at, entry) in table.entries.iter().enumerate() {
             if let Some(first) = table.entries[..at]
@@ -142,20 +142,20 @@ impl Shape<'_> {
                 let problem = Problem::new(format!("`{}` is set twice", entry.key));
                 self.diagnostics.problem(
                     problem
-                        .at(entry.key_place, "duplicate")
-                        .at(first.key_place, "first defined here"),
+                        .at(entry.key_span, "duplicate")
+                        .at(first.key_span, "first defined here"),
                 );
             }
             let shown = escaped(&entry.key);
             match &entry.node.value {
                 Value::Datetime(_) => self.diagnostics.problem(
                     Problem::new(format!("`{shown}` cannot be a date"))
-                        .at(entry.node.place, "expected a string, a number or a boolean"),
+                        .at(entry.node.span, "expected a string, a number or a boolean"),
                 ),
                 Value::Array(items) if items.iter().any(|item| item.as_text().is_none()) => {
                     let problem = Problem::new(format!("`{shown}` is not a list of strings"));
                     self.diagnostics
-                        .problem(problem.at(entry.node.place, "expected [\"a\", \"b\"]"));
+                        .problem(problem.at(entry.node.span, "expected [\"a\", \"b\"]"));
                 }
                 _ => {}
             }
@@ -163,9 +163,8 @@ impl Shape<'_> {
     }
 }
 
-fn unknown_key(spec: &TableSpec, table: &Table, key: &str, place: Span) -> Problem {
-    let problem =
-        Problem::unknown(format!("key `{key}` in {}", spec.name)).at(place, "unknown key");
+fn unknown_key(spec: &TableSpec, table: &Table, key: &str, span: Span) -> Problem {
+    let problem = Problem::unknown(format!("key `{key}` in {}", spec.name)).at(span, "unknown key");
     let near = nearest(key, spec.names());
     // `end` is near `at-end`, but only `at_end` is a way to mistype it.
     let is_typo = near.is_some_and(|near| strsim::osa_distance(key, near) == 1);
@@ -196,16 +195,16 @@ fn wrong_type(field: &Field, kind: &Kind, node: &Node) -> Problem {
     let name = field.name;
     if let (Kind::Tables(spec, _), Value::Table(_)) = (kind, &node.value) {
         return Problem::new(format!("`{name}` must be an array of tables"))
-            .at(node.place, "expected double brackets")
+            .at(node.span, "expected double brackets")
             .hint(format!("write {}", spec.name));
     }
     if let (Kind::Table(spec), true) = (kind, node.is_array_of_tables()) {
         return Problem::new(format!("`{name}` must be a single table"))
-            .at(node.place, "expected single brackets")
+            .at(node.span, "expected single brackets")
             .hint(format!("write {}", spec.name));
     }
     let found = node.value.type_name();
-    Problem::new(format!("`{name}` cannot be {found}")).at(node.place, expected(kind))
+    Problem::new(format!("`{name}` cannot be {found}")).at(node.span, expected(kind))
 }
 
 /// The alternative that a value is valid in, or else one that has its TOML type.
@@ -269,7 +268,7 @@ fn is_scalar(kind: &Kind) -> bool {
 /// Checks a value of the right type against its kind's bounds. `whole` is the key's full kind, of
 /// which `kind` may be one alternative.
 fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Problem> {
-    let bad = |why: String| Err(Problem::new(why).at(node.place, expected(whole)));
+    let bad = |why: String| Err(Problem::new(why).at(node.span, expected(whole)));
     match (kind, &node.value) {
         (Kind::Whole(least, most), Value::Integer(number)) => match number {
             Some(number) if (*least..=*most).contains(number) => Ok(()),
@@ -294,13 +293,13 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
                 ..
             }) => {
                 let title = format!("`{name}` is too large");
-                Err(Problem::new(title).at(node.place, most(*quantity)))
+                Err(Problem::new(title).at(node.span, most(*quantity)))
             }
             Err(error) => bad(format!("`{name}`: {}", error.flaw.reason())),
         },
         (Kind::Word(words), Value::Text(text)) if kind.word(text).is_none() => {
             let problem = Problem::unknown(format!("`{name}` \"{text}\""));
-            let problem = problem.at(node.place, expected(whole));
+            let problem = problem.at(node.span, expected(whole));
             Err(match client_advice(text).filter(|_| name == "client") {
                 Some(advice) => problem.hint(advice),
                 None => problem.maybe(nearest(text, words.iter().copied())),
@@ -309,7 +308,7 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
         (Kind::Outcome, Value::Text(text)) if RecordOutcome::named(text).is_none() => {
             let problem = Problem::unknown(format!("`{name}` \"{text}\""));
             let near = RecordOutcome::suggested(text).map(RecordOutcome::keyword);
-            let problem = problem.at(node.place, expected(whole));
+            let problem = problem.at(node.span, expected(whole));
             Err(match near {
                 Some(_) => problem.maybe(near),
                 None => problem.hint(
@@ -317,16 +316,16 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
                 ),
             })
         }
-        (Kind::Name, Value::Text(text)) => name_problem(name, text, node.place),
+        (Kind::Name, Value::Text(text)) => name_problem(name, text, node.span),
         (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => Err(Problem::new(
             format!("`{name}` contains control characters"),
         )
-        .at(node.place, format!("found \"{text}\""))
+        .at(node.span, format!("found \"{text}\""))
         .hint("remove the control characters")),
         (Kind::Instant, value) if instant::parse(&written(value)).is_none() => {
             bad(format!("`{name}` is not a date and time in UTC"))
         }
-        (Kind::Version, value) => version(name, &written(value), node.place),
+        (Kind::Version, value) => version(name, &written(value), node.span),
         _ => Ok(()),
     }
 }
@@ -336,7 +335,7 @@ fn is_fine_in_text(c: char) -> bool {
     is_harmless(c) || matches!(c, '\n' | '\u{fffe}' | '\u{ffff}')
 }
 
-fn name_problem(name: &str, text: &str, place: Span) -> Result<(), Problem> {
+fn name_problem(name: &str, text: &str, span: Span) -> Result<(), Problem> {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     let problem = if text.is_empty() {
         Problem::new(format!("`{name}` is empty"))
@@ -354,15 +353,15 @@ fn name_problem(name: &str, text: &str, place: Span) -> Result<(), Problem> {
     } else {
         return Ok(());
     };
-    Err(problem.at(place, expected(&Kind::Name)))
+    Err(problem.at(span, expected(&Kind::Name)))
 }
 
-fn version(name: &str, text: &str, place: Span) -> Result<(), Problem> {
+fn version(name: &str, text: &str, span: Span) -> Result<(), Problem> {
     match text.parse::<KafkaVersion>() {
         Ok(_) => Ok(()),
         Err(error) => {
             let problem = Problem::new(format!("`{name}`: {error}"));
-            Err(problem.at(place, expected(&Kind::Version)))
+            Err(problem.at(span, expected(&Kind::Version)))
         }
     }
 }

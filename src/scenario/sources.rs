@@ -147,19 +147,19 @@ impl Sources {
     }
 
     /// The line and column of a span, counted from 1.
-    pub(crate) fn position(&self, place: Span) -> Position {
-        let before = &self.text(place.source)[..self.range(place).start];
+    pub(crate) fn position(&self, span: Span) -> Position {
+        let before = &self.text(span.source)[..self.range(span).start];
         let line_start = before.rfind('\n').map_or(0, |at| at + 1);
         Position {
-            path: self.path(place.source).to_owned(),
+            path: self.path(span.source).to_owned(),
             line: before.matches('\n').count() + 1,
             column: before[line_start..].chars().count() + 1,
         }
     }
 
     /// The byte range of a span, clamped to its text and to character boundaries.
-    pub(crate) fn range(&self, place: Span) -> Range<usize> {
-        let text = self.text(place.source);
+    pub(crate) fn range(&self, span: Span) -> Range<usize> {
+        let text = self.text(span.source);
         let boundary = |at: u32| {
             let at = (at as usize).min(text.len());
             (0..=at)
@@ -167,8 +167,8 @@ impl Sources {
                 .find(|at| text.is_char_boundary(*at))
                 .unwrap_or(0)
         };
-        let start = boundary(place.start);
-        start..boundary(place.end).max(start)
+        let start = boundary(span.start);
+        start..boundary(span.end).max(start)
     }
 
     /// Adds an in-memory text.

@@ -41,7 +41,7 @@ impl Span {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    pub(crate) place: Span,
+    pub(crate) span: Span,
     pub(crate) value: Value,
 }
 
@@ -112,7 +112,7 @@ pub(crate) struct Table {
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) key: String,
-    pub(crate) key_place: Span,
+    pub(crate) key_span: Span,
     pub(crate) node: Node,
 }
 
@@ -167,17 +167,17 @@ pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
         .iter()
         .map(|(key, value)| Entry {
             key: key.get_ref().to_string(),
-            key_place: Span::new(source, &key.span()),
+            key_span: Span::new(source, &key.span()),
             node: node(value, source),
         })
         .collect();
-    entries.stable_sort_by_key(|entry| entry.key_place.start);
+    entries.stable_sort_by_key(|entry| entry.key_span.start);
     Table { entries }
 }
 
 /// Converts one value. The parser limits how deep values nest, so this may recurse.
 pub(crate) fn node(value: &Spanned<DeValue<'_>>, source: SourceId) -> Node {
-    let place = Span::new(source, &value.span());
+    let span = Span::new(source, &value.span());
     let array = |items: &DeArray<'_>| items.iter().map(|item| node(item, source)).collect();
     let value = match value.get_ref() {
         DeValue::String(text) => Value::Text(text.to_string()),
@@ -190,5 +190,5 @@ pub(crate) fn node(value: &Spanned<DeValue<'_>>, source: SourceId) -> Node {
         DeValue::Array(items) => Value::Array(array(items)),
         DeValue::Table(table) => Value::Table(from_toml(table, source)),
     };
-    Node { place, value }
+    Node { span, value }
 }

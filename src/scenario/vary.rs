@@ -70,19 +70,19 @@ fn vary(
         (Some(between), None) => drawn_between(between, &mut stream)?,
         (None, Some(list)) => {
             let items = list.as_array().unwrap_or(&[]);
-            let place = stream.below(items.len() as u64) as usize;
-            let nothing = || Problem::new("`one-of` is empty").at(list.place, "");
-            items.get(place).ok_or_else(nothing)?.clone()
+            let index = stream.below(items.len() as u64) as usize;
+            let nothing = || Problem::new("`one-of` is empty").at(list.span, "");
+            items.get(index).ok_or_else(nothing)?.clone()
         }
         _ => {
             let problem = Problem::new("`vary` requires either `between` or `one-of`");
-            return Err(problem.at(entry.place, "set exactly one of them"));
+            return Err(problem.at(entry.span, "set exactly one of them"));
         }
     };
-    let nowhere = || Problem::new("invalid `path`").at(path_node.place, "");
-    let mut parts = set::parts(path, path_node.place.source).ok_or_else(nowhere)?;
+    let nowhere = || Problem::new("invalid `path`").at(path_node.span, "");
+    let mut parts = set::parts(path, path_node.span.source).ok_or_else(nowhere)?;
     for part in &mut parts {
-        part.place = path_node.place;
+        part.span = path_node.span;
     }
     let set = format!("{path}={}", written(&drawn.value));
     set::put(&ROOT, root, &parts, drawn).map(|()| Some(set))
@@ -131,7 +131,7 @@ impl Draws {
 
 /// Draws an integer, duration or byte rate from an inclusive range.
 fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
-    let problem = |text: &str| Problem::new(text).at(between.place, "expected [min, max]");
+    let problem = |text: &str| Problem::new(text).at(between.span, "expected [min, max]");
     let [low, high] = between.as_array().unwrap_or(&[]) else {
         return Err(problem("`between` takes two values"));
     };
@@ -153,7 +153,7 @@ fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
             let rates = (units::byte_rate(low), units::byte_rate(high));
             match (durations, rates) {
                 ((Ok(low), Ok(high)), _) => {
-                    let steps = |span: SimSpan| span.as_nanos() / NANOS_PER_STEP;
+                    let steps = |duration: SimSpan| duration.as_nanos() / NANOS_PER_STEP;
                     let millis = draw(steps(low), steps(high))?;
                     Value::Text(units::show_duration(SimSpan::from_millis(millis)))
                 }
@@ -164,7 +164,7 @@ fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
         _ => return Err(problem("`between` takes durations, byte rates or numbers")),
     };
     Ok(Node {
-        place: between.place,
+        span: between.span,
         value,
     })
 }

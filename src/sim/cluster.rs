@@ -218,14 +218,14 @@ impl Cluster {
             Event::Loopback(message) => self.on_loopback(ctx, message),
             Event::PeerCallExpired(call) => self.lose_peer_call(ctx, call),
             Event::StateAppendExpired(append) => self.on_state_append_expired(ctx, append),
-            Event::TransactionCompletion(place) => self.go_on_completing(ctx, place),
+            Event::TransactionCompletion(id_index) => self.go_on_completing(ctx, id_index),
             Event::TransactionScan {
                 broker,
                 incarnation,
             } => self.on_transaction_scan(ctx, (broker, incarnation)),
             Event::VerifyAgain(request) => self.on_verify_again(ctx, request),
-            Event::TransactionTermination { place, tries } => {
-                self.on_termination(ctx, place, tries);
+            Event::TransactionTermination { id_index, tries } => {
+                self.on_termination(ctx, id_index, tries);
             }
 
             Event::AlterPartition {

@@ -76,20 +76,20 @@ pub struct TopicPartition {
 /// by topic and number; later ones follow in order of creation. Values compare by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionIndex {
-    place: u32,
+    index: u32,
     name: TopicPartition,
 }
 
 impl PartitionIndex {
-    /// The partition at index `place`. Only the cluster allocates indices.
-    pub const fn new(place: u32, name: TopicPartition) -> Self {
-        Self { place, name }
+    /// The partition at index `index`. Only the cluster allocates indices.
+    pub const fn new(index: u32, name: TopicPartition) -> Self {
+        Self { index, name }
     }
 
     /// The position in the `Vec`s that partitions index.
     #[inline]
     pub const fn index(self) -> usize {
-        self.place as usize
+        self.index as usize
     }
 
     /// Its topic and partition number.
@@ -110,7 +110,7 @@ impl PartitionIndex {
 impl Hash for PartitionIndex {
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.place.hash(state);
+        self.index.hash(state);
     }
 }
 dense_id! {

@@ -153,14 +153,14 @@ impl Simulation {
         let (keys, key_tallies, key_tables) = keys_of_loads(&config);
         let producers = (0_u16..)
             .zip(keys)
-            .map(|(place, keys)| {
-                let me = ProducerIndex(place);
+            .map(|(index, keys)| {
+                let me = ProducerIndex(index);
                 let host = setup.environment.client(ClientIndex::Producer(me));
                 Producer::new(&config, &network, me, keys).with_work(host.loads)
             })
             .collect();
         let consumers = (0..config.consumers.len() as u16)
-            .map(|place| Consumer::new(&config, ConsumerIndex(place)))
+            .map(|index| Consumer::new(&config, ConsumerIndex(index)))
             .collect();
         let records = RecordBook::new(&config);
         let mut outbox = Outbox::new(Rank::first_added(&config));
@@ -216,8 +216,8 @@ impl Simulation {
     fn start_clients(&mut self) {
         let config = Arc::clone(&self.config);
         let focus = self.focus.clone();
-        for place in 0..config.first_producers().len() as u16 {
-            self.begin_replays(SimTime::ZERO, ProducerIndex(place));
+        for index in 0..config.first_producers().len() as u16 {
+            self.begin_replays(SimTime::ZERO, ProducerIndex(index));
         }
         let (mut ctx, _, producers, consumers) = self.split_all(SimTime::ZERO);
         for producer in focus.producers(&config) {
@@ -313,8 +313,8 @@ impl Simulation {
         let event = event(number);
         let order = u64::from(matches!(event, Event::Command(_))) << u32::BITS | u64::from(number);
         self.queue.push_numbered(at, Rank::COMMAND, order, event);
-        let place = self.barriers.partition_point(|&barrier| barrier <= at);
-        self.barriers.insert(place, at);
+        let index = self.barriers.partition_point(|&barrier| barrier <= at);
+        self.barriers.insert(index, at);
     }
 
     /// Advances up to and including `target`, or until about `events_max` events are handled.

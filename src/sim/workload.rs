@@ -132,8 +132,8 @@ pub fn value_bytes(values: &ValueConfig, nth: u64, draws: &mut Stream) -> Option
             Some(least + draws.below(range) as u32)
         }
         ValueConfig::Sample(values) => {
-            let place = nth % (values.len() as u64).max(1);
-            values.get(place as usize).map(|value| value.len() as u32)
+            let index = nth % (values.len() as u64).max(1);
+            values.get(index as usize).map(|value| value.len() as u32)
         }
     }
 }

@@ -15,7 +15,7 @@ const CHOICES_MAX: usize = 9;
 
 /// The `[challenge]` of the file itself. An inherited one does not count.
 pub(in crate::scenario) fn own(root: Fields<'_>, main: super::SourceId) -> Option<Fields<'_>> {
-    root.table("challenge").filter(|it| it.place.source == main)
+    root.table("challenge").filter(|it| it.span.source == main)
 }
 
 pub(super) fn lower(
@@ -25,13 +25,13 @@ pub(super) fn lower(
     overrides: &Overrides,
 ) -> Option<Challenge> {
     let table = own(root, world.main).filter(|_| overrides.set.is_empty())?;
-    if root.items("expect").is_empty() || root.place_of("expect").source != world.main {
-        let problem = Problem::new("a challenge needs goals").at(table.place, "");
+    if root.items("expect").is_empty() || root.span_of("expect").source != world.main {
+        let problem = Problem::new("a challenge needs goals").at(table.span, "");
         world.problem(problem.hint("add [[expect]] tables to this file"));
     }
     if table.has("choice") && !(2..=CHOICES_MAX).contains(&table.items("choice").len()) {
         let problem = Problem::new(format!("a challenge needs 2 to {CHOICES_MAX} choices"));
-        world.problem(problem.at(table.place_of("choice"), ""));
+        world.problem(problem.at(table.span_of("choice"), ""));
     }
     let choices = table.tables("choice").into_iter().filter_map(|it| {
         let spec = expect::spec(world, &it.table("expect")?, config)?;
@@ -102,18 +102,18 @@ fn lines(
         .is_sorted()
     {
         let problem = Problem::new(format!("the commands of `{key}` are not in time order"));
-        world.problem(problem.at(table.place_of(key), ""));
+        world.problem(problem.at(table.span_of(key), ""));
     }
     lines
 }
 
 fn limit(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Limit> {
-    let place = fields.place_of("path");
+    let span = fields.span_of("path");
     let Some(limit) = Limit::of(fields.text("path")?, config) else {
         let hint = "use producer.NAME.config.KEY, topic.NAME.partitions, \
                     topic.NAME.replication-factor or topic.NAME.config.min.insync.replicas";
         let problem = Problem::new("no producer or topic has this setting");
-        world.problem(problem.at(place, "").hint(hint));
+        world.problem(problem.at(span, "").hint(hint));
         return None;
     };
     let at_least = fields.number("at-least");
@@ -123,7 +123,7 @@ fn limit(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<
         .iter()
         .any(|it| matches!(it.1, Reading::Word(_)));
     if is_word && at_least.or(at_most).is_some() {
-        let problem = Problem::new("this setting is not a number").at(place, "");
+        let problem = Problem::new("this setting is not a number").at(span, "");
         world.problem(problem.hint("without `at-least` and `at-most`, it must stay as it is"));
     }
     Some(Limit {
@@ -137,11 +137,11 @@ fn control(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Control]) -> C
     let name = text(fields, "name");
     if earlier.iter().any(|it| it.name == name) {
         let problem = Problem::new(format!("duplicate control `{name}`"));
-        world.problem(problem.at(fields.place_of("name"), ""));
+        world.problem(problem.at(fields.span_of("name"), ""));
     }
     if fields.has("option") && fields.items("option").len() < 2 {
         let problem = Problem::new("a control needs at least two options");
-        world.problem(problem.at(fields.place_of("option"), ""));
+        world.problem(problem.at(fields.span_of("option"), ""));
     }
     let mut variants: Vec<Variant> = Vec::new();
     for option in fields.tables("option") {
@@ -149,9 +149,9 @@ fn control(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Control]) -> C
         let sets = texts(&option, "set");
         if sets.is_empty() != variants.is_empty() {
             let problem = Problem::new("the first option has no `set`, and all others need one");
-            world.problem(problem.at(option.place, ""));
+            world.problem(problem.at(option.span, ""));
         } else if variants.iter().any(|it| it.name == name || it.sets == sets) {
-            world.problem(Problem::new("duplicate option").at(option.place, ""));
+            world.problem(Problem::new("duplicate option").at(option.span, ""));
         }
         variants.push(Variant { name, sets });
     }

@@ -27,7 +27,7 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
     let absent = Fields {
         spec: &CLUSTER,
         table: &nothing,
-        place: root.place,
+        span: root.span,
     };
     let cluster = root.table("cluster").unwrap_or(absent);
     let own = root.tables("broker");
@@ -44,10 +44,10 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
             world.problem(
                 Problem::unknown(format!("broker {id}"))
                     .at(
-                        broker.place_of("id"),
+                        broker.span_of("id"),
                         format!("expected an id from 1 to {count}"),
                     )
-                    .at(cluster.place_of("brokers"), "broker count set here")
+                    .at(cluster.span_of("brokers"), "broker count set here")
                     .hint(
                         "increase `brokers`, or remove it and define each broker in a \
                            [[broker]] table",
@@ -59,7 +59,7 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
         let problem = Problem::new("the cluster has no brokers");
         world.problem(
             problem
-                .at(cluster.place, "`brokers` is missing")
+                .at(cluster.span, "`brokers` is missing")
                 .hint("brokers = 3"),
         );
     }
@@ -104,7 +104,7 @@ fn broker(
     }
     let checked = config::broker::validate(world.kafka, &settings.pairs());
     let effective = settings
-        .report(checked, cluster.place, world.diagnostics)
+        .report(checked, cluster.span, world.diagnostics)
         .unwrap_or_else(|| BrokerSettings::defaults(world.kafka));
     BrokerConfig {
         id,
@@ -136,14 +136,14 @@ pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<Broker
             let problem = Problem::unknown(format!("broker {id}"));
             world.problem(
                 problem
-                    .at(item.place, "expected a broker id")
+                    .at(item.span, "expected a broker id")
                     .hint("remove `controllers` to use dedicated controllers that never fail"),
             );
             continue;
         };
         if found.contains(&at) {
             let problem = Problem::new(format!("duplicate broker {id} in `controllers`"));
-            world.problem(problem.at(item.place, "remove this entry"));
+            world.problem(problem.at(item.span, "remove this entry"));
             continue;
         }
         found.push(at);
@@ -206,7 +206,7 @@ pub(super) fn links(
         let ends = fields.items("between");
         let [a, b] = ends else {
             let problem = Problem::new("`between` requires exactly two endpoints");
-            world.problem(problem.at(fields.place_of("between"), "expected [A, B]"));
+            world.problem(problem.at(fields.span_of("between"), "expected [A, B]"));
             continue;
         };
         let ends = [
@@ -235,7 +235,7 @@ fn link(world: &mut World<'_>, fields: Fields<'_>, default: LinkConfig) -> LinkC
         let least = crate::command::units::show_duration(LATENCY_MIN.times(2));
         world.problem(
             Problem::new("`rtt` is too short")
-                .at(fields.place_of("rtt"), format!("expected at least {least}")),
+                .at(fields.span_of("rtt"), format!("expected at least {least}")),
         );
     }
     let bandwidth = fields
@@ -299,7 +299,7 @@ fn peers(world: &mut World<'_>, fields: Fields<'_>, name: &str) -> Vec<Peer> {
         let near = nearest(name, known.iter().copied()).filter(|near| near.len() > 1);
         let problem = Problem::unknown(format!("link endpoint `{name}`"))
             .at(
-                fields.place_of("between"),
+                fields.span_of("between"),
                 "expected a producer, a consumer group, a broker id, \"controller\" or \"*\"",
             )
             .maybe(near);

@@ -117,12 +117,12 @@ fn note_unknown(
 ) {
     let is_unknown = |load: &LoadConfig| load.topic == topic && !payload::is_known(load);
     let loads = fields.tables("load");
-    for (load, place) in producer.loads.iter().zip(loads) {
+    for (load, load_fields) in producer.loads.iter().zip(loads) {
         if is_unknown(load) {
             let note = Problem::new("the compression ratio of these values is unknown");
             let label = "treated as incompressible";
             let hint = "value = { sample = \"file\" }, or { bytes = 1024, compresses-to = 0.3 }";
-            let note = note.at(place.place_of("value"), label).hint(hint);
+            let note = note.at(load_fields.span_of("value"), label).hint(hint);
             world.diagnostics.note(note);
         }
     }

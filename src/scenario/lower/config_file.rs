@@ -35,7 +35,7 @@ pub(super) fn import(
     settings: &mut Settings,
 ) -> Option<Imported> {
     let path = fields.text("config-file")?;
-    let place = fields.place_of("config-file");
+    let span = fields.span_of("config-file");
     let option = |name| fields.text(name).map(str::to_owned);
     let selection = Selection {
         format: option("config-format"),
@@ -45,10 +45,10 @@ pub(super) fn import(
     };
     let source = world
         .sources
-        .follow(world.home(place), path, FileKind::Import);
+        .follow(world.home(span), path, FileKind::Import);
     let imported = source
         .and_then(|source| read(world.sources, source, &selection, settings))
-        .map_err(|problem| world.problem(problem.at(place, "")))
+        .map_err(|problem| world.problem(problem.at(span, "")))
         .ok()?;
     let is_expected = imported.format == "properties"
         && imported.component == selection.client.unwrap_or(selection.role);
@@ -112,33 +112,33 @@ fn read(
             "{name}: too many configuration keys (limit: {CONFIG_KEYS_MAX})"
         )));
     }
-    let mut places = vec![None; imported.settings.len()];
+    let mut spans = vec![None; imported.settings.len()];
     for (index, file) in files.into_iter().enumerate() {
         sources.check_capacity()?;
         let entries = imported
             .settings
             .iter()
-            .zip(&mut places)
-            .filter_map(|(it, place)| {
-                Some((it.entry.as_ref().filter(|it| it.file == index)?, place))
+            .zip(&mut spans)
+            .filter_map(|(it, span)| {
+                Some((it.entry.as_ref().filter(|it| it.file == index)?, span))
             });
         add_masked_copy(sources, file, entries.collect());
     }
-    for (setting, places) in imported.settings.iter().zip(places) {
+    for (setting, spans) in imported.settings.iter().zip(spans) {
         let key = setting.key.clone();
         let value = setting.value.clone();
-        let (key_place, place) = places.unwrap_or_else(|| {
-            let place = Span::new(
+        let (key_span, span) = spans.unwrap_or_else(|| {
+            let span = Span::new(
                 sources.give("the framework's default", format!("{key}={value}")),
                 &(0..key.len()),
             );
-            (place, place)
+            (span, span)
         });
         settings.put(Setting {
             key,
             value,
-            key_place,
-            place,
+            key_span,
+            span,
         });
     }
     Ok(imported)
@@ -197,8 +197,8 @@ fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Ent
     }
     let path = sources.path(file).to_owned();
     let copy = sources.give(&path, copy);
-    for ((_, places), (key, whole)) in entries.into_iter().zip(ranges) {
-        *places = Some((Span::new(copy, &key), Span::new(copy, &whole)));
+    for ((_, spans), (key, whole)) in entries.into_iter().zip(ranges) {
+        *spans = Some((Span::new(copy, &key), Span::new(copy, &whole)));
     }
 }
 

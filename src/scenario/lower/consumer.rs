@@ -52,14 +52,14 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
         if world.groups.iter().any(|(known, _)| known == name) {
             continue;
         }
-        let place = fields.place_of("group");
+        let span = fields.span_of("group");
         let title = format!("invalid consumer group name `{name}`");
         if is_reserved(name) {
             let label = "reserved for brokers and the controller";
-            world.problem(Problem::new(title).at(place, label));
+            world.problem(Problem::new(title).at(span, label));
         } else if world.producers.iter().any(|producer| producer == name) {
             let label = "already used by a producer";
-            world.problem(Problem::new(title).at(place, label));
+            world.problem(Problem::new(title).at(span, label));
         }
         world.groups.push((name.to_owned(), 0));
     }
@@ -72,8 +72,8 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
     {
         total += usize::from(members);
         if total > CONSUMERS_MAX {
-            let place = source.map_or_else(|| fields.place_of("members"), |_| fields.place);
-            return world.problem(too_many("consumers", CONSUMERS_MAX, place));
+            let span = source.map_or_else(|| fields.span_of("members"), |_| fields.span);
+            return world.problem(too_many("consumers", CONSUMERS_MAX, span));
         }
         let name = fields.text("group").unwrap_or("?");
         if let Some((_, count)) = world.groups.iter_mut().find(|(known, _)| known == name) {
@@ -164,7 +164,7 @@ fn instance_ids(world: &mut World<'_>, given: &Settings, members: Range<usize>) 
     };
     let id = setting.value.trim();
     if let Err(label) = check_instance_id(id) {
-        return world.problem(Problem::new("invalid `group.instance.id`").at(setting.place, label));
+        return world.problem(Problem::new("invalid `group.instance.id`").at(setting.span, label));
     }
     for (number, index) in (1..).zip(members.clone()) {
         let id = match members.len() {
@@ -187,7 +187,7 @@ fn with_application(
         let problem = Problem::new("`rate` is zero");
         world.problem(
             problem
-                .at(fields.place_of("rate"), "expected more than 0 records/s")
+                .at(fields.span_of("rate"), "expected more than 0 records/s")
                 .hint("to stop consuming, add `consumer pause GROUP` to the timeline"),
         );
     }
@@ -200,18 +200,18 @@ fn with_application(
 
 fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
     const WAITS: &str = "the consumer receives no records until the topic is created";
-    let place = fields.place_of("topic");
+    let span = fields.span_of("topic");
     let mut topics: Vec<TopicIndex> = match fields.text("topic") {
-        Some(name) => vec![world.topic_that(name, place, WAITS)],
+        Some(name) => vec![world.topic_that(name, span, WAITS)],
         None => fields
             .texts("topic")
             .into_iter()
-            .map(|name| world.topic_that(name, place, WAITS))
+            .map(|name| world.topic_that(name, span, WAITS))
             .collect(),
     };
     if topics.is_empty() && fields.has("topic") {
         let problem = Problem::new("the consumer has no topics");
-        world.problem(problem.at(place, "expected at least one"));
+        world.problem(problem.at(span, "expected at least one"));
     }
     topics.stable_sort();
     topics.dedup();
@@ -221,7 +221,7 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
 /// The consumer's effective settings. Reports validation errors and falls back to the defaults.
 fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -> ConsumerSettings {
     let version = fields.version("version").unwrap_or(world.java);
-    let version = nearest_java(version, Some(fields.place_of("version")), world.diagnostics);
+    let version = nearest_java(version, Some(fields.span_of("version")), world.diagnostics);
     import(world, fields, &Selection::of(Component::Consumer), settings);
     // The table's `group` wins over the file's, as its `config` does.
     settings.list.retain(|setting| setting.key != "group.id");
@@ -233,12 +233,12 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -
     {
         let problem = Problem::new("`group.id` conflicts with `group`");
         let label = "remove it; `group` sets group.id";
-        world.problem(problem.at(id.place, label));
+        world.problem(problem.at(id.span, label));
     }
     settings
         .report(
             config::consumer::validate(version, &settings.pairs()),
-            fields.place,
+            fields.span,
             world.diagnostics,
         )
         .unwrap_or_else(|| ConsumerSettings::defaults(version))

@@ -41,9 +41,9 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
     let Some(version) = fields.version("version") else {
         return world.java;
     };
-    let version = nearest_java(version, Some(fields.place_of("version")), world.diagnostics);
+    let version = nearest_java(version, Some(fields.span_of("version")), world.diagnostics);
     if let Err(problem) = check_java(version) {
-        world.problem(problem.at(fields.place_of("version"), "not supported"));
+        world.problem(problem.at(fields.span_of("version"), "not supported"));
     }
     version
 }
@@ -53,11 +53,11 @@ pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> Rdk
     let Some(version) = fields.version("version") else {
         return RdkafkaVersion::DEFAULT;
     };
-    let version = nearest_rdkafka(version, Some(fields.place_of("version")), world.diagnostics);
+    let version = nearest_rdkafka(version, Some(fields.span_of("version")), world.diagnostics);
     let Err(problem) = check_rdkafka(version) else {
         return version;
     };
-    world.problem(problem.at(fields.place_of("version"), "not supported"));
+    world.problem(problem.at(fields.span_of("version"), "not supported"));
     RdkafkaVersion::DEFAULT
 }
 

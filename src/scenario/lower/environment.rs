@@ -48,7 +48,7 @@ fn capacity<'a>(
     if capacity.size.is_some_and(|size| size <= capacity.used) {
         let problem = Problem::new(format!("`{size}` leaves no free space"));
         world.problem(problem.at(
-            of(size).place_of(size),
+            of(size).span_of(size),
             format!("must be greater than `{used}`, which is 0 by default"),
         ));
     }
@@ -68,7 +68,7 @@ pub(super) fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ClientHost {
     let principal = fields.text("principal");
     if principal.is_some_and(|name| name.trim().is_empty() || acl::principal(name) == "User:*") {
         let problem = Problem::new("invalid `principal`");
-        world.problem(problem.at(fields.place_of("principal"), "expected a user name"));
+        world.problem(problem.at(fields.span_of("principal"), "expected a user name"));
     }
     ClientHost {
         bandwidth: positive_rate(world, fields, "host-bandwidth"),
@@ -115,7 +115,7 @@ pub(super) fn producer(
                 "loads of one producer to the same topic need the same `callback-time`",
             );
             world.problem(problem.at(
-                table.place_of("callback-time"),
+                table.span_of("callback-time"),
                 "their records share batches",
             ));
         }
@@ -130,7 +130,7 @@ pub(super) fn producer(
 }
 
 fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfig, records: u32) {
-    let place = table.place_of("records-per-client");
+    let span = table.span_of("records-per-client");
     let is_alone =
         matches!(config.loads.as_slice(), [only] if only.threads == 1 && only.replay.is_none());
     if !is_alone || !config.script.is_empty() || config.client.transactional_id().is_some() {
@@ -140,7 +140,7 @@ fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfi
         let hint = "for concurrent clients, set `count` on the producer";
         return world.problem(
             problem
-                .at(place, "scripts and transactions are not supported")
+                .at(span, "scripts and transactions are not supported")
                 .hint(hint),
         );
     }
@@ -156,7 +156,7 @@ fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfi
         let hint = "divide the rate among several instances with `count`";
         world.diagnostics.note(
             note.at(
-                place,
+                span,
                 format!("a client lives at least {CLIENT_LIFE_ROUND_TRIPS} round trips"),
             )
             .hint(hint),
@@ -195,7 +195,7 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Con
             "brokers have an authorizer but no ACL allows anything, so `User:*` is allowed everything",
         );
         world.diagnostics.note(
-            note.at(root.place_of("cluster"), "")
+            note.at(root.span_of("cluster"), "")
                 .hint("add [[acl]] tables"),
         );
     }
@@ -221,7 +221,7 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
         format!("unless that is the incident, set config.security.protocol = \"{listener}\"");
     world
         .diagnostics
-        .note(note.at(root.place_of("cluster"), "").hint(hint));
+        .note(note.at(root.span_of("cluster"), "").hint(hint));
 }
 
 /// Fails if a timeline step cannot work, as far as that is known before the run.
@@ -268,7 +268,7 @@ fn acl_entries(world: &mut World<'_>, table: &Fields<'_>) -> Vec<Acl> {
     let [(resource, name)] = resources[..] else {
         let problem = Problem::new("an ACL needs exactly one resource");
         world.problem(problem.at(
-            table.place,
+            table.span,
             "set one of `topic`, `group`, `transactional-id` and `cluster`",
         ));
         return Vec::new();
@@ -285,7 +285,7 @@ fn acl_entries(world: &mut World<'_>, table: &Fields<'_>) -> Vec<Acl> {
     if operations.is_empty() && table.has("operations") {
         world.problem(
             Problem::new("`operations` is empty")
-                .at(table.place_of("operations"), "expected at least one"),
+                .at(table.span_of("operations"), "expected at least one"),
         );
     }
     let mut acls = Vec::new();
@@ -303,7 +303,7 @@ fn acl_entries(world: &mut World<'_>, table: &Fields<'_>) -> Vec<Acl> {
             }),
             Err(why) => world.problem(
                 Problem::new(format!("invalid operation `{operation}`"))
-                    .at(table.place_of("operations"), why),
+                    .at(table.span_of("operations"), why),
             ),
         }
     }

@@ -59,9 +59,7 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
             let (name, check) = event_check(world, fields, &mut options)?;
             if let Some((key, reason)) = never_matches(&check, fields.has("producer"), config) {
                 let note = Problem::new("no event can match this expectation");
-                world
-                    .diagnostics
-                    .note(note.at(fields.place_of(key), reason));
+                world.diagnostics.note(note.at(fields.span_of(key), reason));
             }
             named((name, Check::Event(check)))
         }
@@ -81,19 +79,19 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
     spec.ignores_from = fields.has("from") && !fields.has("reduce");
     if spec.ignores_from {
         let note = Problem::new("without `reduce`, only the last sample counts");
-        let note = note.at(fields.place_of("from"), "earlier samples are not checked");
+        let note = note.at(fields.span_of("from"), "earlier samples are not checked");
         let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
         world.diagnostics.note(note.hint(hint));
     }
     spec.is_lesson = fields.table.entries.iter().all(|entry| {
-        let places = entry
+        let spans = entry
             .node
             .as_array()
             .into_iter()
             .flatten()
-            .map(|it| it.place);
-        let mut places = places.chain([entry.node.place]);
-        places.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
+            .map(|it| it.span);
+        let mut spans = spans.chain([entry.node.span]);
+        spans.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
     });
     Some(spec)
 }
@@ -116,7 +114,7 @@ pub(super) fn form(
             fields.spec.name
         ));
         let label = format!("expected one of {}", listed(&names, "or"));
-        world.problem(problem.at(fields.place, label));
+        world.problem(problem.at(fields.span, label));
         return None;
     };
     for entry in &fields.table.entries {
@@ -128,7 +126,7 @@ pub(super) fn form(
                 [] => format!("`{form}` takes no options"),
                 own => format!("`{form}` accepts {}", listed(own, "and")),
             };
-            world.problem(problem.at(entry.key_place, label));
+            world.problem(problem.at(entry.key_span, label));
         }
     }
     Some(form)
@@ -184,8 +182,8 @@ pub(super) fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Wind
         let problem = Problem::new("`from` is after `to`");
         world.problem(
             problem
-                .at(fields.place_of("from"), "")
-                .at(fields.place_of("to"), ""),
+                .at(fields.span_of("from"), "")
+                .at(fields.span_of("to"), ""),
         );
     }
     let word = fields.text("reduce").unwrap_or("last");
@@ -208,7 +206,7 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
     let [form] = used[..] else {
         let problem = Problem::new("`metric` needs exactly one bound");
         let label = format!("expected one of {}", listed(&forms, "or"));
-        world.problem(problem.at(fields.place, label));
+        world.problem(problem.at(fields.span, label));
         return None;
     };
     if form == "between" {
@@ -219,12 +217,12 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
             .collect();
         let [low, high] = numbers[..] else {
             let problem = Problem::new("`between` takes two numbers");
-            world.problem(problem.at(fields.place_of("between"), "expected [low, high]"));
+            world.problem(problem.at(fields.span_of("between"), "expected [low, high]"));
             return None;
         };
         if low > high {
             let problem = Problem::new("the bounds of `between` are reversed");
-            world.problem(problem.at(fields.place_of("between"), "expected [low, high]"));
+            world.problem(problem.at(fields.span_of("between"), "expected [low, high]"));
         }
         let shown = items
             .iter()
@@ -279,7 +277,7 @@ pub(super) fn event_check(
         let message = fields.text("message")?;
         if message.is_empty() {
             let problem = Problem::new("`message` is empty");
-            world.problem(problem.at(fields.place_of("message"), "omit it to match any message"));
+            world.problem(problem.at(fields.span_of("message"), "omit it to match any message"));
         }
         append(&mut sentence, format_args!(" matching \"{message}\""));
         options.message = Some(message.to_owned());
@@ -353,7 +351,7 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
     );
     let problem = Problem::unknown(format!("event `{name}`"));
     let problem = problem.at(
-        fields.place_of("event"),
+        fields.span_of("event"),
         "expected an exception or event kind",
     );
     world.problem(match near {
@@ -377,7 +375,7 @@ fn producer(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Pr
     }
     let near = nearest(name, world.producers.iter().map(String::as_str));
     let problem = Problem::unknown(format!("producer `{name}`")).maybe(near);
-    world.problem(problem.at(fields.place_of("producer"), ""));
+    world.problem(problem.at(fields.span_of("producer"), ""));
     None
 }
 
@@ -395,13 +393,13 @@ fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<u64>) {
         (Some(n), None, None) => (n, Some(n)),
         (None, Some(least), Some(most)) if least > most => {
             let problem = Problem::new("`at-least` is greater than `at-most`");
-            world.problem(problem.at(table.place, ""));
+            world.problem(problem.at(table.span, ""));
             (least, None)
         }
         (None, least, most) if least.is_some() || most.is_some() => (least.unwrap_or(0), most),
         _ => {
             let problem = Problem::new("invalid `count`");
-            world.problem(problem.at(table.place, "use `exactly`, or `at-least` and/or `at-most`"));
+            world.problem(problem.at(table.span, "use `exactly`, or `at-least` and/or `at-most`"));
             (1, None)
         }
     }
@@ -420,14 +418,14 @@ fn log_check(
         let problem = Problem::unknown(format!("partition `{partition}`"));
         world.problem(
             problem
-                .at(fields.place_of("log"), "expected TOPIC-N")
+                .at(fields.span_of("log"), "expected TOPIC-N")
                 .maybe(near),
         );
     }
     if !fields.has("offsets") {
         let problem = Problem::new("`log` requires `offsets`");
         let hint = "offsets = [\"40 trip-9001\"], or [] for an empty log";
-        world.problem(problem.at(fields.place, "`offsets` is missing").hint(hint));
+        world.problem(problem.at(fields.span, "`offsets` is missing").hint(hint));
     }
     let offsets = fields
         .texts("offsets")
@@ -448,7 +446,7 @@ fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
         .is_some_and(<[Node]>::is_empty)
     {
         let note = Problem::new("`no` is empty, so this expectation checks nothing");
-        world.diagnostics.note(note.at(fields.place_of("no"), ""));
+        world.diagnostics.note(note.at(fields.span_of("no"), ""));
     }
     let words = fields.texts("no").into_iter();
     Spec::forbidding(words.filter_map(RecordOutcome::named).collect())

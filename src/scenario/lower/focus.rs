@@ -49,7 +49,7 @@ fn names(
     for item in table.iter().flat_map(|it| it.items(key)) {
         match item.as_text().map(|name| resolve(name, key, setup)) {
             Some(Ok(name)) if !names.contains(&name) => names.push(name),
-            Some(Err(problem)) => world.problem(problem.at(item.place, "")),
+            Some(Err(problem)) => world.problem(problem.at(item.span, "")),
             _ => {}
         }
     }
@@ -89,7 +89,7 @@ pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec]
             let label = format!("this includes `{name}`, which is not simulated");
             world.problem(
                 Problem::new("an expectation is outside the focus")
-                    .at(fields.place_of(key), label)
+                    .at(fields.span_of(key), label)
                     .hint(format!(
                         "add `{name}` to the focus, or limit the expectation to the focus"
                     )),

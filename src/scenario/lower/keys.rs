@@ -25,7 +25,7 @@ struct Texts {
     keys: Vec<String>,
     choice: KeyChoice,
     /// Their span in the scenario.
-    place: Span,
+    span: Span,
 }
 
 /// The configuration for null keys.
@@ -39,7 +39,7 @@ fn none() -> KeyConfig {
 
 /// `key`, in whichever form it is written.
 pub(super) fn keys(world: &mut World<'_>, load: &Fields<'_>) -> KeyConfig {
-    let place = load.place_of("key");
+    let span = load.span_of("key");
     if let Some(table) = load.table("key") {
         return from_table(world, &table);
     }
@@ -47,7 +47,7 @@ pub(super) fn keys(world: &mut World<'_>, load: &Fields<'_>) -> KeyConfig {
         .node("key")
         .is_some_and(|node| node.as_array().is_some())
     {
-        let texts = weighted(world, load.items("key"), KeySerializer::String, place);
+        let texts = weighted(world, load.items("key"), KeySerializer::String, span);
         return serialized(world, texts, KeySerializer::String);
     }
     none()
@@ -59,9 +59,9 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
     let used: Vec<&str> = forms.into_iter().filter(|form| fields.has(form)).collect();
     let [form] = used[..] else {
         let problem = match used[..] {
-            [] => Problem::new("`key` has no distribution").at(fields.place, ""),
+            [] => Problem::new("`key` has no distribution").at(fields.span, ""),
             [.., last] => Problem::new("`key` has more than one distribution").at(
-                fields.place_of(last),
+                fields.span_of(last),
                 format!("conflicts with `{}`", used[0]),
             ),
         };
@@ -79,7 +79,7 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
         "uniform" => numbered(world, fields, "uniform", serializer, KeyChoice::Uniform),
         "cycle" => numbered(world, fields, "cycle", serializer, KeyChoice::Cycle),
         "zipf" => zipf(world, fields, serializer),
-        "weighted" => weighted(world, fields.items("weighted"), serializer, fields.place),
+        "weighted" => weighted(world, fields.items("weighted"), serializer, fields.span),
         _ => file::keys(world, fields),
     };
     let texts = texts.and_then(|texts| spread::spread(world, fields, texts));
@@ -92,7 +92,7 @@ fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerial
     for text in texts.keys {
         let mut key = Vec::with_capacity(text.len());
         if let Err(unfit) = serializer.serialize(text.as_bytes(), &mut key) {
-            world.problem(unfit_key(&text, unfit, texts.place));
+            world.problem(unfit_key(&text, unfit, texts.span));
             return none();
         }
         keys.push(key);
@@ -109,7 +109,7 @@ fn misplaced(world: &mut World<'_>, fields: &Fields<'_>, form: &str, serializer:
     if fields.has("count") && form != "zipf" {
         let problem = Problem::new(format!("`count` cannot be combined with `{form}`"));
         let label = format!("`{form}` sets the number of keys");
-        world.problem(problem.at(fields.place_of("count"), label));
+        world.problem(problem.at(fields.span_of("count"), label));
     }
     let is_numbered = matches!(form, "uniform" | "cycle" | "zipf");
     let is_number = is_number(serializer);
@@ -120,7 +120,7 @@ fn misplaced(world: &mut World<'_>, fields: &Fields<'_>, form: &str, serializer:
         } else {
             "the keys are listed explicitly"
         };
-        world.problem(problem.at(fields.place_of("format"), label));
+        world.problem(problem.at(fields.span_of("format"), label));
     }
 }
 
@@ -138,8 +138,8 @@ fn numbered(
     choice: KeyChoice,
 ) -> Option<Texts> {
     let count = fields.whole::<u32>(form).unwrap_or(1);
-    let place = fields.place_of(form);
-    if !world.take_entries(count as usize, place) {
+    let span = fields.span_of(form);
+    if !world.take_entries(count as usize, span) {
         return None;
     }
     let format = if is_number(serializer) {
@@ -152,26 +152,26 @@ fn numbered(
             .replace(NUMBER, &count.to_string())
             .len()
             .saturating_mul(count as usize),
-        place,
+        span,
     )?;
     let numbers = (1..=count).map(|n| n.to_string());
     Some(Texts {
         keys: numbers.map(|n| format.replace(NUMBER, &n)).collect(),
         choice,
-        place,
+        span,
     })
 }
 
 /// The key template, checked to contain the key's number.
 fn format<'a>(world: &mut World<'_>, fields: &Fields<'a>, count: u32) -> &'a str {
     let format = fields.text("format").unwrap_or(NUMBER);
-    let place = fields.place_of("format");
+    let span = fields.span_of("format");
     if count > 1 && !format.contains(NUMBER) {
         let problem = Problem::new("`format` makes every key the same");
-        world.problem(problem.at(place, "must contain {n}, the key number"));
+        world.problem(problem.at(span, "must contain {n}, the key number"));
     } else if format.replace(NUMBER, "").contains(['{', '}']) {
         let note = Problem::new("`format` only substitutes {n}; other braces are literal");
-        world.diagnostics.note(note.at(place, ""));
+        world.diagnostics.note(note.at(span, ""));
     }
     format
 }
@@ -181,10 +181,10 @@ fn zipf(world: &mut World<'_>, fields: &Fields<'_>, serializer: KeySerializer) -
     let exponent = fields.number("zipf").unwrap_or(1.0);
     if !fields.has("count") {
         let problem = Problem::new("`zipf` requires `count`");
-        let place = fields.place_of("zipf");
+        let span = fields.span_of("zipf");
         world.problem(
             problem
-                .at(place, "`count` is missing")
+                .at(span, "`count` is missing")
                 .hint("{ zipf = 1.1, count = 5000 }"),
         );
         return None;
@@ -205,17 +205,17 @@ fn weighted(
     world: &mut World<'_>,
     items: &[Node],
     serializer: KeySerializer,
-    place: Span,
+    span: Span,
 ) -> Option<Texts> {
     if items.is_empty() {
         let problem = Problem::new("`key` lists no keys");
         world.problem(
             problem
-                .at(place, "expected at least one")
+                .at(span, "expected at least one")
                 .hint("key = \"none\""),
         );
     }
-    if items.len() > KEYS_MAX as usize || !world.take_entries(items.len(), place) {
+    if items.len() > KEYS_MAX as usize || !world.take_entries(items.len(), span) {
         return None;
     }
     let mut texts = Vec::with_capacity(items.len());
@@ -228,7 +228,7 @@ fn weighted(
                 let fields = Fields {
                     spec: &WEIGHTED_KEY_TABLE,
                     table,
-                    place: item.place,
+                    span: item.span,
                 };
                 (
                     fields.text("key").unwrap_or(""),
@@ -238,7 +238,7 @@ fn weighted(
             _ => continue,
         };
         if let Err(unfit) = serializer.serialize(text.as_bytes(), &mut Vec::new()) {
-            world.problem(unfit_key(text, unfit, item.place));
+            world.problem(unfit_key(text, unfit, item.span));
             misfits += 1;
         }
         texts.push(text.to_owned());
@@ -249,16 +249,16 @@ fn weighted(
     }
     Some(Texts {
         keys: texts,
-        choice: choice_by(world, weights, place),
-        place,
+        choice: choice_by(world, weights, span),
+        span,
     })
 }
 
 /// A weighted choice, or a uniform one if all weights are equal.
-fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Span) -> KeyChoice {
+fn choice_by(world: &mut World<'_>, weights: Vec<f64>, span: Span) -> KeyChoice {
     if !weights.iter().any(|weight| *weight > 0.0) && !weights.is_empty() {
         let problem = Problem::new("all weights are zero");
-        world.problem(problem.at(place, "at least one must be greater than 0"));
+        world.problem(problem.at(span, "at least one must be greater than 0"));
     }
     let is_even = weights
         .windows(2)
@@ -270,10 +270,10 @@ fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Span) -> KeyChoice
     }
 }
 
-fn unfit_key(text: &str, unfit: Unfit, place: Span) -> Problem {
+fn unfit_key(text: &str, unfit: Unfit, span: Span) -> Problem {
     let problem = Problem::new(format!("the key `{}` {unfit}", escaped(text)));
     let kind = Kind::Whole(i128::from(i64::MIN), i128::from(i64::MAX));
-    problem.at(place, "required by `as`").hint(format!(
+    problem.at(span, "required by `as`").hint(format!(
         "`as` = \"int32\" or \"int64\" takes {}",
         described(&kind)
     ))

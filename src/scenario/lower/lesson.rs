@@ -28,8 +28,7 @@ pub(super) fn lower(
     config: &Config,
 ) -> Lesson {
     let lesson = root.table("lesson").and_then(|table| {
-        Filter::new(root, overrides)
-            .apply(world, table.place, |world| lesson(world, &table, config))
+        Filter::new(root, overrides).apply(world, table.span, |world| lesson(world, &table, config))
     });
     lesson.unwrap_or_default()
 }
@@ -38,12 +37,12 @@ fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<
     let next = table.text("next");
     if let Some(name) = next.filter(|name| library::path_of(name).is_none()) {
         let problem = Problem::unknown(format!("library scenario `{name}`"));
-        let problem = problem.at(table.place_of("next"), "");
+        let problem = problem.at(table.span_of("next"), "");
         let names = library::names();
         world.problem(problem.maybe(nearest(name, names.iter().map(String::as_str))));
     }
     if let Some(extra) = table.items("suggestion").get(SUGGESTIONS_MAX) {
-        world.problem(too_many("suggestions", SUGGESTIONS_MAX, extra.place));
+        world.problem(too_many("suggestions", SUGGESTIONS_MAX, extra.span));
     }
     let mut lesson = Lesson {
         measures: vec![measure(world, &table.table("measure")?, config)?],
@@ -77,7 +76,7 @@ fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<
 fn one_line(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<String> {
     let words: Vec<&str> = fields.text(key)?.split_whitespace().collect();
     if words.is_empty() {
-        world.problem(Problem::new(format!("`{key}` is empty")).at(fields.place_of(key), ""));
+        world.problem(Problem::new(format!("`{key}` is empty")).at(fields.span_of(key), ""));
     }
     Some(words.join(" "))
 }
@@ -85,7 +84,7 @@ fn one_line(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<Str
 /// `kdrill check` applies them, which finds the other mistakes.
 fn changes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<(String, String)> {
     if fields.has("set") && fields.items("set").is_empty() {
-        world.problem(Problem::new("`set` is empty").at(fields.place_of("set"), ""));
+        world.problem(Problem::new("`set` is empty").at(fields.span_of("set"), ""));
     }
     let mut changes = Vec::new();
     for node in fields.items("set") {
@@ -97,11 +96,11 @@ fn changes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<(String, String)> 
             }
             Some(_) => {
                 let problem = Problem::new("a suggestion cannot change the duration");
-                world.problem(problem.at(node.place, "both runs are measured over the same time"));
+                world.problem(problem.at(node.span, "both runs are measured over the same time"));
             }
             None => {
                 let problem = Problem::new("expected PATH=VALUE, as for `--set`");
-                world.problem(problem.at(node.place, "such as producer.NAME.config.acks=all"));
+                world.problem(problem.at(node.span, "such as producer.NAME.config.acks=all"));
             }
         }
     }
@@ -118,11 +117,11 @@ fn measure(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Optio
         if path.contains('*') && !options.across.is_aggregate() {
             let problem = Problem::new("a measure needs one value, but `metric` has a `*`");
             let label = "set `across` to sum, min, max or mean";
-            world.problem(problem.at(fields.place_of("metric"), label));
+            world.problem(problem.at(fields.span_of("metric"), label));
         }
         if (fields.has("from") || fields.has("to")) && !fields.has("reduce") {
             let problem = Problem::new("a window needs `reduce`");
-            world.problem(problem.at(fields.place, "add `reduce`, or use `at`"));
+            world.problem(problem.at(fields.span, "add `reduce`, or use `at`"));
         }
         Source::Metric(path, expect::window(world, fields)?.0)
     };

@@ -22,7 +22,7 @@ pub(super) fn load(
     client: &ClientConfig,
 ) -> LoadConfig {
     let name = fields.text("topic").unwrap_or("?");
-    let topic = world.topic(name, fields.place_of("topic"), dialect);
+    let topic = world.topic(name, fields.span_of("topic"), dialect);
     let keys = keys::shared::keys(world, fields, topic, client);
     explicit_partition(world, fields, topic.index(), dialect);
     let polling = rdkafka::polling(world, fields, dialect);
@@ -79,7 +79,7 @@ pub(super) fn failed_send(
             if client.transactional_id().is_some() {
                 let problem = Problem::new("a transactional `source` cannot skip a failed record");
                 let label = "the failure aborts its transaction; expected \"resend\" or \"exit\"";
-                world.problem(problem.at(fields.place_of("on-failed"), label));
+                world.problem(problem.at(fields.span_of("on-failed"), label));
             }
             Some(FailedSend::Skip)
         }
@@ -110,7 +110,7 @@ fn transaction(
             let problem =
                 Problem::new("`transaction` requires either `records` or a non-zero `every`");
             let label = "expected { records = 500 } or { every = \"1s\" }";
-            world.problem(problem.at(table.place, label));
+            world.problem(problem.at(table.span, label));
             return None;
         }
     };
@@ -119,18 +119,18 @@ fn transaction(
 
 /// The topic that a load copies.
 fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Option<TopicIndex> {
-    let place = fields.place_of("replay");
-    let source = world.topic_that(fields.text("replay")?, place, "no records to replay");
+    let span = fields.span_of("replay");
+    let source = world.topic_that(fields.text("replay")?, span, "no records to replay");
     let exists = world
         .topics
         .get(source.index())
         .is_some_and(|topic| topic.existing.is_some());
     if source == topic {
         let problem = Problem::new("`replay` and `topic` must differ");
-        world.problem(problem.at(place, "expected another topic"));
+        world.problem(problem.at(span, "expected another topic"));
     } else if !exists {
         let problem = Problem::unknown("`replay` topic");
-        world.problem(problem.at(place, "expected an existing topic"));
+        world.problem(problem.at(span, "expected an existing topic"));
     }
     let others = ["key", "value", "partition", "pacing", "arrival"].into_iter();
     let resends = matches!(fields.text("on-failed"), Some("resend" | "spill"));
@@ -138,7 +138,7 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
     for other in others.chain(resends.then_some("on-failed")) {
         let problem = Problem::new(format!("`replay` cannot be combined with `{other}`"));
         let label = "keys, values and order come from the source topic";
-        world.problem(problem.at(fields.place_of(other), label));
+        world.problem(problem.at(fields.span_of(other), label));
     }
     if fields
         .whole::<u32>("threads")
@@ -146,7 +146,7 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
     {
         let problem = Problem::new("`replay` requires `threads = 1`");
         world.problem(problem.at(
-            fields.place_of("threads"),
+            fields.span_of("threads"),
             "multiple threads would reorder records",
         ));
     }
@@ -169,7 +169,7 @@ fn explicit_partition(world: &mut World<'_>, fields: &Fields<'_>, topic: usize, 
         let label = dialect.of_unknown_partition();
         world
             .diagnostics
-            .note(note.at(fields.place_of("partition"), label));
+            .note(note.at(fields.span_of("partition"), label));
     }
 }
 
@@ -198,7 +198,7 @@ fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) 
         let from = world.moment(step, "from").unwrap_or(SimTime::ZERO);
         if lowered.last().is_some_and(|last| last.from >= from) {
             let problem = Problem::new("`rate` steps are not in chronological order");
-            world.problem(problem.at(step.place, "must start after the previous step"));
+            world.problem(problem.at(step.span, "must start after the previous step"));
         }
         lowered.push(RateStep {
             from,
@@ -211,7 +211,7 @@ fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) 
         .all(|step| step.micro_records_per_second == 0);
     if fields.has("rate") && is_silent && world.diagnostics.is_clean() {
         let problem = Problem::new("`rate` is zero in every step");
-        world.problem(problem.at(fields.place_of("rate"), "must be greater than 0"));
+        world.problem(problem.at(fields.span_of("rate"), "must be greater than 0"));
     }
     lowered
 }
@@ -248,7 +248,7 @@ fn throttle(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Throttle> {
         let problem = Problem::unknown(format!("producer metric `{name}`"));
         world.problem(
             problem
-                .at(table.place_of("metric"), "not supported")
+                .at(table.span_of("metric"), "not supported")
                 .maybe(near),
         );
         return None;
@@ -265,7 +265,7 @@ fn at_end(world: &mut World<'_>, fields: &Fields<'_>) -> AtEnd {
         let note = Problem::new("`at-end` has no effect without `records`");
         world
             .diagnostics
-            .note(note.at(fields.place_of("at-end"), "the load never ends"));
+            .note(note.at(fields.span_of("at-end"), "the load never ends"));
     }
     match fields.text("at-end") {
         Some("flush") => AtEnd::Flush,

@@ -26,7 +26,7 @@ pub(super) fn select(
 ) -> Option<Selection> {
     let path = fields.text("metric")?;
     let metrics = pattern::expand(path, config).unwrap_or_else(|error| {
-        let problem = Problem::new(error.message).at(fields.place_of("metric"), "");
+        let problem = Problem::new(error.message).at(fields.span_of("metric"), "");
         world.problem(match error.nearest {
             Some(nearest) => problem.maybe(Some(nearest.as_str())),
             None => problem.hint("`kdrill metrics` lists all metrics"),
@@ -40,10 +40,7 @@ pub(super) fn select(
     } else {
         if written.is_some() {
             let problem = Problem::new("`across` requires a `*` in `metric`");
-            world.problem(problem.at(
-                fields.place_of("across"),
-                "to combine samples, use `reduce`",
-            ));
+            world.problem(problem.at(fields.span_of("across"), "to combine samples, use `reduce`"));
         }
         (Across::default(), path.to_owned())
     };

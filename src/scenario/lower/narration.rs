@@ -31,24 +31,24 @@ pub(super) fn lower(
     let alerts = plan.iter().flat_map(|plan| &plan.alerts);
     let alerts: Vec<&str> = alerts.map(|alert| alert.name.as_str()).collect();
     if let Some(extra) = root.items("narration").get(CAPTIONS_MAX) {
-        world.problem(too_many("captions", CAPTIONS_MAX, extra.place));
+        world.problem(too_many("captions", CAPTIONS_MAX, extra.span));
     }
     let mut captions = Vec::new();
     let mut key = None;
     let mut tables = root.tables("narration");
     if challenge::own(root, world.main).is_some() {
         // The captions of a challenge's base would give the answer away.
-        tables.retain(|it| it.place.source == world.main);
+        tables.retain(|it| it.span.source == world.main);
     }
     for fields in tables.iter().take(CAPTIONS_MAX) {
-        let place = fields.place_of("key");
+        let span = fields.span_of("key");
         if fields.flag("key")
-            && let Some(first) = key.replace(place)
+            && let Some(first) = key.replace(span)
         {
             let problem = Problem::new("more than one caption has `key = true`");
-            world.problem(problem.at(place, "remove one").at(first, "also set here"));
+            world.problem(problem.at(span, "remove one").at(first, "also set here"));
         }
-        captions.extend(filter.apply(world, fields.place, |world| {
+        captions.extend(filter.apply(world, fields.span, |world| {
             caption(world, fields, (config, &alerts))
         }));
     }
@@ -72,32 +72,32 @@ impl Filter {
             blind: root
                 .table("scenario")
                 .filter(|table| table.flag("blind"))
-                .map(|table| table.place_of("blind")),
+                .map(|table| table.span_of("blind")),
         }
     }
 
-    /// Lowers the entry at `place`, unless it no longer applies.
+    /// Lowers the entry at `span`, unless it no longer applies.
     pub(super) fn apply<T>(
         &self,
         world: &mut World<'_>,
-        place: Span,
+        span: Span,
         lower: impl FnOnce(&mut World<'_>) -> Option<T>,
     ) -> Option<T> {
         // Entries inherited from before the scenario became blind would reveal the cause. Base
         // files are opened after the files that extend them.
-        let predates = |blind: Span| world.is_override(blind) || blind.source < place.source;
-        if !world.is_override(place) && self.blind.is_some_and(predates) {
+        let predates = |blind: Span| world.is_override(blind) || blind.source < span.source;
+        if !world.is_override(span) && self.blind.is_some_and(predates) {
             return None;
         }
         let outer = std::mem::take(world.diagnostics);
         let entry = lower(world);
         let problems = std::mem::replace(world.diagnostics, outer).into_problems();
         let entry = entry.filter(|_| problems.is_empty());
-        let is_as_written = place.source == world.main && !self.is_overridden;
+        let is_as_written = span.source == world.main && !self.is_overridden;
         for problem in problems {
-            if is_as_written || problem.marks.iter().any(|it| world.is_override(it.place)) {
+            if is_as_written || problem.marks.iter().any(|it| world.is_override(it.span)) {
                 world.problem(problem);
-            } else if !matches!(world.sources.location(place.source), Location::Library(_)) {
+            } else if !matches!(world.sources.location(span.source), Location::Library(_)) {
                 world
                     .diagnostics
                     .note(problem.hint("this caption, lesson or view setting is ignored"));
@@ -112,10 +112,10 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
     let topics: Vec<&str> = config.topics.iter().map(|it| it.name.as_str()).collect();
     let mut value = |key, known: Option<&[&str]>| {
         let name = fields.text(key)?;
-        let place = fields.place_of(key);
-        filter.apply(world, place, |world| {
+        let span = fields.span_of(key);
+        filter.apply(world, span, |world| {
             if let Some(known) = known.filter(|known| !known.contains(&name)) {
-                let problem = Problem::unknown(format!("{key} `{name}`")).at(place, "");
+                let problem = Problem::unknown(format!("{key} `{name}`")).at(span, "");
                 world.problem(problem.maybe(nearest(name, known.iter().copied())));
             }
             Some(name.to_owned())
@@ -126,13 +126,13 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
     let producer = value("producer", Some(&producers));
     let topic = value("topic", Some(&topics));
     // A preset or chart from a later file or from `--set` replaces the inherited panes.
-    let place = fields.place_of("panes");
+    let span = fields.span_of("panes");
     let is_replaced = ["preset", "chart"].into_iter().any(|key| {
-        let other = fields.place_of(key);
-        let is_later = world.is_override(other) || other.source < place.source;
-        fields.has(key) && is_later && !world.is_override(place)
+        let other = fields.span_of(key);
+        let is_later = world.is_override(other) || other.source < span.source;
+        fields.has(key) && is_later && !world.is_override(span)
     });
-    let panes = filter.apply(world, place, |world| Some(panes(world, fields)));
+    let panes = filter.apply(world, span, |world| Some(panes(world, fields)));
     let panes = panes.filter(|_| !is_replaced).unwrap_or_default();
     View {
         preset: preset.filter(|_| panes.is_empty()),
@@ -141,7 +141,7 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
         producer,
         topic,
         chart: filter
-            .apply(world, fields.place_of("chart"), |world| {
+            .apply(world, fields.span_of("chart"), |world| {
                 Some(chart(world, fields, config))
             })
             .unwrap_or_default(),
@@ -149,29 +149,29 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
 }
 
 fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
-    let place = fields.place_of("panes");
+    let span = fields.span_of("panes");
     let texts = fields.texts("panes");
     let words = |row: &&str| row.split_whitespace().map(str::to_owned).collect();
     let rows: Vec<Vec<String>> = texts.iter().map(words).collect();
     if rows.len() > ROWS_MAX {
-        world.problem(too_many("rows of panes", ROWS_MAX, place));
+        world.problem(too_many("rows of panes", ROWS_MAX, span));
     }
     if !rows
         .iter()
         .all(|it| (1..=ROW_PANES_MAX).contains(&it.len()))
     {
-        world.problem(Problem::new("a row needs one or two panes").at(place, ""));
+        world.problem(Problem::new("a row needs one or two panes").at(span, ""));
     }
     let mut digits = Vec::new();
     for name in rows.iter().flatten() {
         match pane_digit(name) {
             None => {
-                let problem = Problem::unknown(format!("pane `{name}`")).at(place, "");
+                let problem = Problem::unknown(format!("pane `{name}`")).at(span, "");
                 world.problem(problem.maybe(nearest(name, PANES.iter().copied())));
             }
             Some(digit) if digits.contains(&digit) => {
                 let problem = Problem::new(format!("`{name}` shows pane {digit} a second time"));
-                world.problem(problem.at(place, "choose one of its views"));
+                world.problem(problem.at(span, "choose one of its views"));
             }
             Some(digit) => digits.push(digit),
         }
@@ -181,19 +181,19 @@ fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
 
 fn chart(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<String> {
     let paths = fields.texts("chart");
-    let place = fields.place_of("chart");
+    let span = fields.span_of("chart");
     let mut count = 0;
     for path in paths.iter().take(CHARTED_MAX + 1) {
         match pattern::expand(path, config) {
             Ok(metrics) => count += metrics.len(),
             Err(error) => {
-                let problem = Problem::new(error.message).at(place, "");
+                let problem = Problem::new(error.message).at(span, "");
                 world.problem(problem.maybe(error.nearest.as_deref()));
             }
         }
     }
     if count > CHARTED_MAX {
-        world.problem(too_many("charted metrics", CHARTED_MAX, place));
+        world.problem(too_many("charted metrics", CHARTED_MAX, span));
     }
     paths.into_iter().map(str::to_owned).collect()
 }
@@ -205,7 +205,7 @@ fn caption(
 ) -> Option<Caption> {
     let words: Vec<&str> = fields.text("say")?.split_whitespace().collect();
     if words.is_empty() {
-        world.problem(Problem::new("`say` is empty").at(fields.place_of("say"), ""));
+        world.problem(Problem::new("`say` is empty").at(fields.span_of("say"), ""));
     }
     if fields.has("at") && fields.has("when") {
         world.problem(conflicts_with_at(fields, "when"));
@@ -223,13 +223,13 @@ fn caption(
     let delay = fields.duration("delay").unwrap_or_default();
     if matches!(trigger, Trigger::At(at) if end.since(at) < delay) {
         let problem = Problem::new("`delay` moves the caption past the end of the run");
-        world.problem(problem.at(fields.place_of("delay"), ""));
+        world.problem(problem.at(fields.span_of("delay"), ""));
     }
     Some(Caption {
         say: words.join(" "),
         focus: fields.text("focus").map(str::to_owned),
         is_key: fields.flag("key"),
-        is_of_lesson: world.ancestry.is_of_lesson(fields.place_of("say").source),
+        is_of_lesson: world.ancestry.is_of_lesson(fields.span_of("say").source),
         trigger,
         delay,
     })

@@ -32,7 +32,7 @@ pub(super) fn script(
         let mut line = match script::parse_line(line, number) {
             Ok(line) => line,
             Err(text) => {
-                world.problem(Problem::new("invalid script line").at(node.place, text));
+                world.problem(Problem::new("invalid script line").at(node.span, text));
                 continue;
             }
         };
@@ -161,12 +161,12 @@ fn check_step(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str
     for key in ["before", "optional"] {
         if fields.has(key) && !fields.has("require") {
             let problem = Problem::new(format!("`{key}` needs `require`"));
-            world.problem(problem.at(fields.place_of(key), "this step has no `require`"));
+            world.problem(problem.at(fields.span_of(key), "this step has no `require`"));
         }
     }
     if let Some(name) = fields.text("name").filter(|it| earlier.contains(&Some(it))) {
         let problem = Problem::new(format!("duplicate step `{name}`"));
-        world.problem(problem.at(fields.place_of("name"), "already defined"));
+        world.problem(problem.at(fields.span_of("name"), "already defined"));
     }
 }
 
@@ -177,7 +177,7 @@ fn after(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) -
         let near = nearest(name, earlier.iter().flatten().copied());
         let problem = Problem::unknown(format!("step `{name}`")).maybe(near);
         world.problem(problem.at(
-            fields.place_of("after"),
+            fields.span_of("after"),
             "expected the name of an earlier step",
         ));
     }
@@ -202,7 +202,7 @@ pub(super) fn escalations(
         };
         if !has_twist && escalations.iter().any(|it| it.team == team) {
             let problem = Problem::new(format!("duplicate escalation to `{team}`"));
-            world.problem(problem.at(node.place, "already defined"));
+            world.problem(problem.at(node.span, "already defined"));
         }
         let nodes = list(&fields, "do").iter();
         let operations = nodes.filter_map(|node| team_operation(world, node, config, &names));
@@ -258,7 +258,7 @@ fn team_operation(
             .try_for_each(|step| environment::check_step(world, config, step)),
     };
     if let Err(why) = checked {
-        world.problem(Problem::new(why).at(node.place, ""));
+        world.problem(Problem::new(why).at(node.span, ""));
     }
     Some(operation)
 }
@@ -299,7 +299,7 @@ fn reported<T>(
     parse: impl FnOnce(&str) -> Result<T, CommandProblem>,
 ) -> Option<T> {
     let report = |problem| {
-        let problem = pointed_at(&problem, line, node.place, world.sources);
+        let problem = pointed_at(&problem, line, node.span, world.sources);
         world.problem(problem);
     };
     parse(line).map_err(report).ok()

@@ -51,14 +51,14 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
         if is_reserved(name) {
             let label = "reserved for brokers and the controller";
             let problem = Problem::new(format!("invalid producer name `{name}`"));
-            world.problem(problem.at(fields.place_of("name"), label));
+            world.problem(problem.at(fields.span_of("name"), label));
         }
         let names: Vec<String> = match fields.whole::<u32>("count") {
             Some(count) => (1..=count).map(|n| format!("{name}-{n}")).collect(),
             None => vec![name.to_owned()],
         };
         if first_at.len() + names.len() > PRODUCERS_MAX {
-            world.problem(too_many("producers", PRODUCERS_MAX, fields.place));
+            world.problem(too_many("producers", PRODUCERS_MAX, fields.span));
             break;
         }
         for name in &names {
@@ -68,10 +68,10 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
                 world.problem(
                     Problem::new(format!("duplicate producer name `{name}`"))
                         .at(
-                            fields.place_of("name"),
+                            fields.span_of("name"),
                             "duplicate after `count` is expanded",
                         )
-                        .at(other.place_of("name"), "first defined here"),
+                        .at(other.span_of("name"), "first defined here"),
                 );
             }
         }
@@ -84,7 +84,7 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
     }
     if plans.is_empty() && root.has("producer") {
         let problem = Problem::new("the scenario has no producers");
-        world.problem(problem.at(root.place_of("producer"), "expected at least one"));
+        world.problem(problem.at(root.span_of("producer"), "expected at least one"));
     }
     world.producers = plans
         .iter()
@@ -118,17 +118,17 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
         world.problem(too_many(
             "threads across the loads of a producer",
             most,
-            fields.place,
+            fields.span,
         ));
     }
     // `kdrill serve` adds a producer without work through `--set`.
-    let is_added = world.sources.path(fields.place.source) == set::SHOWN_AS;
+    let is_added = world.sources.path(fields.span.source) == set::SHOWN_AS;
     if loads.is_empty() && script.is_empty() && !is_added {
         let name = fields.text("name").unwrap_or("?");
         let note = Problem::new(format!("producer `{name}` sends nothing"));
         world
             .diagnostics
-            .note(note.at(fields.place, "no load or script"));
+            .note(note.at(fields.span, "no load or script"));
     }
     let first = ProducerConfig {
         name: String::new(),
@@ -170,7 +170,7 @@ fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Opti
         let problem = Problem::new("`monitor` is not supported by librdkafka");
         world.problem(
             problem
-                .at(fields.place_of("monitor"), "Java client only")
+                .at(fields.span_of("monitor"), "Java client only")
                 .hint("set config.statistics.interval.ms"),
         );
         return None;
@@ -181,7 +181,7 @@ fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Opti
         let problem = Problem::new("`every` is too short");
         let least = crate::command::units::show_duration(MONITOR_EVERY_MIN);
         let label = format!("expected at least {least}");
-        world.problem(problem.at(table.place_of("every"), label));
+        world.problem(problem.at(table.span_of("every"), label));
         return None;
     }
     Some(Monitor { every, from })
@@ -256,7 +256,7 @@ fn java(
     settings
         .report(
             config::java::validate(version, &pairs),
-            fields.place,
+            fields.span,
             world.diagnostics,
         )
         .map_or_else(defaults, |effective| (effective, pairs))
@@ -269,11 +269,11 @@ fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig
     let says = |load: &Fields<'_>| load.has("transaction");
     for load in tables.iter().filter(|load| says(load) && !is_transactional) {
         let problem = Problem::new("`transaction` requires a transactional producer");
-        let place = load.place_of("transaction");
+        let span = load.span_of("transaction");
         let hint = "set config.transactional.id on the producer";
         world.problem(
             problem
-                .at(place, "the producer has no transactional.id")
+                .at(span, "the producer has no transactional.id")
                 .hint(hint),
         );
     }
@@ -282,12 +282,12 @@ fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig
         let problem = Problem::new("a load of a transactional producer needs `transaction`");
         let hint = "for example, transaction = { records = 500 }";
         let label = "no commit interval is set";
-        world.problem(problem.at(first.place, label).hint(hint));
+        world.problem(problem.at(first.span, label).hint(hint));
     }
     for load in tables.iter().filter(|load| says(load)).skip(1) {
         let problem = Problem::new("`transaction` can be set on only one load per producer");
         let label = "already set by an earlier load";
-        world.problem(problem.at(load.place_of("transaction"), label));
+        world.problem(problem.at(load.span_of("transaction"), label));
     }
 }
 
@@ -305,7 +305,7 @@ fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientCo
         "`__transaction_state` needs {factor} replicas but the cluster has {brokers} broker(s): \
          init_transactions will time out"
     );
-    let note = Problem::new(title).at(fields.place, "this producer is transactional");
+    let note = Problem::new(title).at(fields.span, "this producer is transactional");
     let hint = "lower config.transaction.state.log.replication.factor and \
                 config.transaction.state.log.min.isr in [cluster]";
     world.diagnostics.note(note.hint(hint));
@@ -341,7 +341,7 @@ fn rack(
     if fields.text("rack").is_none() || settings.get(KEY).is_some() {
         return;
     }
-    let place = fields.place_of("rack");
+    let span = fields.span_of("rack");
     let is_known = config::java::find(KEY).is_some_and(|key| key.is_known_to(version));
     if !is_known {
         let note = Problem::new(format!(
@@ -349,7 +349,7 @@ fn rack(
         ));
         return world
             .diagnostics
-            .note(note.at(place, "the property was added in 4.4"));
+            .note(note.at(span, "the property was added in 4.4"));
     }
     settings.put_field(KEY, fields, "rack");
 }

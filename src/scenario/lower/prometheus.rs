@@ -74,7 +74,7 @@ impl RuleSet {
         let mut table = root.table.clone();
         for key in ["alert", "step", "rehearsal", "narration"] {
             if let Some(node) = table.get_mut(key) {
-                self.rename(node, naming.map(|it| it.place.source));
+                self.rename(node, naming.map(|it| it.span.source));
             }
         }
         Some(table)
@@ -82,7 +82,7 @@ impl RuleSet {
 
     fn rename(&self, node: &mut Node, except: Option<SourceId>) {
         match &mut node.value {
-            Value::Text(text) if Some(node.place.source) != except => {
+            Value::Text(text) if Some(node.span.source) != except => {
                 let is_gap = |c: char| !c.is_ascii_alphanumeric() && c != '_';
                 // A colon inside a word belongs to the name of a recorded series.
                 let parts = text.split_inclusive(|c| is_gap(c) && c != ':');
@@ -150,7 +150,7 @@ fn configure(world: &mut World<'_>, root: Fields<'_>, rules: RuleSet, sample: Si
         let span = table.and_then(|it| it.duration(key));
         if let Some(table) = table.filter(|it| it.has(key) && span < Some(sample)) {
             let problem = Problem::new(format!("`{key}` is too short"));
-            world.problem(problem.at(table.place_of(key), "the minimum is `[scenario] sample`"));
+            world.problem(problem.at(table.span_of(key), "the minimum is `[scenario] sample`"));
         }
         span.unwrap_or(Setup::default().scrape_interval).max(sample)
     };
@@ -176,7 +176,7 @@ fn labels(world: &mut World<'_>, table: &Fields<'_>) -> Vec<(String, String)> {
     let mut naming = Naming::default();
     for node in table.items("labels") {
         if let Some(Err(why)) = node.as_text().map(|label| naming.set_label(label)) {
-            world.problem(Problem::new("invalid label").at(node.place, why));
+            world.problem(Problem::new("invalid label").at(node.span, why));
         }
     }
     naming.labels
@@ -186,7 +186,7 @@ fn read(world: &mut World<'_>, node: &Node, work: &Work) -> Vec<Group> {
     let Some(path) = node.as_text() else {
         return Vec::new();
     };
-    let home = world.home(node.place);
+    let home = world.home(node.span);
     let source = if path == BUILTIN {
         Ok(world.sources.give(BUILTIN, BUILTIN_RULES.to_owned()))
     } else if Path::new(path).is_absolute() {
@@ -202,9 +202,9 @@ fn read(world: &mut World<'_>, node: &Node, work: &Work) -> Vec<Group> {
     });
     groups.unwrap_or_else(|problem| {
         // The text of `--rules` is not what the user typed.
-        let is_written = !world.is_override(node.place);
+        let is_written = !world.is_override(node.span);
         world.problem(if is_written {
-            problem.at(node.place, "")
+            problem.at(node.span, "")
         } else {
             problem
         });
@@ -241,7 +241,7 @@ pub(super) fn rule_of(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Rule
     let name = fields.text("name")?;
     let is_it = |group: usize, other: &str| setup.is_inline(group) && other == name;
     if let Some(skipped) = setup.skipped.iter().find(|it| is_it(it.group, &it.name)) {
-        let problem = Problem::new("invalid `expr`").at(fields.place_of("expr"), &skipped.reason);
+        let problem = Problem::new("invalid `expr`").at(fields.span_of("expr"), &skipped.reason);
         world.problem(problem);
         return None;
     }

@@ -25,7 +25,7 @@ pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
         };
         if entity.user.is_none() && entity.client_id.is_none() {
             let problem =
-                Problem::new("[[quota]] requires `client-id` or `user`").at(fields.place, "");
+                Problem::new("[[quota]] requires `client-id` or `user`").at(fields.span, "");
             world.problem(problem.hint("client-id = \"NAME\", or \"<default>\" for all others"));
             continue;
         }

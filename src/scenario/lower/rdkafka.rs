@@ -22,14 +22,14 @@ pub(super) fn client(
     if fields.has("rack") {
         let note =
             Problem::new("`rack` has no effect: librdkafka uses client.rack only for consumers");
-        let place = fields.place_of("rack");
-        world.diagnostics.note(note.at(place, "client.rack"));
+        let span = fields.span_of("rack");
+        world.diagnostics.note(note.at(span, "client.rack"));
     }
     let pairs = settings.pairs();
     let mut effective = settings
         .report(
             rdkafka::validate(version, &pairs),
-            fields.place,
+            fields.span,
             world.diagnostics,
         )
         .unwrap_or_else(|| RdkafkaProducerSettings::defaults(version));
@@ -43,19 +43,19 @@ pub(super) fn client(
 pub(super) fn no_delivery_report(world: &mut World<'_>, fields: &Fields<'_>) {
     if fields.has("delivery-report") {
         let problem = Problem::new("`delivery-report` is not supported by the Java client");
-        let place = fields.place_of("delivery-report");
-        world.problem(problem.at(place, "librdkafka only").hint("remove this key"));
+        let span = fields.span_of("delivery-report");
+        world.problem(problem.at(span, "librdkafka only").hint("remove this key"));
     }
 }
 
 /// When a load calls `poll()` to serve delivery reports.
 pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Polling {
-    let place = fields.place_of("poll");
+    let span = fields.span_of("poll");
     if dialect == Dialect::Java {
         if fields.has("poll") {
             let problem =
                 Problem::new("the Java producer has no `poll`: callbacks run on its I/O thread");
-            world.problem(problem.at(place, "librdkafka only").hint("remove this key"));
+            world.problem(problem.at(span, "librdkafka only").hint("remove this key"));
         }
         return Polling::Never;
     }
@@ -65,11 +65,11 @@ pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Diale
     match fields.duration("poll") {
         Some(SimSpan::ZERO) => {
             let problem =
-                Problem::new("the `poll` interval is zero").at(place, "must be greater than 0");
+                Problem::new("the `poll` interval is zero").at(span, "must be greater than 0");
             world.problem(problem.hint("poll = { every = 1 } polls after every call"));
             Polling::Never
         }
-        Some(span) => Polling::Interval(span),
+        Some(interval) => Polling::Interval(interval),
         None if fields.text("poll") == Some("never") => Polling::Never,
         None => Polling::Calls(1),
     }
@@ -88,7 +88,7 @@ pub(super) fn check_load(
             let problem =
                 Problem::new("on-refused = \"block\" is not supported by the Java client");
             let label = "RD_KAFKA_MSG_F_BLOCK is librdkafka only";
-            let problem = problem.at(fields.place_of("on-refused"), label);
+            let problem = problem.at(fields.span_of("on-refused"), label);
             world.problem(problem.hint("send() already blocks for up to config.max.block.ms"));
         }
         return;
@@ -99,7 +99,7 @@ pub(super) fn check_load(
     {
         let note = Problem::new("no thread calls poll() while `produce()` blocks on a full queue");
         let note = note.at(
-            fields.place_of("on-refused"),
+            fields.span_of("on-refused"),
             "deadlocks once the queue is full",
         );
         world
@@ -108,10 +108,10 @@ pub(super) fn check_load(
     }
     if fields.has("throttle") {
         let problem = Problem::new("`throttle` requires Java client metrics");
-        let place = fields.place_of("throttle");
+        let span = fields.span_of("throttle");
         world.problem(
             problem
-                .at(place, "not available in librdkafka")
+                .at(span, "not available in librdkafka")
                 .hint("remove this key"),
         );
     }
@@ -128,7 +128,7 @@ pub(super) fn check_load(
         };
         if is_asked && !is_heard {
             let problem = Problem::new(unheard(reports));
-            world.problem(problem.at(fields.place_of(name), label));
+            world.problem(problem.at(fields.span_of(name), label));
         }
     }
 }

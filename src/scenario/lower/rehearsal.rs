@@ -103,7 +103,7 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
             ["diagnosis", "description"].map(|key| cause.text(key).unwrap_or_default().trim());
         if plan.causes.iter().any(|it| it.0.eq_ignore_ascii_case(name)) {
             let problem = Problem::new(format!("duplicate cause `{name}`"));
-            world.problem(problem.at(cause.place_of("diagnosis"), "already defined"));
+            world.problem(problem.at(cause.span_of("diagnosis"), "already defined"));
         }
         plan.causes.push((name.to_owned(), description.to_owned()));
     }
@@ -117,7 +117,7 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
         };
         if list.iter().any(|other| other.name == name) {
             let problem = Problem::new(format!("duplicate alert `{name}`"));
-            world.problem(problem.at(fields.place_of("name"), "already defined"));
+            world.problem(problem.at(fields.span_of("name"), "already defined"));
         }
         if let Some(check) = check(world, &fields, (config, &[])) {
             list.push(Alert {
@@ -203,7 +203,7 @@ fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, Str
         ));
     }
     let problem = Problem::unknown(format!("warning `{name}`"));
-    let problem = problem.at(fields.place_of("warning"), "");
+    let problem = problem.at(fields.span_of("warning"), "");
     world.problem(match nearest(name, names.iter().copied()) {
         None => problem.hint(format!("warnings: {}", names.join(", "))),
         near => problem.maybe(near),
@@ -259,14 +259,11 @@ fn alert(
     alerts: &[&str],
 ) -> Option<(Predicate, String)> {
     let name = fields.text("alert")?;
-    if let Some(place) = alerts.iter().position(|known| *known == name) {
-        return Some((Predicate::Alert(place), format!("alert {name} fires")));
+    if let Some(index) = alerts.iter().position(|known| *known == name) {
+        return Some((Predicate::Alert(index), format!("alert {name} fires")));
     }
     let near = nearest(name, alerts.iter().copied());
     let problem = Problem::unknown(format!("alert `{name}`")).maybe(near);
-    world.problem(problem.at(
-        fields.place_of("alert"),
-        "expected the name of an [[alert]]",
-    ));
+    world.problem(problem.at(fields.span_of("alert"), "expected the name of an [[alert]]"));
     None
 }

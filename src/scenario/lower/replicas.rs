@@ -32,7 +32,7 @@ fn per_partition<'a>(
             "`{key}` has {} entries for {partitions} partitions",
             items.len()
         ))
-        .at(extra.place, "no such partition")),
+        .at(extra.span, "no such partition")),
         None => Ok(items),
     }
 }
@@ -46,7 +46,7 @@ fn broker(world: &World<'_>, node: &Node) -> Result<BrokerIndex, Problem> {
         .position(|broker| Some(broker.id) == id);
     index
         .map(|index| BrokerIndex(index as u16))
-        .ok_or_else(|| Problem::unknown(format!("broker {text}")).at(node.place, ""))
+        .ok_or_else(|| Problem::unknown(format!("broker {text}")).at(node.span, ""))
 }
 
 fn place(
@@ -60,7 +60,7 @@ fn place(
     }
     let conflict = |key| {
         Problem::new(format!("`{key}` contradicts `replicas`"))
-            .at(fields.place_of(key), "")
+            .at(fields.span_of(key), "")
             .hint("remove one of them; `replicas = []` restores the default placement")
     };
     if fields.has("leaders") {
@@ -78,12 +78,12 @@ fn place(
         for node in list.as_array().unwrap_or_default() {
             let broker = broker(world, node)?;
             if brokers.contains(&broker) {
-                return Err(Problem::new("duplicate broker in a replica list").at(node.place, ""));
+                return Err(Problem::new("duplicate broker in a replica list").at(node.span, ""));
             }
             brokers.push(broker);
         }
         if brokers.is_empty() {
-            return Err(Problem::new("a partition needs at least one replica").at(list.place, ""));
+            return Err(Problem::new("a partition needs at least one replica").at(list.span, ""));
         }
         *slot = brokers;
     }
@@ -103,7 +103,7 @@ fn elect(
             return Err(Problem::new(format!(
                 "the leader of partition {partition} is not one of its replicas"
             ))
-            .at(node.place, ""));
+            .at(node.span, ""));
         }
     }
     if !nodes.is_empty() {

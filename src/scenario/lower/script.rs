@@ -50,7 +50,7 @@ pub(super) fn script(
                 text: line.to_owned(),
             }),
             Err(problem) => {
-                let problem = pointed_at(&problem, line, fields.place_of("do"), world.sources);
+                let problem = pointed_at(&problem, line, fields.span_of("do"), world.sources);
                 world.problem(problem);
             }
         }
@@ -76,7 +76,7 @@ fn call(
                 let end = verb.range.end..verb.range.end;
                 return Err(CommandProblem::new("the topic is missing", end).hint(USAGE));
             };
-            let topic = world.topic(&topic.text, fields.place_of("do"), dialect);
+            let topic = world.topic(&topic.text, fields.span_of("do"), dialect);
             return Ok(Call::Produce(record(topic, rest, dialect)?));
         }
         "poll" if dialect == Dialect::Java => {

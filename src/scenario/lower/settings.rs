@@ -13,8 +13,8 @@ use crate::scenario::tree::{Node, Span, Value};
 pub(super) struct Setting {
     pub(super) key: String,
     pub(super) value: String,
-    pub(super) key_place: Span,
-    pub(super) place: Span,
+    pub(super) key_span: Span,
+    pub(super) span: Span,
 }
 
 /// The properties of one client, broker or topic; a later value replaces an earlier one.
@@ -43,8 +43,8 @@ impl Settings {
             self.put(Setting {
                 key: entry.key.clone(),
                 value,
-                key_place: entry.key_place,
-                place: entry.node.place,
+                key_span: entry.key_span,
+                span: entry.node.span,
             });
         }
     }
@@ -58,12 +58,12 @@ impl Settings {
     /// Sets `key` from the text of a field, unless it is set already.
     pub(super) fn put_field(&mut self, key: &str, fields: &Fields<'_>, field: &str) {
         if let Some(value) = fields.text(field).filter(|_| self.get(key).is_none()) {
-            let place = fields.place_of(field);
+            let span = fields.span_of(field);
             self.put(Setting {
                 key: key.to_owned(),
                 value: value.to_owned(),
-                key_place: place,
-                place,
+                key_span: span,
+                span,
             });
         }
     }
@@ -106,13 +106,13 @@ impl Settings {
             let text = &refused.text;
             let problem = Problem::new(format!("{error}: {}", text.trim_end_matches('.')));
             let setting = self.get(&refused.key);
-            let place = setting.map_or(otherwise, |setting| setting.place);
+            let span = setting.map_or(otherwise, |setting| setting.span);
             let label = if setting.is_some() {
                 String::new()
             } else {
                 refused.key.clone()
             };
-            let problem = problem.at(place, label);
+            let problem = problem.at(span, label);
             let problem = match refused.hint {
                 Some(hint) => problem.hint(hint),
                 None => match setting.and_then(bare_number) {
@@ -129,11 +129,11 @@ impl Settings {
     /// Reports, as notes, the settings that Kafka silently changes or ignores.
     fn noted(&self, notes: Vec<Note>, otherwise: Span, diagnostics: &mut Diagnostics) {
         for note in notes {
-            let place = self
+            let span = self
                 .get(&note.key)
-                .map_or(otherwise, |setting| setting.key_place);
+                .map_or(otherwise, |setting| setting.key_span);
             let text = note.text.trim_end_matches('.');
-            let problem = Problem::new(format!("`{}`: {text}", note.key)).at(place, "");
+            let problem = Problem::new(format!("`{}`: {text}", note.key)).at(span, "");
             let is_routine =
                 note.kind == NoteKind::NotModelled && self.without_effect.contains(&note.key);
             diagnostics.note(if is_routine {

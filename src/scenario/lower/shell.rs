@@ -21,7 +21,7 @@ pub(super) fn lower(world: &mut World<'_>, root: Fields<'_>, config: &Config) ->
                 pairs.push((name.to_owned(), value.to_owned()));
             } else {
                 let problem = Problem::new(format!("invalid entry in `{key}`"));
-                world.problem(problem.at(node.place, format!("expected {expected}")));
+                world.problem(problem.at(node.span, format!("expected {expected}")));
             }
         }
         pairs

@@ -57,33 +57,33 @@ pub(super) fn topic(
     for (keys, label) in EXCLUDED {
         for key in keys.iter().filter(|key| load.has(key)) {
             let problem = Problem::new(format!("`source` cannot be combined with `{key}`"));
-            world.problem(problem.at(load.place_of(key), label));
+            world.problem(problem.at(load.span_of(key), label));
         }
     }
     if load.has("on-refused") && matches!(load.text("on-refused"), Some("drop" | "spill")) {
         let problem = Problem::new("a `source` cannot drop or spill records");
         let label = "expected \"retry\", \"block\" or { pause = … }";
-        world.problem(problem.at(load.place_of("on-refused"), label));
+        world.problem(problem.at(load.span_of("on-refused"), label));
     }
     if load.text("on-failed") == Some("spill") {
         let problem = Problem::new("a `source` cannot spill failed records");
         let label = "expected \"resend\", \"count\" or \"exit\"";
-        world.problem(problem.at(load.place_of("on-failed"), label));
+        world.problem(problem.at(load.span_of("on-failed"), label));
     }
     let name = source.text("topic")?;
-    let place = source.place_of("topic");
+    let span = source.span_of("topic");
     let exists = |it: &crate::sim::config::TopicConfig| it.name == name && it.existing.is_some();
     let Some(topic) = world.topics.iter().position(exists) else {
         let known = world.topics.iter().map(|it| it.name.as_str());
         let near = crate::text::strings::nearest(name, known.filter(|it| *it != name));
         let problem = Problem::unknown(format!("`source` topic `{name}`"));
-        let problem = problem.at(place, "expected a [[topic]]").maybe(near);
+        let problem = problem.at(span, "expected a [[topic]]").maybe(near);
         world.problem(problem);
         return None;
     };
     if topic == destination.index() {
         let problem = Problem::new("a `source` cannot read the topic that its load writes");
-        world.problem(problem.at(place, "expected another topic"));
+        world.problem(problem.at(span, "expected another topic"));
     }
     Some(TopicIndex(topic as u16))
 }
@@ -96,9 +96,9 @@ pub(super) fn connect(
     (first, consumers): (usize, &mut [ConsumerConfig]),
 ) {
     let name = tables.producer.text("name").unwrap_or("?");
-    for (place, consumer) in consumers.iter_mut().enumerate() {
+    for (member_index, consumer) in consumers.iter_mut().enumerate() {
         let suffix = if tables.producer.has("count") {
-            format!("-{}", place + 1)
+            format!("-{}", member_index + 1)
         } else {
             String::new()
         };
@@ -108,7 +108,7 @@ pub(super) fn connect(
         };
         let producer = &mut producers[index];
         let commit = commit(tables, producer);
-        if place == 0 {
+        if member_index == 0 {
             check(world, (tables, settings), producer, commit);
         }
         if commit.is_transactional() {
@@ -118,7 +118,7 @@ pub(super) fn connect(
         consumer.start = producer.start;
         world.group_setup.sources.push(SourceConfig {
             producer: ProducerIndex(index as u16),
-            consumer: ConsumerIndex((first + place) as u16),
+            consumer: ConsumerIndex((first + member_index) as u16),
             commit,
         });
     }
@@ -143,7 +143,7 @@ fn check(
     if producer.loads.len() > 1 || !producer.script.is_empty() {
         let problem =
             Problem::new("a producer with a `source` cannot have other loads or a script");
-        let problem = problem.at(tables.source.place, "this must be the only load");
+        let problem = problem.at(tables.source.span, "this must be the only load");
         world.problem(problem.hint("move the others to another [[producer]]"));
     }
     if let Some(auto) = settings.get("enable.auto.commit")
@@ -152,7 +152,7 @@ fn check(
     {
         let problem = Problem::new("a transactional `source` cannot use `enable.auto.commit`");
         let label = "remove it; offsets are committed in the transaction";
-        world.problem(problem.at(auto.place, label));
+        world.problem(problem.at(auto.span, label));
     }
 }
 

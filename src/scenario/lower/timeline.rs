@@ -42,7 +42,7 @@ pub(super) fn timeline(
         if let Some(verb) = prompt::word(line).map(Word::name) {
             let title =
                 format!("`{verb}` is an interactive command and cannot be used in the timeline");
-            let problem = Problem::new(title).at(fields.place_of("do"), "");
+            let problem = Problem::new(title).at(fields.span_of("do"), "");
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
@@ -54,13 +54,13 @@ pub(super) fn timeline(
         let action = newcomer.map_or_else(parse, Ok);
         if let (Ok(action), Some(at)) = (&action, at) {
             changed.follow_action(action);
-            changes.push((at, action.clone(), fields.place_of("do")));
+            changes.push((at, action.clone(), fields.span_of("do")));
         }
-        let place = fields.place_of("do");
-        match action.map(|it| (check(world, config, &it, place), it)) {
+        let span = fields.span_of("do");
+        match action.map(|it| (check(world, config, &it, span), it)) {
             Ok((Ok(()), operation)) => timeline.extend(at.map(|at| (at, operation))),
             Ok((Err(problem), _)) => world.problem(problem),
-            Err(problem) => world.problem(pointed_at(&problem, line, place, world.sources)),
+            Err(problem) => world.problem(pointed_at(&problem, line, span, world.sources)),
         }
     }
     check_deploys(world, config, changes);
@@ -73,25 +73,25 @@ fn check(
     world: &mut World<'_>,
     config: &Config,
     operation: &Operation,
-    place: Span,
+    span: Span,
 ) -> Result<(), Problem> {
     match operation.command() {
         Some(command) if config.lacks_place_for(command) => {
             let title = "cannot clone a producer that a later timeline entry creates";
-            Err(Problem::new(title).at(place, "move this entry after that one"))
+            Err(Problem::new(title).at(span, "move this entry after that one"))
         }
         // This tool's output is recorded as an event, so it is allowed.
         Some(Command::Inquire(Inquiry::Transactions(_))) => Ok(()),
         Some(Command::Inquire(_) | Command::Follow { .. }) => {
             let problem = Problem::new("this read-only command cannot be used in the timeline");
-            Err(problem.at(place, "").hint("type it at the prompt"))
+            Err(problem.at(span, "").hint("type it at the prompt"))
         }
         Some(_) => Ok(()),
         None => operation
             .steps
             .iter()
             .try_for_each(|step| environment::check_step(world, config, step))
-            .map_err(|why| Problem::new(why).at(place, "")),
+            .map_err(|why| Problem::new(why).at(span, "")),
     }
 }
 
@@ -111,12 +111,12 @@ fn check_deploys(
     // The settings after a rollback are known only to the run, which checks later deploys.
     let mut released = Vec::new();
     let mut rolled_back = Vec::new();
-    for (_, action, place) in actions {
+    for (_, action, span) in actions {
         for deploy in action.client_changes() {
             let overlaps = |it: &Target| it.within(&deploy.target).is_some();
             if deploy.rollback.is_some() {
                 if !released.iter().any(overlaps) {
-                    world.problem(Problem::new(Rollback::NO_HISTORY).at(place, ""));
+                    world.problem(Problem::new(Rollback::NO_HISTORY).at(span, ""));
                 }
                 rolled_back.push(deploy.target);
                 continue;
@@ -128,7 +128,7 @@ fn check_deploys(
             let mut next = state.clone();
             match deploy.apply(&mut next.0, &mut next.1) {
                 Ok(()) => state = next,
-                Err(why) if is_deploy(&action) => world.problem(Problem::new(why).at(place, "")),
+                Err(why) if is_deploy(&action) => world.problem(Problem::new(why).at(span, "")),
                 Err(_) => {}
             }
         }
@@ -158,7 +158,7 @@ fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Operation>> {
 fn made(config: &Config, newcomers: &[Option<Operation>]) -> Names {
     let mut names = Names::of(config);
     let brokers = &config.brokers[0].settings;
-    let all = (0..config.topics.len() as u16).map(|place| (TopicIndex(place), None));
+    let all = (0..config.topics.len() as u16).map(|index| (TopicIndex(index), None));
     let asked_for = all.filter(|_| brokers.auto_create_topics);
     let created = newcomers
         .iter()
@@ -195,26 +195,26 @@ fn grown(root: Fields<'_>, names: &Names) -> Names {
 pub(super) fn pointed_at(
     problem: &CommandProblem,
     line: &str,
-    place: Span,
+    span: Span,
     sources: &Sources,
 ) -> Problem {
-    let text = sources.text(place.source);
-    let written = text.get(place.range()).unwrap_or("");
+    let text = sources.text(span.source);
+    let written = text.get(span.range()).unwrap_or("");
     // If the string has escapes, offsets do not map to the file: underline the whole string.
-    let place = match written.find(line) {
+    let span = match written.find(line) {
         Some(offset) if !line.is_empty() => {
-            let start = place.start + offset as u32;
+            let start = span.start + offset as u32;
             let from = problem.range.start as u32;
             let to = problem.range.end as u32;
             Span {
                 start: start + from,
                 end: start + to,
-                ..place
+                ..span
             }
         }
-        _ => place,
+        _ => span,
     };
-    let pointed = Problem::new(&problem.message).at(place, "");
+    let pointed = Problem::new(&problem.message).at(span, "");
     match &problem.hint {
         Some(hint) => pointed.hint(hint),
         None => pointed,

@@ -22,7 +22,7 @@ pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
     let mut partitions_left = PARTITIONS_MAX;
     for (at, fields) in root.tables("topic").into_iter().enumerate() {
         if at >= TOPICS_MAX {
-            return world.problem(too_many("topics", TOPICS_MAX, fields.place));
+            return world.problem(too_many("topics", TOPICS_MAX, fields.span));
         }
         let listed = fields.items("replicas").len().max(1) as u32;
         let partitions = fields
@@ -31,8 +31,8 @@ pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
             .unwrap_or(listed);
         if partitions > partitions_left {
             let most = PARTITIONS_MAX as usize;
-            let place = fields.place_of("partitions");
-            return world.problem(too_many("partitions across all topics", most, place));
+            let span = fields.span_of("partitions");
+            return world.problem(too_many("partitions across all topics", most, span));
         }
         partitions_left -= partitions;
         note_broker_defaults(world, &fields);
@@ -61,7 +61,7 @@ fn note_broker_defaults(world: &mut World<'_>, fields: &Fields<'_>) {
             let hint = format!("add `{key} = {value}`");
             world
                 .diagnostics
-                .note(note.at(fields.place_of("name"), label).hint(hint));
+                .note(note.at(fields.span_of("name"), label).hint(hint));
         }
     }
 }
@@ -113,9 +113,9 @@ fn replication_factor(world: &mut World<'_>, fields: &Fields<'_>) -> usize {
             "the target replication factor of {copies} cannot be reached because only {brokers} \
              broker(s) are registered"
         );
-        let place = fields.place_of("replication-factor");
+        let span = fields.span_of("replication-factor");
         let label = format!("expected at most {brokers}");
-        world.problem(Problem::new(title).at(place, label));
+        world.problem(Problem::new(title).at(span, label));
     }
     copies.min(brokers)
 }
@@ -133,18 +133,18 @@ fn leaders(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Vec<u
             .position(|broker| broker.id.to_string() == id);
         if at.is_none() {
             let problem = Problem::unknown(format!("broker {id}"));
-            world.problem(problem.at(item.place, "expected a broker id"));
+            world.problem(problem.at(item.span, "expected a broker id"));
         }
         named.push(at.unwrap_or(0));
     }
     if named.len() > partitions as usize {
         let title = format!("{} leaders for {partitions} partitions", named.len());
-        let place = fields.place_of("leaders");
-        world.problem(Problem::new(title).at(place, format!("expected at most {partitions}")));
+        let span = fields.span_of("leaders");
+        world.problem(Problem::new(title).at(span, format!("expected at most {partitions}")));
     }
     if fields.has("leaders") && named.is_empty() {
         let problem = Problem::new("`leaders` is empty");
-        world.problem(problem.at(fields.place_of("leaders"), "expected broker ids"));
+        world.problem(problem.at(fields.span_of("leaders"), "expected broker ids"));
     }
     (0..partitions as usize)
         .map(|partition| match named.len() {
@@ -168,7 +168,7 @@ fn start_offsets(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) ->
         let Some(slot) = offsets.get_mut(partition as usize) else {
             let problem = Problem::unknown(format!("partition {partition}"));
             let last = partitions.saturating_sub(1);
-            world.problem(problem.at(entry.key_place, format!("expected 0 to {last}")));
+            world.problem(problem.at(entry.key_span, format!("expected 0 to {last}")));
             continue;
         };
         *slot = offset;
@@ -186,7 +186,7 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
     settings
         .report(
             config::topic::validate(world.kafka, &defaults, &settings.pairs()),
-            fields.place,
+            fields.span,
             world.diagnostics,
         )
         .unwrap_or(defaults)
@@ -245,7 +245,7 @@ pub(super) fn histories(
         ] {
             if applies && existing.history != HistoryDetail::Records {
                 let label = "set \"records\" or remove `history`";
-                let problem = Problem::new(title).at(fields.place_of("history"), label);
+                let problem = Problem::new(title).at(fields.span_of("history"), label);
                 world.diagnostics.problem(problem);
             }
         }

@@ -41,7 +41,7 @@ pub(super) fn values(world: &mut World<'_>, load: &Fields<'_>) -> ValueConfig {
             let problem = Problem::new(
                 "`value` requires exactly one of `bytes`, `min` with `max`, and `sample`",
             )
-            .at(fields.place, "");
+            .at(fields.span, "");
             let hint = "{ bytes = 1024 }, { min = 100, max = 2000 } or { sample = \"file\" }";
             world.problem(problem.hint(hint));
             ValueConfig::Fixed(DEFAULT_BYTES)
@@ -56,8 +56,8 @@ fn uniform(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
         let problem = Problem::new("`min` is greater than `max`");
         world.problem(
             problem
-                .at(fields.place_of("min"), "")
-                .at(fields.place_of("max"), "must be at least `min`"),
+                .at(fields.span_of("min"), "")
+                .at(fields.span_of("max"), "must be at least `min`"),
         );
         return ValueConfig::Fixed(0);
     }
@@ -82,7 +82,7 @@ fn fits(world: &mut World<'_>, fields: &Fields<'_>, name: &str) {
     };
     if fields.has(name) && is_misplaced {
         let problem = Problem::new(format!("`{name}` does not apply here"));
-        world.problem(problem.at(fields.place_of(name), label));
+        world.problem(problem.at(fields.span_of(name), label));
     }
 }
 
@@ -117,7 +117,7 @@ fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
         return ValueConfig::Sample(Arc::clone(&read.values));
     }
     match read(world, source, line) {
-        Ok(values) if !world.take_entries(values.len(), fields.place_of("sample")) => {
+        Ok(values) if !world.take_entries(values.len(), fields.span_of("sample")) => {
             ValueConfig::Fixed(0)
         }
         Ok(values) => {
@@ -129,7 +129,7 @@ fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
             ValueConfig::Sample(values)
         }
         Err(problem) => {
-            world.problem(problem.at(fields.place_of("sample"), "expected one payload per line"));
+            world.problem(problem.at(fields.span_of("sample"), "expected one payload per line"));
             ValueConfig::Fixed(0)
         }
     }
@@ -189,15 +189,15 @@ fn read(world: &mut World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<
 
 /// Opens the data file that a field names.
 pub(super) fn source(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<SourceId> {
-    let place = fields.place_of(name);
-    let home = world.home(place);
+    let span = fields.span_of(name);
+    let home = world.home(span);
     match world
         .sources
         .follow(home, fields.text(name)?, FileKind::Data)
     {
         Ok(source) => Some(source),
         Err(problem) => {
-            world.problem(problem.at(place, ""));
+            world.problem(problem.at(span, ""));
             None
         }
     }

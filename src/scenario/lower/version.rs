@@ -12,7 +12,7 @@ use super::World;
 /// Sets the brokers' version and the default version of Java clients.
 pub(super) fn brokers(world: &mut World<'_>, scenario: &Fields<'_>) {
     let asked = world.kafka;
-    let place = scenario.place_of("kafka");
+    let span = scenario.span_of("kafka");
     let oldest = KafkaVersion::OLDEST_BROKER;
     let newest = KafkaVersion::NEWEST;
     world.java = asked.max(KafkaVersion::OLDEST_CLIENT);
@@ -22,10 +22,10 @@ pub(super) fn brokers(world: &mut World<'_>, scenario: &Fields<'_>) {
             "broker version {asked} is not simulated; using {oldest} in KRaft mode"
         ));
         let label = format!("Java clients default to {}", world.java);
-        world.diagnostics.note(note.at(place, label));
+        world.diagnostics.note(note.at(span, label));
     } else if !asked.is_supported_broker() {
         let problem = Problem::new(format!("unsupported broker version {asked}"));
-        world.problem(problem.at(place, format!("expected at most {newest}")));
+        world.problem(problem.at(span, format!("expected at most {newest}")));
     }
 }
 
@@ -49,41 +49,41 @@ pub(super) fn check_features(world: &mut World<'_>, root: Fields<'_>) {
             let problem = Problem::new(format!("Kafka {} has no {what}", world.kafka));
             let label = format!("requires {major}.{minor} or later");
             let hint = "remove this key, or raise `kafka` in [scenario]";
-            world.problem(problem.at(cluster.place_of(key), label).hint(hint));
+            world.problem(problem.at(cluster.span_of(key), label).hint(hint));
         }
     }
 }
 
 pub(super) fn nearest_java(
     asked: KafkaVersion,
-    place: Option<Span>,
+    span: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> KafkaVersion {
     let oldest = KafkaVersion::OLDEST_CLIENT;
-    nearest("Java client", asked, oldest, place, diagnostics)
+    nearest("Java client", asked, oldest, span, diagnostics)
 }
 
 pub(super) fn nearest_rdkafka(
     asked: KafkaVersion,
-    place: Option<Span>,
+    span: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> RdkafkaVersion {
     let asked = RdkafkaVersion::new(asked.major, asked.minor, asked.patch);
     let oldest = RdkafkaVersion::OLDEST;
-    nearest("librdkafka", asked, oldest, place, diagnostics)
+    nearest("librdkafka", asked, oldest, span, diagnostics)
 }
 
 fn nearest<V: Ord + std::fmt::Display>(
     what: &str,
     asked: V,
     oldest: V,
-    place: Option<Span>,
+    span: Option<Span>,
     diagnostics: &mut Diagnostics,
 ) -> V {
     if asked < oldest {
         let note = Problem::new(format!("{what} {asked} is not simulated; using {oldest}"));
-        diagnostics.note(match place {
-            Some(place) => note.at(place, "defaults and behaviour may differ"),
+        diagnostics.note(match span {
+            Some(span) => note.at(span, "defaults and behaviour may differ"),
             None => note,
         });
     }

@@ -306,9 +306,11 @@ impl Cluster {
         image.unfenced[broker.index()] = true;
         self.controller.leaving[broker.index()] = false;
         // Also those without a replica on this broker, which may allow unclean elections by now.
-        for place in 0..image.partitions.len() {
-            if image.partitions[place].leader.is_none() && !image.partitions[place].is_deleted {
-                let index = self.partition_at(place);
+        for partition_index in 0..image.partitions.len() {
+            if image.partitions[partition_index].leader.is_none()
+                && !image.partitions[partition_index].is_deleted
+            {
+                let index = self.partition_at(partition_index);
                 self.change_partition(&mut image, index, self.automatic_election(index));
             }
         }
@@ -356,8 +358,10 @@ impl Cluster {
         let before = std::mem::replace(&mut self.controller.image, Arc::new(image));
         let after = self.controller.image.clone();
         self.elect_coordinators();
-        for (place, (old, new)) in before.partitions.iter().zip(&after.partitions).enumerate() {
-            let partition = self.partition_at(place);
+        for (partition_index, (old, new)) in
+            before.partitions.iter().zip(&after.partitions).enumerate()
+        {
+            let partition = self.partition_at(partition_index);
             if old.is_deleted || new.is_deleted || self.transactions.is_unused(partition) {
                 continue;
             }

@@ -37,9 +37,9 @@ fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[P
     let mut partitions = Vec::new();
     let mut topics = Vec::new();
     let mut laid_out = Vec::new();
-    for (place, topic) in config.topics.iter().enumerate() {
-        let index = TopicIndex(place as u16);
-        let is_used = place < config.first_topics().len();
+    for (topic_index, topic) in config.topics.iter().enumerate() {
+        let index = TopicIndex(topic_index as u16);
+        let is_used = topic_index < config.first_topics().len();
         let would_be = auto_created(config, topic).filter(|_| is_used);
         let first = partitions.len() as u32;
         if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
@@ -173,7 +173,7 @@ fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
     let replicas = (0..count)
         .map(|number| {
             (0..u32::from(factor).min(brokers))
-                .map(|place| BrokerIndex(((number + place) % brokers) as u16))
+                .map(|position| BrokerIndex(((number + position) % brokers) as u16))
                 .collect()
         })
         .collect();
@@ -204,14 +204,19 @@ fn lay_out(
         .enumerate()
         .map(move |(number, replicas)| {
             let start_offset = layout.start_offsets.get(number).copied().unwrap_or(0);
-            let place = (topic, number as u32);
+            let topic_partition = (topic, number as u32);
             // A new partition is led by the first replica it is given.
             let mut isr = replicas.clone();
             isr.stable_sort_by_key(|broker| {
                 leaders.is_some_and(|leaders| leaders[number] != *broker)
             });
-            let mut partition =
-                Partition::new(place, &layout.settings, &isr, start_offset, history);
+            let mut partition = Partition::new(
+                topic_partition,
+                &layout.settings,
+                &isr,
+                start_offset,
+                history,
+            );
             partition
                 .replicas
                 .stable_sort_by_key(|replica| replicas.iter().position(|it| *it == replica.broker));
@@ -224,8 +229,8 @@ fn fetchers(partitions: &[Partition], brokers: usize) -> Vec<FetcherState> {
     let mut fetchers = vec![FetcherState::default(); brokers * brokers];
     for replica in partitions.iter().flat_map(|p| &p.replicas) {
         if let Source::Fetching(leader, _) = replica.source {
-            let place = replica.broker.index() * brokers + leader.index();
-            fetchers[place] = FetcherState::parked();
+            let fetcher_index = replica.broker.index() * brokers + leader.index();
+            fetchers[fetcher_index] = FetcherState::parked();
         }
     }
     fetchers
@@ -260,7 +265,9 @@ fn schedule(brokers: &[Broker], queue: &mut EventQueue<Event>) {
 }
 
 /// The indices of a topic's partitions, which occupy this range of the partition list.
-fn indexes(topic: TopicIndex, places: std::ops::Range<u32>) -> Arc<[PartitionIndex]> {
-    let index = |(place, number)| PartitionIndex::new(place, TopicPartition { topic, number });
-    places.zip(0..).map(index).collect()
+fn indexes(topic: TopicIndex, range: std::ops::Range<u32>) -> Arc<[PartitionIndex]> {
+    let index = |(partition_index, number)| {
+        PartitionIndex::new(partition_index, TopicPartition { topic, number })
+    };
+    range.zip(0..).map(index).collect()
 }

@@ -128,10 +128,16 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
     };
     let partition = |number: u32| {
         let replicas: Vec<_> = (0..u32::from(settings.state_log_replication_factor))
-            .map(|place| BrokerIndex(((number + place) % brokers) as u16))
+            .map(|position| BrokerIndex(((number + position) % brokers) as u16))
             .collect();
-        let place = (topic, number);
-        Partition::new(place, &of_topic, &replicas, 0, HistoryDetail::Sums)
+        let topic_partition = (topic, number);
+        Partition::new(
+            topic_partition,
+            &of_topic,
+            &replicas,
+            0,
+            HistoryDetail::Sums,
+        )
     };
     (0..config.internal_partitions(topic))
         .map(partition)
@@ -167,24 +173,24 @@ impl Transactions {
         self.log.get(number as usize).copied()
     }
 
-    fn place_of(&self, transactional_id: &str) -> Option<IdIndex> {
+    fn index_of(&self, transactional_id: &str) -> Option<IdIndex> {
         self.by_name.get(transactional_id).copied()
     }
 
-    fn id(&self, place: IdIndex) -> &TransactionalId {
-        &self.ids[place as usize]
+    fn id(&self, id_index: IdIndex) -> &TransactionalId {
+        &self.ids[id_index as usize]
     }
 
-    fn id_mut(&mut self, place: IdIndex) -> &mut TransactionalId {
-        &mut self.ids[place as usize]
+    fn id_mut(&mut self, id_index: IdIndex) -> &mut TransactionalId {
+        &mut self.ids[id_index as usize]
     }
 
     /// The index of an id, which is added if it is new.
     fn enter(&mut self, name: &Arc<str>, partition: PartitionIndex) -> IdIndex {
-        if let Some(place) = self.place_of(name) {
-            return place;
+        if let Some(id_index) = self.index_of(name) {
+            return id_index;
         }
-        let place = self.ids.len() as IdIndex;
+        let id_index = self.ids.len() as IdIndex;
         self.ids.push(TransactionalId {
             name: Arc::clone(name),
             partition,
@@ -196,13 +202,13 @@ impl Transactions {
             timeouts: 0,
             termination_deadlines: VecDeque::new(),
         });
-        self.by_name.insert(Arc::clone(name), place);
-        place
+        self.by_name.insert(Arc::clone(name), id_index);
+        id_index
     }
 
     /// Records an id's state transition once it is replicated.
-    fn note_step(&mut self, place: IdIndex, at: SimTime, ended_by: Option<EndedBy>) {
-        let id = self.id_mut(place);
+    fn note_step(&mut self, id_index: IdIndex, at: SimTime, ended_by: Option<EndedBy>) {
+        let id = self.id_mut(id_index);
         let Some(loaded) = &id.loaded else { return };
         if loaded.metadata.state == TransactionState::PrepareAbort {
             id.timeouts += u64::from(ended_by == Some(EndedBy::Timeout));
@@ -239,13 +245,13 @@ impl Cluster {
     }
 
     pub(crate) fn transaction_timeouts(&self, transactional_id: &str) -> u64 {
-        let place = self.transactions.place_of(transactional_id);
-        place.map_or(0, |place| self.transactions.id(place).timeouts)
+        let id_index = self.transactions.index_of(transactional_id);
+        id_index.map_or(0, |id_index| self.transactions.id(id_index).timeouts)
     }
 
     pub(crate) fn last_abort(&self, transactional_id: &str) -> Option<Abort> {
         self.transactions
-            .id(self.transactions.place_of(transactional_id)?)
+            .id(self.transactions.index_of(transactional_id)?)
             .last_abort
     }
 
@@ -253,7 +259,7 @@ impl Cluster {
     pub(crate) fn id_expiry(&self, transactional_id: &str) -> Option<(SimTime, SimSpan)> {
         let id = self
             .transactions
-            .id(self.transactions.place_of(transactional_id)?);
+            .id(self.transactions.index_of(transactional_id)?);
         id.expired.filter(|_| id.written.is_empty())
     }
 
@@ -261,7 +267,7 @@ impl Cluster {
     pub(crate) fn state_partition(&self, transactional_id: &str) -> Option<PartitionIndex> {
         Some(
             self.transactions
-                .id(self.transactions.place_of(transactional_id)?)
+                .id(self.transactions.index_of(transactional_id)?)
                 .partition,
         )
     }
@@ -292,9 +298,9 @@ impl Cluster {
 
     /// Every transactional id that coordinators know, in the order of their names.
     pub fn transaction_views(&self) -> Vec<TransactionView> {
-        let places = self.transactions.by_name.values();
-        let views = places.filter_map(|&place| {
-            let id = self.transactions.id(place);
+        let id_indexes = self.transactions.by_name.values();
+        let views = id_indexes.filter_map(|&id_index| {
+            let id = self.transactions.id(id_index);
             let metadata = &id.loaded.as_ref()?.metadata;
             let partition = &self.partitions[id.partition.index()];
             Some(TransactionView {

@@ -61,15 +61,17 @@ fn range(members: &[&MemberInfo], image: &Image) -> Assignments {
     let mut assignments = nobody(members);
     for topic in topics_of(members) {
         let readers: Vec<usize> = (0..members.len())
-            .filter(|&place| members[place].topics.contains(&topic))
+            .filter(|&member_index| members[member_index].topics.contains(&topic))
             .collect();
         let mut partitions = image.partitions_of(topic);
         let count = image.topic(topic).partitions.len();
         let each = count / readers.len();
         let more = count % readers.len();
-        for (turn, place) in readers.into_iter().enumerate() {
+        for (turn, member_index) in readers.into_iter().enumerate() {
             let share = each + usize::from(turn < more);
-            assignments[place].1.extend(partitions.by_ref().take(share));
+            assignments[member_index]
+                .1
+                .extend(partitions.by_ref().take(share));
         }
     }
     assignments
@@ -135,31 +137,31 @@ fn balance(
     let mut with_more = 0;
     let mut below = VecDeque::new();
     let mut at_least = VecDeque::new();
-    for (place, owned) in kept.iter_mut().enumerate() {
+    for (member_index, owned) in kept.iter_mut().enumerate() {
         if owned.len() > least && with_more < more {
             owned.truncate(least + 1);
             with_more += 1;
         } else if owned.len() >= least {
             owned.truncate(least);
-            at_least.push_back(place);
+            at_least.push_back(member_index);
         } else {
-            below.push_back(place);
+            below.push_back(member_index);
         }
     }
     let mut free: VecDeque<PartitionIndex> = unclaimed(all, kept).into();
-    while let Some(place) = below.pop_front() {
+    while let Some(member_index) = below.pop_front() {
         let Some(partition) = free.pop_front() else {
             break;
         };
-        kept[place].push(partition);
-        if kept[place].len() < least {
-            below.push_back(place);
+        kept[member_index].push(partition);
+        if kept[member_index].len() < least {
+            below.push_back(member_index);
         } else {
-            at_least.push_back(place);
+            at_least.push_back(member_index);
         }
     }
-    for (partition, place) in free.into_iter().zip(at_least) {
-        kept[place].push(partition);
+    for (partition, member_index) in free.into_iter().zip(at_least) {
+        kept[member_index].push(partition);
     }
     named(members, kept.to_vec())
 }
@@ -171,10 +173,13 @@ fn fill_up(
     mut kept: Vec<Vec<PartitionIndex>>,
 ) -> Assignments {
     for partition in unclaimed(all, &kept) {
-        let readers = (0..members.len())
-            .filter(|&place| members[place].topics.contains(&partition.name().topic));
-        if let Some(place) = readers.min_by_key(|&place| kept[place].len()) {
-            kept[place].push(partition);
+        let readers = (0..members.len()).filter(|&member_index| {
+            members[member_index]
+                .topics
+                .contains(&partition.name().topic)
+        });
+        if let Some(member_index) = readers.min_by_key(|&member_index| kept[member_index].len()) {
+            kept[member_index].push(partition);
         }
     }
     named(members, kept)
@@ -225,16 +230,16 @@ mod tests {
     use proptest::prelude::*;
 
     fn image(counts: &[u32]) -> Image {
-        let mut place = 0;
+        let mut member_index = 0;
         let topics = (0_u16..)
             .zip(counts)
             .map(|(topic, &count)| {
                 let partition = |number| {
                     let topic = TopicIndex(topic);
-                    PartitionIndex::new(place + number, TopicPartition { topic, number })
+                    PartitionIndex::new(member_index + number, TopicPartition { topic, number })
                 };
                 let partitions = (0..count).map(partition).collect();
-                place += count;
+                member_index += count;
                 TopicImage {
                     partitions,
                     deletions: 0,

@@ -72,7 +72,7 @@ impl Consumer {
     }
 
     fn wire(&self, broker: BrokerIndex, lane: Lane) -> ConnectionId {
-        let generation = self.connections[place(broker, lane)].generation;
+        let generation = self.connections[connection_index(broker, lane)].generation;
         ConnectionId::new(self.me, (broker, lane), generation)
     }
 
@@ -83,7 +83,7 @@ impl Consumer {
         broker: BrokerIndex,
         lane: Lane,
     ) -> bool {
-        let connection = &mut self.connections[place(broker, lane)];
+        let connection = &mut self.connections[connection_index(broker, lane)];
         match connection.state {
             ConnectionState::Ready if connection.handshake.begin_renewal(ctx.now) => {
                 self.shake_hands(ctx, broker, lane);
@@ -141,7 +141,7 @@ impl Consumer {
         for broker in ctx.config.broker_indices() {
             let fault =
                 ctx.address_fault(ClientIndex::Consumer(self.me), Address::Advertised(broker));
-            let state = self.connections[place(broker, Lane::Regular)].state;
+            let state = self.connections[connection_index(broker, Lane::Regular)].state;
             if fault.is_some() && state != ConnectionState::Disconnected {
                 self.hang_up(ctx, broker, Lane::Regular);
                 self.disconnect(ctx, broker, Lane::Regular);
@@ -185,7 +185,7 @@ impl Consumer {
     ) -> CallId {
         let timeout = match kind {
             RequestKind::Connect => {
-                let deadline = self.connections[place(broker, lane)].setup_deadline;
+                let deadline = self.connections[connection_index(broker, lane)].setup_deadline;
                 deadline.since(ctx.now)
             }
             RequestKind::Join => {
@@ -216,7 +216,7 @@ impl Consumer {
     pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let me = ClientIndex::Consumer(self.me);
         let transport = ctx.access.transport(me);
-        let connection = &mut self.connections[place(broker, lane)];
+        let connection = &mut self.connections[connection_index(broker, lane)];
         connection.state = ConnectionState::CheckingApiVersions;
         match connection.handshake.advance(ctx, (me, broker), transport) {
             Progress::Exchange(delay) => {
@@ -254,7 +254,7 @@ impl Consumer {
     /// Handles a lost or failed connection: starts the backoff and fails its requests.
     pub(super) fn disconnect(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
         let draw = self.draws.bits32();
-        let connection = &mut self.connections[place(broker, lane)];
+        let connection = &mut self.connections[connection_index(broker, lane)];
         connection.state = ConnectionState::Disconnected;
         let backoff = self.settings.reconnect_backoff;
         let wait_ms = backoff.backoff_ms(connection.failed_attempts, draw);
@@ -290,11 +290,13 @@ impl Consumer {
         for broker in 0..self.connections.len() / 2 {
             let broker = BrokerIndex(broker as u16);
             for lane in [Lane::Regular, Lane::Bootstrap] {
-                if self.connections[place(broker, lane)].state != ConnectionState::Disconnected {
+                if self.connections[connection_index(broker, lane)].state
+                    != ConnectionState::Disconnected
+                {
                     self.hang_up(ctx, broker, lane);
                 }
-                let generation = self.connections[place(broker, lane)].generation;
-                self.connections[place(broker, lane)] = Connection {
+                let generation = self.connections[connection_index(broker, lane)].generation;
+                self.connections[connection_index(broker, lane)] = Connection {
                     generation,
                     ..Connection::none()
                 };
@@ -322,7 +324,7 @@ impl Consumer {
 
     /// Whether this is the current connection, and not one that has been replaced.
     pub(super) fn is_current(&self, wire: ConnectionId) -> bool {
-        self.connections[place(wire.broker(), wire.lane())].generation == wire.generation
+        self.connections[connection_index(wire.broker(), wire.lane())].generation == wire.generation
     }
 
     /// The least loaded broker, preferring connected ones, from a random start (`leastLoadedNode`).
@@ -346,7 +348,7 @@ impl Consumer {
         };
         let rank = |&broker: &usize| {
             let index = BrokerIndex(broker as u16);
-            let connection = &self.connections[place(index, Lane::Regular)];
+            let connection = &self.connections[connection_index(index, Lane::Regular)];
             match connection.state {
                 ConnectionState::Ready => (0, calls(broker), SimTime::ZERO),
                 ConnectionState::Connecting | ConnectionState::CheckingApiVersions => {
@@ -361,6 +363,6 @@ impl Consumer {
 }
 
 #[inline]
-fn place(broker: BrokerIndex, lane: Lane) -> usize {
+fn connection_index(broker: BrokerIndex, lane: Lane) -> usize {
     broker.index() * 2 + lane as usize
 }

@@ -49,13 +49,23 @@ fn unread(run: &Run) -> u64 {
 fn partitions_of_members(run: &Run) -> Vec<usize> {
     let count = run.simulation.config().consumers.len() as u16;
     (0..count)
-        .map(|place| run.simulation.consumer(ConsumerIndex(place)).assigned.len())
+        .map(|member_index| {
+            run.simulation
+                .consumer(ConsumerIndex(member_index))
+                .assigned
+                .len()
+        })
         .collect()
 }
 
 fn consumed(run: &Run) -> u64 {
     let count = run.simulation.config().consumers.len() as u16;
-    let records = |place| run.simulation.consumer(ConsumerIndex(place)).totals.records;
+    let records = |member_index| {
+        run.simulation
+            .consumer(ConsumerIndex(member_index))
+            .totals
+            .records
+    };
     (0..count).map(records).sum()
 }
 

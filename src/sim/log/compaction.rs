@@ -96,11 +96,12 @@ impl Compaction {
         let lag = SimSpan::from_millis(settings.min_compaction_lag_ms);
         let segments = self.segments.list();
         let active = segments.len().checked_sub(1)?;
-        let end_of = |place: usize| segments[place + 1].base_offset;
+        let end_of = |segment_index: usize| segments[segment_index + 1].base_offset;
         let cleanable = (0..active)
-            .take_while(|&place| {
-                let is_old = lag == SimSpan::ZERO || now.since(segments[place].last_at) >= lag;
-                is_old && end_of(place) <= stable_end
+            .take_while(|&segment_index| {
+                let is_old =
+                    lag == SimSpan::ZERO || now.since(segments[segment_index].last_at) >= lag;
+                is_old && end_of(segment_index) <= stable_end
             })
             .count();
         let end_offset = end_of(cleanable.checked_sub(1)?);
@@ -126,10 +127,10 @@ impl Compaction {
         let horizon = now + SimSpan::from_millis(settings.delete_retention_ms);
         let dirty = dirty.iter().flat_map(|batch| {
             let bytes = u64::from(batch.bytes) / u64::from(batch.records.max(1));
-            (0..u64::from(batch.records)).map(move |place| CleanRecord {
-                offset: batch.base_offset + place,
+            (0..u64::from(batch.records)).map(move |location| CleanRecord {
+                offset: batch.base_offset + location,
                 producer: batch.producer,
-                ordinal: batch.first_ordinal + place,
+                ordinal: batch.first_ordinal + location,
                 bytes,
                 delete_horizon: None,
             })
@@ -219,8 +220,8 @@ mod tests {
                     NotedValue::Payload(10)
                 };
                 let name = key.to_ascii_lowercase().to_string();
-                let place = (P, self.next);
-                let taken = (place, SimTime::ZERO);
+                let location = (P, self.next);
+                let taken = (location, SimTime::ZERO);
                 self.book.note(TRIPS, taken, Some(name.as_bytes()), value);
                 let now = SimTime::from_seconds(self.next);
                 self.compaction
@@ -243,10 +244,10 @@ mod tests {
                 let (done, left): (Vec<_>, Vec<_>) =
                     self.dirty.iter().partition(|batch| batch.base_offset < end);
                 self.dirty = left;
-                let place = (&self.book, P);
+                let location = (&self.book, P);
                 let _ = self
                     .compaction
-                    .clean(place, (&done, end), &self.settings, now);
+                    .clean(location, (&done, end), &self.settings, now);
             }
             let clean = self
                 .compaction

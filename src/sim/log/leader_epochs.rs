@@ -76,8 +76,8 @@ impl LeaderEpochs {
         let after = self.0.partition_point(|start| start.epoch <= epoch);
         let end_offset = self.0.get(after).map_or(log_end, |next| next.start_offset);
         match after.checked_sub(1) {
-            Some(place) => Some(EpochEnd {
-                epoch: self.0[place].epoch,
+            Some(index) => Some(EpochEnd {
+                epoch: self.0[index].epoch,
                 end_offset,
             }),
             None if self.0.is_empty() => None,

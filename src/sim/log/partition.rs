@@ -310,10 +310,10 @@ impl Partition {
             replica.end_offset = end_offset;
             replica.known_end_offset = Some(end_offset);
         }
-        let place = (base_offset, bytes);
+        let extent = (base_offset, bytes);
         match &mut self.compaction {
-            Some(compaction) => compaction.note_append(&self.settings, place, now),
-            None => self.segments.note_append(&self.settings, place, now),
+            Some(compaction) => compaction.note_append(&self.settings, extent, now),
+            None => self.segments.note_append(&self.settings, extent, now),
         }
         base_offset
     }
@@ -386,9 +386,9 @@ impl Partition {
         let clean = clean.map(|record| (record.offset, record.producer, record.ordinal));
         let dirty = self.log.batches_from(offset).flat_map(move |batch| {
             let skipped = offset.saturating_sub(batch.base_offset);
-            (skipped..u64::from(batch.records)).map(move |place| {
-                let ordinal = batch.first_ordinal + place;
-                (batch.base_offset + place, batch.producer, ordinal)
+            (skipped..u64::from(batch.records)).map(move |record_index| {
+                let ordinal = batch.first_ordinal + record_index;
+                (batch.base_offset + record_index, batch.producer, ordinal)
             })
         });
         clean.chain(dirty)

@@ -99,8 +99,8 @@ impl Segments {
         };
         let age_max = SimSpan::from_millis(settings.retention_ms.unwrap_or(u64::MAX));
         let mut starts_at = None;
-        for (place, segment) in self.list.iter().enumerate() {
-            let next = self.list.get(place + 1);
+        for (segment_index, segment) in self.list.iter().enumerate() {
+            let next = self.list.get(segment_index + 1);
             let end = next.map_or(end_offset, |next| next.base_offset);
             let goes = match limit {
                 Retention::Bytes => segment.bytes <= over,

@@ -164,11 +164,11 @@ impl Application {
         let of_load = |(load, keys): (&LoadConfig, _)| Load::new(load, keys, config, start);
         let loads: Vec<_> = producer.loads.iter().zip(keys).map(of_load).collect();
         let mut threads = Vec::new();
-        for (place, load) in loads.iter().enumerate() {
+        for (load_index, load) in loads.iter().enumerate() {
             for number in 0..load.config.threads.max(1) {
                 let seeds = (
                     config.seed,
-                    u32::from(me.0) << 8 | place as u32,
+                    u32::from(me.0) << 8 | load_index as u32,
                     number as u16,
                 );
                 let source = KeySource::new(
@@ -176,7 +176,7 @@ impl Application {
                     Stream::new(seeds.0, Purpose::Key, seeds.1, seeds.2),
                     (number, load.config.threads.max(1)),
                 );
-                threads.push(Thread::of_load(place, source, seeds, number));
+                threads.push(Thread::of_load(load_index, source, seeds, number));
             }
         }
         if has_script(producer) && incarnation == 0 {
@@ -273,39 +273,39 @@ impl Application {
             return;
         }
         let due = |thread: &Thread| thread.next_at <= ctx.now;
-        let Some(place) = self.threads.iter().position(due) else {
+        let Some(thread_index) = self.threads.iter().position(due) else {
             return;
         };
-        if self.waits_for_callbacks(ctx, client, place) {
+        if self.waits_for_callbacks(ctx, client, thread_index) {
             return;
         }
         let others = self
             .threads
             .iter()
             .enumerate()
-            .filter(|(other, _)| *other != place);
+            .filter(|(other, _)| *other != thread_index);
         let first_other = others.map(|(_, thread)| thread.next_at).min();
         let limit = limit
             .min(first_other.unwrap_or(SimTime::NEVER))
             .min(self.throttle_at)
             .min(self.poller.at);
-        let is_plain = self.threads[place].is_plain();
-        match self.threads[place].load {
+        let is_plain = self.threads[thread_index].is_plain();
+        match self.threads[thread_index].load {
             Some(load)
                 if is_plain
                     && self.loads[load].churn.is_none()
                     && C::takes_in_a_loop(&self.loads[load]) =>
             {
-                C::run_loop(self, ctx, client, place, limit);
+                C::run_loop(self, ctx, client, thread_index, limit);
             }
-            _ => self.act(ctx, client, place),
+            _ => self.act(ctx, client, thread_index),
         }
     }
 
     /// Checks each throttle's metric. The factor applies at once, and does not compound.
     fn check_throttles<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &C) {
         self.throttle_at = ctx.now + THROTTLE_PERIOD;
-        for (place, load) in self.loads.iter_mut().enumerate() {
+        for (load_index, load) in self.loads.iter_mut().enumerate() {
             let Some(throttle) = load.config.throttle else {
                 continue;
             };
@@ -322,7 +322,7 @@ impl Application {
                 load.pace = pace;
                 load.step = None;
                 let producer = self.me;
-                let load = place as u32;
+                let load = load_index as u32;
                 ctx.fact(
                     self.rank,
                     Fact::LoadThrottled {

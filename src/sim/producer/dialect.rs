@@ -53,7 +53,7 @@ pub trait Dialect: Sized {
         application: &mut Application,
         ctx: &mut Context<'_>,
         client: &mut Self,
-        place: usize,
+        thread_index: usize,
         limit: SimTime,
     );
 
@@ -85,20 +85,20 @@ pub trait Dialect: Sized {
     /// The partition that a call would go to, for facts; none while it is undecided.
     fn partition_of(&self, call: &SendCall) -> Option<PartitionIndex>;
 
-    /// Logs the key and value of the record just accepted. `place` is from `Sent::Appended`.
+    /// Logs the key and value of the record just accepted. `queue_index` is from `Sent::Appended`.
     fn note(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        queue_index: u32,
         key: Option<&[u8]>,
         value: NotedValue,
     ) -> Room;
 
     /// The partition and ordinal of the record just accepted; `None` while it has no partition.
-    fn identity(&self, place: u32) -> Option<(PartitionIndex, u64)>;
+    fn identity(&self, queue_index: u32) -> Option<(PartitionIndex, u64)>;
 
     /// A handle with which to await the record just accepted.
-    fn receipt(&mut self, place: u32) -> Receipt;
+    fn receipt(&mut self, queue_index: u32) -> Receipt;
 
     /// Whether the application still awaits this record's delivery result.
     fn is_open(&self, receipt: Receipt) -> bool;

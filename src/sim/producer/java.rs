@@ -62,7 +62,7 @@ use crate::sim::workload::HashedKey;
 impl Client {
     /// The partition and ordinal of the record just appended to this batch.
     #[inline]
-    fn place_of_last(&self, batch: u32) -> (PartitionIndex, u64) {
+    fn position_of_last(&self, batch: u32) -> (PartitionIndex, u64) {
         let (records, _) = self.accumulator.size_of(batch);
         let state = self.accumulator.batches.get(batch);
         let partition = self.accumulator.queues[state.queue as usize].partition;
@@ -87,13 +87,13 @@ impl Dialect for Client {
         application: &mut Application,
         ctx: &mut Context<'_>,
         client: &mut Self,
-        place: usize,
+        thread_index: usize,
         limit: SimTime,
     ) {
         if client.fatal.is_some() {
-            application.act(ctx, client, place);
+            application.act(ctx, client, thread_index);
         } else {
-            application.run_plain(ctx, client, place, limit);
+            application.run_plain(ctx, client, thread_index, limit);
         }
     }
 
@@ -160,13 +160,13 @@ impl Dialect for Client {
         key: Option<&[u8]>,
         value: NotedValue,
     ) -> Room {
-        let at = self.place_of_last(batch);
+        let at = self.position_of_last(batch);
         ctx.records.note(self.me, (at, ctx.now), key, value)
     }
 
     #[inline]
     fn identity(&self, batch: u32) -> Option<(PartitionIndex, u64)> {
-        Some(self.place_of_last(batch))
+        Some(self.position_of_last(batch))
     }
 
     fn receipt(&mut self, batch: u32) -> Receipt {

@@ -19,24 +19,24 @@ pub(super) struct Memberships(Vec<Membership>);
 
 impl Memberships {
     #[inline]
-    pub(super) fn of(&self, place: u32) -> Membership {
-        let known = self.0.get(place as usize);
+    pub(super) fn of(&self, queue_index: u32) -> Membership {
+        let known = self.0.get(queue_index as usize);
         known.copied().unwrap_or(Membership::Out)
     }
 
-    pub(super) fn set(&mut self, place: u32, membership: Membership) {
-        let place = place as usize;
-        if self.0.len() <= place {
-            self.0.resize(place + 1, Membership::Out);
+    pub(super) fn set(&mut self, queue_index: u32, membership: Membership) {
+        let queue_index = queue_index as usize;
+        if self.0.len() <= queue_index {
+            self.0.resize(queue_index + 1, Membership::Out);
         }
-        self.0[place] = membership;
+        self.0[queue_index] = membership;
     }
 
     /// The indexes of all partitions in this state.
-    pub(super) fn places(&self, membership: Membership) -> Vec<u32> {
+    pub(super) fn queues_with(&self, membership: Membership) -> Vec<u32> {
         let all = (0..).zip(&self.0);
         let own = all.filter(|(_, known)| **known == membership);
-        own.map(|(place, _)| place).collect()
+        own.map(|(queue_index, _)| queue_index).collect()
     }
 
     pub(super) fn replace(&mut self, from: Membership, to: Membership) {

@@ -244,7 +244,7 @@ impl Rdkafka {
     fn active_toppars(&self) -> impl Iterator<Item = &Toppar> + Clone {
         self.active
             .iter()
-            .map(|place| &self.toppars[place as usize])
+            .map(|toppar_index| &self.toppars[toppar_index as usize])
     }
 
     /// Whether a connection is that of `TxnCoordinator`.
@@ -274,18 +274,18 @@ impl Rdkafka {
 
     /// Whether any message waits for a connection.
     fn has_queued(&self, slot: Slot) -> bool {
-        let mut places = self.thread(slot).active.iter();
-        places.any(|place| self.toppars[place as usize].queued.messages > 0)
+        let mut toppar_indexes = self.thread(slot).active.iter();
+        toppar_indexes.any(|toppar_index| self.toppars[toppar_index as usize].queued.messages > 0)
     }
 
     /// Marks a partition for its broker thread to visit until the thread finds it empty.
     #[inline]
-    fn activate(&mut self, place: u32) {
-        let toppar = &mut self.toppars[place as usize];
+    fn activate(&mut self, toppar_index: u32) {
+        let toppar = &mut self.toppars[toppar_index as usize];
         if !std::mem::replace(&mut toppar.is_active, true) {
-            self.active.insert(place);
+            self.active.insert(toppar_index);
             if let Some(broker) = toppar.thread {
-                self.threads[broker.index()].active.insert(place);
+                self.threads[broker.index()].active.insert(toppar_index);
             }
         }
     }

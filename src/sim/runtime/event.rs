@@ -168,7 +168,7 @@ pub enum Event {
     /// `kafka-transactions.sh forceTerminateTransaction` retries its `InitProducerId`.
     TransactionTermination {
         /// The index of the transactional id.
-        place: u32,
+        id_index: u32,
         /// The number of attempts so far.
         tries: u16,
     },

@@ -369,8 +369,8 @@ impl Network {
     #[inline]
     pub fn expected(&mut self, producer: ProducerIndex, at: SimTime) {
         let inbound = &mut self.inbound[producer.index()];
-        if let Some(place) = inbound.iter().position(|&other| other == at) {
-            inbound.swap_remove(place);
+        if let Some(index) = inbound.iter().position(|&other| other == at) {
+            inbound.swap_remove(index);
         }
     }
 

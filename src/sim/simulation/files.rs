@@ -73,14 +73,14 @@ impl Simulation {
         files
     }
 
-    /// The record at index `place` of a batch, if the topic's records are tracked.
+    /// The record at index `record_index` of a batch, if the topic's records are tracked.
     pub fn stored_record(
         &self,
         index: PartitionIndex,
         batch: &LogBatch,
-        place: u32,
+        record_index: u32,
     ) -> Option<StoredRecord<'_>> {
-        let ordinal = batch.first_ordinal + u64::from(place);
+        let ordinal = batch.first_ordinal + u64::from(record_index);
         self.noted_record(index, (batch.producer, ordinal))
     }
 

@@ -299,7 +299,7 @@ impl Simulation {
     /// The keys that were sent most often to the partition `number` of a topic, by those producers
     /// that send all records of a key there; others may send the same key elsewhere.
     pub fn hottest_keys_of(&self, topic: TopicIndex, number: u32, most: usize) -> Vec<KeyCount> {
-        self.hottest_keys_where(topic, most, |place| place == Some(number))
+        self.hottest_keys_where(topic, most, |partition| partition == Some(number))
     }
 
     fn hottest_keys_where(
@@ -311,9 +311,9 @@ impl Simulation {
         let partitions = self.cluster.topics()[topic.index()].len() as u32;
         let mut all: Vec<KeyCount> = Vec::new();
         for tally in self.key_tallies.of_topic(topic) {
-            for place in tally.hottest(most) {
-                let key = &tally.keys.keys[place];
-                let records = tally.records[place];
+            for key_index in tally.hottest(most) {
+                let key = &tally.keys.keys[key_index];
+                let records = tally.records[key_index];
                 let partition = self.partition_of_key(tally, key, partitions);
                 if !counts(partition) {
                     continue;
@@ -361,11 +361,11 @@ impl Simulation {
         let draws_from =
             |load: &LoadConfig| load.topic == tally.topic && Arc::ptr_eq(&load.keys, &tally.keys);
         let producers = self.config.producers.iter().zip(&self.producers);
-        let mut places = producers
+        let mut indexes = producers
             .filter(|(config, _)| config.loads.iter().any(draws_from))
             .map(|(_, producer)| producer.partition_of_key(key, partitions));
-        let first = places.next()?;
-        first.filter(|_| places.all(|other| other == first))
+        let first = indexes.next()?;
+        first.filter(|_| indexes.all(|other| other == first))
     }
 
     /// A metric as the client would report it now; `None` where it would report NaN.
@@ -415,7 +415,7 @@ impl Simulation {
 
     /// The number of keys with records on more than one partition, over all topics.
     pub fn split_keys_in_all(&self) -> u64 {
-        let topics = (0..self.config.topics.len()).map(|place| TopicIndex(place as u16));
+        let topics = (0..self.config.topics.len()).map(|index| TopicIndex(index as u16));
         topics.map(|topic| self.key_places.split_keys(topic)).sum()
     }
 
@@ -511,8 +511,8 @@ impl Simulation {
             return Vec::new();
         };
         let records = self.records.records_of(id);
-        let named = records.filter_map(|(producer, place, ordinal, noted)| {
-            let known = self.cluster.partitions().get(place)?;
+        let named = records.filter_map(|(producer, partition_index, ordinal, noted)| {
+            let known = self.cluster.partitions().get(partition_index)?;
             let topic = known.topic;
             let number = known.number;
             let partition = self.cluster.find(TopicPartition { topic, number })?;

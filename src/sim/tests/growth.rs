@@ -108,12 +108,12 @@ fn new_partitions_get_the_highest_indexes_but_are_listed_with_their_topic() {
     ];
     assert_eq!(names[..6], topics);
     assert_eq!(names[6..], ["orders-0", "orders-1"]);
-    let places: Vec<_> = run
+    let indexes: Vec<_> = run
         .simulation
         .partitions()
         .map(PartitionIndex::index)
         .collect();
-    assert_eq!(places, [0, 1, 2, 5, 6, 7, 3, 4]);
+    assert_eq!(indexes, [0, 1, 2, 5, 6, 7, 3, 4]);
 }
 
 #[test]

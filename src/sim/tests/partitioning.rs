@@ -167,10 +167,10 @@ fn a_partitioner_class_overrides_the_default_key_hash() {
         ("hot.keys.spread", "3"),
     ];
     let spread = placed((4, 3), &given, turns(&["a"], 3_000));
-    let reached = |place: u32| spread[((own + place) % 12) as usize];
+    let reached = |index: u32| spread[((own + index) % 12) as usize];
     assert_eq!((0..3).map(reached).sum::<u64>(), 3_000);
     assert!(
-        (0..3).all(|place| (900..1_100).contains(&reached(place))),
+        (0..3).all(|index| (900..1_100).contains(&reached(index))),
         "{spread:?}"
     );
 }

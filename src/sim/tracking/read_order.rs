@@ -176,13 +176,13 @@ impl ReadOrder {
         let (true, Some(reader)) = (self.watches(topic), self.groups.get_mut(group.index())) else {
             return found;
         };
-        let place = partition.index();
-        if reader.read_to.len() <= place {
-            reader.read_to.resize(place + 1, 0);
+        let partition_index = partition.index();
+        if reader.read_to.len() <= partition_index {
+            reader.read_to.resize(partition_index + 1, 0);
         }
-        let from = from.max(reader.read_to[place]);
-        reader.read_to[place] = to.max(reader.read_to[place]);
-        let Some(log) = self.logs.get(place) else {
+        let from = from.max(reader.read_to[partition_index]);
+        reader.read_to[partition_index] = to.max(reader.read_to[partition_index]);
+        let Some(log) = self.logs.get(partition_index) else {
             return found;
         };
         for entry in log.between(from, to) {

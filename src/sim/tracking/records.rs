@@ -159,11 +159,11 @@ impl RecordBook {
     ) -> impl Iterator<Item = (ProducerIndex, usize, u64, Noted)> + '_ {
         let producers = (0_u16..).map(ProducerIndex).zip(&self.pages);
         producers.flat_map(move |(producer, pages)| {
-            pages.iter().enumerate().flat_map(move |(place, page)| {
+            pages.iter().enumerate().flat_map(move |(index, page)| {
                 let records = page.sealed.iter().flat_map(|chunk| chunk.iter());
                 let records = records.chain(&page.open);
                 let of_key = records.filter(move |noted| noted.key == Some(key));
-                of_key.map(move |noted| (producer, place, noted.ordinal, *noted))
+                of_key.map(move |noted| (producer, index, noted.ordinal, *noted))
             })
         })
     }
@@ -221,8 +221,8 @@ impl Page {
         if let Some(record) = expected.filter(|it| it.ordinal == ordinal) {
             return Some(*record);
         }
-        let place = chunk.binary_search_by_key(&ordinal, |record| record.ordinal);
-        place.ok().map(|place| chunk[place])
+        let index = chunk.binary_search_by_key(&ordinal, |record| record.ordinal);
+        index.ok().map(|index| chunk[index])
     }
 }
 
@@ -240,8 +240,8 @@ mod tests {
         for ordinal in 0..5_000 {
             let key = format!("key-{}", ordinal % 7);
             let value = NotedValue::Payload(1);
-            let place = ((P, ordinal), SimTime::ZERO);
-            book.note(TRIPS, place, Some(key.as_bytes()), value);
+            let location = ((P, ordinal), SimTime::ZERO);
+            book.note(TRIPS, location, Some(key.as_bytes()), value);
         }
         for ordinal in [0, 1_023, 1_024, 3_333, 4_999] {
             let found = book.find(TRIPS, P, ordinal).and_then(|noted| noted.key);
@@ -256,8 +256,8 @@ mod tests {
     #[test]
     fn a_record_without_key_is_known_to_have_none() {
         let mut book = RecordBook::new(&world());
-        let place = ((P, 9), SimTime::ZERO);
-        book.note(TRIPS, place, None, NotedValue::Tombstone);
+        let location = ((P, 9), SimTime::ZERO);
+        book.note(TRIPS, location, None, NotedValue::Tombstone);
         assert_eq!(book.find(TRIPS, P, 9).map(|noted| noted.key), Some(None));
         assert_eq!(book.find(TRIPS, P, 8), None);
     }

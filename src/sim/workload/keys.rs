@@ -208,13 +208,13 @@ impl KeySource {
     #[inline]
     fn key_for(&self, bits: u64) -> u32 {
         let count = self.table.len() as u32;
-        let place = (((bits >> 32) * u64::from(count)) >> 32) as u32;
-        let Some(cell) = self.table.cells.get(place as usize) else {
+        let cell_index = (((bits >> 32) * u64::from(count)) >> 32) as u32;
+        let Some(cell) = self.table.cells.get(cell_index as usize) else {
             // All keys are equally likely.
-            return place;
+            return cell_index;
         };
         // The branch is random, so avoid a misprediction.
-        select_unpredictable((bits as u32) >= cell.threshold, cell.other, place)
+        select_unpredictable((bits as u32) >= cell.threshold, cell.other, cell_index)
     }
 
     /// Draws from another table with the same keys.

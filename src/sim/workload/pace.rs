@@ -146,15 +146,15 @@ impl Pace {
 fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
     let next = steps.partition_point(|step| step.from <= now);
     let ends = steps.get(next).map_or(SimTime::NEVER, |step| step.from);
-    let Some(place) = next.checked_sub(1) else {
+    let Some(step_index) = next.checked_sub(1) else {
         return (0, ends);
     };
-    let step = steps[place];
+    let step = steps[step_index];
     let ramp_ends = step.from + step.ramp;
     if now >= ramp_ends {
         return (step.micro_records_per_second, ends);
     }
-    let before = place
+    let before = step_index
         .checked_sub(1)
         .map_or(0, |at| steps[at].micro_records_per_second);
     let grid = RAMP_STEP.as_nanos();

@@ -19,8 +19,8 @@ struct List {
 
 pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> {
     let source = source(world, fields, "file")?;
-    let place = fields.place_of("file");
-    world.take_key_bytes(world.sources.text(source).len(), place)?;
+    let span = fields.span_of("file");
+    world.take_key_bytes(world.sources.text(source).len(), span)?;
     let name = world.sources.path(source);
     let text = world.sources.text(source);
     let mut reader = KeyReader::lines(Some(b'\t'), fields.text("null-marker")).detect(
@@ -29,7 +29,7 @@ pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> 
         text.as_bytes(),
     );
     let list = read(&mut reader, text)
-        .map_err(|why| world.problem(Problem::new(why).at(place, "")))
+        .map_err(|why| world.problem(Problem::new(why).at(span, "")))
         .ok()?;
     let mut notes = reader.notes();
     if list.null_weight > 0.0 {
@@ -41,12 +41,12 @@ pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> 
         ));
     }
     for note in notes {
-        world.diagnostics.note(Problem::new(note).at(place, ""));
+        world.diagnostics.note(Problem::new(note).at(span, ""));
     }
-    world.take_entries(list.keys.len(), place).then(|| Texts {
+    world.take_entries(list.keys.len(), span).then(|| Texts {
         keys: list.keys,
-        choice: choice_by(world, list.weights, place),
-        place,
+        choice: choice_by(world, list.weights, span),
+        span,
     })
 }
 

@@ -19,7 +19,7 @@ pub(in crate::scenario::lower) fn keys(
     topic: TopicIndex,
     client: &ClientConfig,
 ) -> Option<KeyConfig> {
-    let place = load.node("partition-weights")?.place;
+    let span = load.node("partition-weights")?.span;
     let weights: Vec<_> = load
         .items("partition-weights")
         .iter()
@@ -43,11 +43,11 @@ pub(in crate::scenario::lower) fn keys(
             })
         });
     if let Some(title) = problem {
-        world.problem(Problem::new(title).at(place, ""));
+        world.problem(Problem::new(title).at(span, ""));
         return None;
     }
     let count = partitions * KEYS_PER_PARTITION;
-    world.take_entries(count, place).then_some(())?;
+    world.take_entries(count, span).then_some(())?;
     let mut buckets = vec![Vec::new(); partitions];
     let generated = || (1..=count).map(|n| format!("key-{n}").into_bytes());
     for key in generated() {
@@ -63,7 +63,7 @@ pub(in crate::scenario::lower) fn keys(
         let note = Problem::new(
             "`partition-weights` has no effect: the partitioner does not reach every partition by key",
         );
-        world.diagnostics.note(note.at(place, ""));
+        world.diagnostics.note(note.at(span, ""));
         return Some(KeyConfig {
             keys: generated().collect(),
             ..super::none()
@@ -74,7 +74,7 @@ pub(in crate::scenario::lower) fn keys(
         .zip(weights)
         .flat_map(|(keys, weight)| vec![weight / keys.len() as f64; keys.len()]);
     Some(KeyConfig {
-        choice: choice_by(world, shares.collect(), place),
+        choice: choice_by(world, shares.collect(), span),
         keys: buckets.concat(),
         explicit_partition: None,
     })

@@ -24,7 +24,7 @@ struct Division<'a> {
     /// The number of the first part.
     first: u32,
     format: &'a str,
-    place: Span,
+    span: Span,
 }
 
 /// Applies `sub-keys` and then `salt`, which is for the keys that are still hot afterwards.
@@ -42,7 +42,7 @@ pub(super) fn spread(
             parts: zipf_weights(count, exponent),
             first: 1,
             format: table.text("format").unwrap_or("{key}/{n}"),
-            place: fields.place_of("sub-keys"),
+            span: fields.span_of("sub-keys"),
         };
         texts = divided(world, fields, texts, &division)?;
     }
@@ -54,7 +54,7 @@ pub(super) fn spread(
             parts: zipf_weights(over, 0.0),
             first: 0,
             format: table.text("format").unwrap_or("{key}#{n}"),
-            place: fields.place_of("salt"),
+            span: fields.span_of("salt"),
         };
         texts = divided(world, fields, texts, &division)?;
     }
@@ -77,10 +77,10 @@ fn divided(
     if (KEYS_MAX as usize) < total {
         let problem = Problem::new(format!("`{}` generates too many keys", division.name));
         let label = format!("{total} keys (limit: {KEYS_MAX} per load)");
-        world.problem(problem.at(division.place, label));
+        world.problem(problem.at(division.span, label));
         return None;
     }
-    if !world.take_entries(total - keys, division.place) {
+    if !world.take_entries(total - keys, division.span) {
         return None;
     }
     let weights = match texts.choice {
@@ -99,7 +99,7 @@ fn divided(
         .zip(&is_hot)
         .filter(|(_, is_hot)| **is_hot);
     let bytes: usize = hot.map(|(key, _)| around + copies * key.len()).sum();
-    world.take_key_bytes(bytes.saturating_mul(division.parts.len()), division.place)?;
+    world.take_key_bytes(bytes.saturating_mul(division.parts.len()), division.span)?;
     let sum: f64 = division.parts.iter().sum();
     let mut divided_keys = Vec::with_capacity(total);
     let mut divided_weights = Vec::with_capacity(total);
@@ -117,8 +117,8 @@ fn divided(
     }
     Some(Texts {
         keys: divided_keys,
-        choice: super::choice_by(world, divided_weights, texts.place),
-        place: texts.place,
+        choice: super::choice_by(world, divided_weights, texts.span),
+        span: texts.span,
     })
 }
 
@@ -126,20 +126,20 @@ fn divided(
 fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
     let name = division.name;
     let format = division.format;
-    let place = division.place;
+    let span = division.span;
     if fields.has("cycle") {
         let problem = Problem::new(format!("`{name}` cannot be combined with `cycle`"));
-        return Some(problem.at(place, "round-robin keys have no weights"));
+        return Some(problem.at(span, "round-robin keys have no weights"));
     }
     if matches!(fields.text("as"), Some("int32" | "int64")) {
         let problem = Problem::new(format!("`{name}` requires string keys"));
         let label = "`as` selects an integer serializer";
-        return Some(problem.at(place, label).hint("as = \"string\""));
+        return Some(problem.at(span, label).hint("as = \"string\""));
     }
     let has_number = division.parts.len() == 1 || format.contains(NUMBER);
     if !has_number || !format.contains(KEY) {
         let problem = Problem::new(format!("the `format` of `{name}` generates duplicate keys"));
-        return Some(problem.at(place, "must contain {key} and {n}"));
+        return Some(problem.at(span, "must contain {key} and {n}"));
     }
     None
 }
@@ -149,8 +149,8 @@ fn heaviest(weights: &[f64], most: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..weights.len()).collect();
     order.stable_sort_by(|&one, &other| weights[other].total_cmp(&weights[one]));
     let mut is_hot = vec![false; weights.len()];
-    for place in order.into_iter().take(most) {
-        is_hot[place] = true;
+    for index in order.into_iter().take(most) {
+        is_hot[index] = true;
     }
     is_hot
 }

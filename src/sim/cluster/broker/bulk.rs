@@ -93,7 +93,7 @@ impl Cluster {
         };
         let disk = self.brokers[follower.index()].disk_backlog(now);
         let next = one_way(at, follower) + disk + one_way(follower, at);
-        let fetcher = &self.fetchers[self.fetcher_place(follower, at)];
+        let fetcher = &self.fetchers[self.fetcher_index(follower, at)];
         fetcher.in_flight_for(now).map_or(next, |elapsed| {
             let left = network.backlog(socket, Direction::between(at, follower), now) + latency;
             next.max(elapsed + left).times(2)

@@ -44,7 +44,10 @@ impl Dynamic {
     }
 
     fn change(&mut self, broker: Option<BrokerIndex>, changes: &[(String, Option<String>)]) {
-        dynamic::apply(&mut Arc::make_mut(&mut self.levels)[place(broker)], changes);
+        dynamic::apply(
+            &mut Arc::make_mut(&mut self.levels)[config_index(broker)],
+            changes,
+        );
         self.is_changed = true;
     }
 
@@ -56,12 +59,12 @@ impl Dynamic {
     ) -> Vec<(String, String)> {
         let mut all: Level = file.iter().cloned().collect();
         all.extend(self.levels[0].clone());
-        all.extend(self.levels[place(broker)].clone());
+        all.extend(self.levels[config_index(broker)].clone());
         all.into_iter().collect()
     }
 }
 
-fn place(broker: Option<BrokerIndex>) -> usize {
+fn config_index(broker: Option<BrokerIndex>) -> usize {
     broker.map_or(0, |broker| 1 + broker.index())
 }
 
@@ -75,7 +78,7 @@ fn settings(config: &Config, mut pairs: Vec<(String, String)>) -> BrokerSettings
 impl Cluster {
     /// The dynamic configuration of a broker, or the default of the cluster.
     pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
-        &self.dynamic.levels[place(broker)]
+        &self.dynamic.levels[config_index(broker)]
     }
 
     /// Fails with an admin tool's timeout if the broker is not serving. A real tool retries first.
@@ -164,7 +167,7 @@ impl Cluster {
         for &broker in brokers {
             if self.brokers[broker.index()].is_serving() {
                 let levels = Arc::make_mut(&mut self.dynamic.levels);
-                dynamic::apply(&mut levels[place(Some(broker))], &changes);
+                dynamic::apply(&mut levels[config_index(Some(broker))], &changes);
             }
         }
         self.apply_throttle_rates();

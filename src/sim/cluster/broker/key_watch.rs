@@ -22,16 +22,16 @@ pub(crate) fn remember_keys(
     if !ctx.records.notes(topic) {
         return;
     }
-    for place in 0..u64::from(part.records) {
+    for record_index in 0..u64::from(part.records) {
         let noted = ctx
             .records
-            .find(producer, partition, part.first_ordinal + place);
+            .find(producer, partition, part.first_ordinal + record_index);
         let Some(id) = noted.and_then(|noted| noted.key) else {
             continue;
         };
         let position = KeyPosition {
             partition,
-            offset: base_offset + place,
+            offset: base_offset + record_index,
             at: ctx.now,
         };
         ctx.read_order

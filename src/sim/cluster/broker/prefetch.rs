@@ -31,7 +31,7 @@ impl Cluster {
     }
 
     pub(crate) fn prefetch_fetcher<const STEP: u8>(&self, fetcher: Fetcher) {
-        let state = &self.fetchers[self.fetcher_place(fetcher.follower, fetcher.leader)];
+        let state = &self.fetchers[self.fetcher_index(fetcher.follower, fetcher.leader)];
         if STEP == 0 {
             state.prefetch();
         } else if STEP == 1 {
@@ -50,7 +50,7 @@ impl Cluster {
         network: &Network,
     ) {
         let broker = &self.brokers[fetcher.leader.index()];
-        for index in self.fetchers[self.fetcher_place(fetcher.follower, fetcher.leader)].taking() {
+        for index in self.fetchers[self.fetcher_index(fetcher.follower, fetcher.leader)].taking() {
             let partition = &self.partitions[index.index()];
             let request = partition
                 .purgatory

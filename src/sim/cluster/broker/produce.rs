@@ -48,9 +48,9 @@ impl Cluster {
         };
         let mut waiting = 0;
         let mut released = Vec::new();
-        for (place, part) in parts.iter_mut().enumerate() {
+        for (part_index, part) in parts.iter_mut().enumerate() {
             let invalid = match ctx.requests.get(id).details() {
-                Some(Details::Produce(invalid, _)) => invalid[place],
+                Some(Details::Produce(invalid, _)) => invalid[part_index],
                 _ => None,
             };
             self.append(ctx, (at, acks, membership), producer, part, invalid);
@@ -68,7 +68,7 @@ impl Cluster {
                 waiting += 1;
                 partition.purgatory_at(at).push(Waiting {
                     request: id,
-                    part: place as u16,
+                    part: part_index as u16,
                     required_offset: part.required_offset,
                 });
             }
@@ -101,8 +101,8 @@ impl Cluster {
         if !ctx.requests.is_live(id) {
             return;
         }
-        for place in 0..ctx.requests.get(id).parts.len() {
-            let partition = ctx.requests.get(id).parts[place].partition;
+        for part_index in 0..ctx.requests.get(id).parts.len() {
+            let partition = ctx.requests.get(id).parts[part_index].partition;
             self.wake_fetches(ctx, partition);
         }
     }

@@ -100,7 +100,7 @@ impl Recompression {
         compression: Compression,
     ) -> Option<&Curve> {
         let is_it = |curves: &CodecCurve| curves.from == from && curves.compression == compression;
-        let place = self.curves.iter().position(is_it).unwrap_or_else(|| {
+        let index = self.curves.iter().position(is_it).unwrap_or_else(|| {
             let codec = Codec {
                 compression,
                 writer: Writer::Java,
@@ -112,6 +112,6 @@ impl Recompression {
             });
             self.curves.len() - 1
         });
-        self.curves[place].curve.as_deref()
+        self.curves[index].curve.as_deref()
     }
 }

@@ -116,7 +116,7 @@ impl Cluster {
     pub(crate) fn serve_fetchers_of(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
         for follower in ones(self.brokers[leader.index()].lagging).map(|it| BrokerIndex(it as u16))
         {
-            let state = &self.fetchers[self.fetcher_place(follower, leader)];
+            let state = &self.fetchers[self.fetcher_index(follower, leader)];
             if state.state == Fetching::Parked && !state.dirty.is_empty() {
                 self.serve(ctx, follower, leader);
             }
@@ -137,8 +137,8 @@ impl Cluster {
             let fetches = matches!(replica.source, Source::Fetching(from, _) if from == leader);
             if fetches && replica.end_offset < end_offset && !replica.fetch_pending {
                 replica.fetch_pending = true;
-                let place = replica.broker.index() * brokers + leader.index();
-                self.fetchers[place].dirty.push(index);
+                let fetcher_index = replica.broker.index() * brokers + leader.index();
+                self.fetchers[fetcher_index].dirty.push(index);
                 self.brokers[leader.index()].lagging |= 1 << replica.broker.0;
             }
         }
@@ -171,8 +171,8 @@ impl Cluster {
             };
             replica.source = Source::Joining(leader, epoch);
             replica.fetch_pending = false;
-            let place = self.fetcher_place(follower, leader);
-            let joining = &mut self.fetchers[place].joining;
+            let fetcher_index = self.fetcher_index(follower, leader);
+            let joining = &mut self.fetchers[fetcher_index].joining;
             if !leaders.contains(&leader) {
                 leaders.push(leader);
                 joined.extend(joining.iter().map(|&it| (leader, it)));
@@ -190,14 +190,17 @@ impl Cluster {
     /// Arranges the request that adds the joining partitions: now if the fetcher is idle, when a
     /// parked fetch times out, or after the response in flight.
     fn bring_in(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
-        let place = self.fetcher_place(follower, leader);
-        match self.fetchers[place].state {
+        let fetcher_index = self.fetcher_index(follower, leader);
+        match self.fetchers[fetcher_index].state {
             Fetching::Idle => self.send_fetch(ctx, follower, leader),
             Fetching::Parked => {
                 let limits = self.brokers[follower.index()].settings.replication;
                 let wait = SimSpan::from_millis(limits.fetch_wait_max_ms.max(1));
                 // A real idle fetch is renewed after every wait, so find the next renewal.
-                let waited = ctx.now.since(self.fetchers[place].changed).as_nanos();
+                let waited = ctx
+                    .now
+                    .since(self.fetchers[fetcher_index].changed)
+                    .as_nanos();
                 let left = wait.as_nanos() - waited % wait.as_nanos();
                 let event = Event::FetchWaited(self.fetcher(follower, leader));
                 let over = ctx.now + SimSpan::from_nanos(left);
@@ -208,13 +211,13 @@ impl Cluster {
     }
 
     fn send_fetch(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
-        let place = self.fetcher_place(follower, leader);
-        let joining = std::mem::take(&mut self.fetchers[place].joining);
+        let fetcher_index = self.fetcher_index(follower, leader);
+        let joining = std::mem::take(&mut self.fetchers[fetcher_index].joining);
         let still = |index: &PartitionIndex| {
             let replica = self.partitions[index.index()].replica(follower);
             matches!(replica.map(|r| r.source), Some(Source::Joining(from, _)) if from == leader)
         };
-        let state = &mut self.fetchers[place];
+        let state = &mut self.fetchers[fetcher_index];
         state.brought.extend(joining.into_iter().filter(still));
         state.state = Fetching::InFlight;
         let fetcher = self.fetcher(follower, leader);
@@ -235,33 +238,33 @@ impl Cluster {
         let Fetcher {
             follower, leader, ..
         } = fetcher;
-        let place = self.fetcher_place(follower, leader);
-        if self.fetchers[place].turn != fetcher.turn {
+        let fetcher_index = self.fetcher_index(follower, leader);
+        if self.fetchers[fetcher_index].turn != fetcher.turn {
             return;
         }
         if !self.brokers[leader.index()].is_serving() {
             // The leader is not serving: the fetcher restarts when it is back.
-            let state = &mut self.fetchers[place];
+            let state = &mut self.fetchers[fetcher_index];
             let mut brought = std::mem::take(&mut state.brought);
             state.joining.append(&mut brought);
             state.state = Fetching::Idle;
             return;
         }
-        let mut taking = std::mem::take(&mut self.fetchers[place].taking);
+        let mut taking = std::mem::take(&mut self.fetchers[fetcher_index].taking);
         for taken in &taking {
             self.note_fetch(ctx, fetcher, taken.partition);
         }
         // The next response reuses the buffer.
         taking.clear();
-        self.fetchers[place].taking = taking;
-        for index in std::mem::take(&mut self.fetchers[place].brought) {
+        self.fetchers[fetcher_index].taking = taking;
+        for index in std::mem::take(&mut self.fetchers[fetcher_index].brought) {
             self.admit(ctx, fetcher, index);
         }
-        let state = &mut self.fetchers[place];
+        let state = &mut self.fetchers[fetcher_index];
         state.state = Fetching::Parked;
         state.changed = ctx.now;
         self.serve(ctx, follower, leader);
-        let state = &self.fetchers[place];
+        let state = &self.fetchers[fetcher_index];
         if state.state == Fetching::Parked && !state.joining.is_empty() {
             self.bring_in(ctx, follower, leader);
         }
@@ -273,7 +276,7 @@ impl Cluster {
         let Fetcher {
             follower, leader, ..
         } = fetcher;
-        let place = self.fetcher_place(follower, leader);
+        let fetcher_index = self.fetcher_index(follower, leader);
         let may_start = self.may_start_fetching(ctx.now, follower, index);
         let partition = &mut self.partitions[index.index()];
         let leadership = partition.leadership_of(leader);
@@ -299,7 +302,7 @@ impl Cluster {
             return;
         }
         if let Some(offset) = partition.divergence(leader, follower) {
-            self.fetchers[place].diverging.push((index, offset));
+            self.fetchers[fetcher_index].diverging.push((index, offset));
             return;
         }
         if let Some(replica) = partition.replica_mut(follower) {
@@ -363,10 +366,10 @@ impl Cluster {
     /// Sends a follower its missing records, within the fetch limits, and any diverging offsets.
     /// With nothing to send, the fetch stays parked.
     fn serve(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
-        let place = self.fetcher_place(follower, leader);
+        let fetcher_index = self.fetcher_index(follower, leader);
         let limits = self.brokers[follower.index()].settings.replication;
-        let mut dirty = std::mem::take(&mut self.fetchers[place].dirty);
-        let mut taking = std::mem::take(&mut self.fetchers[place].taking);
+        let mut dirty = std::mem::take(&mut self.fetchers[fetcher_index].dirty);
+        let mut taking = std::mem::take(&mut self.fetchers[fetcher_index].taking);
         // The first `left` of `dirty` stay for the next response.
         let indices = dirty.as_mut_slice();
         let mut left = 0;
@@ -408,7 +411,7 @@ impl Cluster {
         for sent in throttled {
             self.record_throttled(ctx.now, (follower, leader), sent);
         }
-        let state = &mut self.fetchers[place];
+        let state = &mut self.fetchers[fetcher_index];
         if left == 0 {
             self.brokers[leader.index()].lagging &= !(1 << follower.0);
         }
@@ -429,9 +432,9 @@ impl Cluster {
         follower: BrokerIndex,
         leader: BrokerIndex,
     ) {
-        let place = self.fetcher_place(follower, leader);
+        let fetcher_index = self.fetcher_index(follower, leader);
         let fetcher = self.fetcher(follower, leader);
-        let state = &mut self.fetchers[place];
+        let state = &mut self.fetchers[fetcher_index];
         state.state = Fetching::InFlight;
         state.changed = ctx.now;
         let send_window = ctx.network.transport(leader).listener.send_window;
@@ -451,21 +454,21 @@ impl Cluster {
     /// Bytes of the fetch response in flight.
     #[inline]
     pub(crate) fn fetched_bytes(&self, fetcher: Fetcher) -> u32 {
-        let state = &self.fetchers[self.fetcher_place(fetcher.follower, fetcher.leader)];
+        let state = &self.fetchers[self.fetcher_index(fetcher.follower, fetcher.leader)];
         state.bytes.min(u64::from(u32::MAX / 2)) as u32 + FETCH_RESPONSE_BYTES
     }
 
     /// Returns a parked fetch empty after its maximum wait, so that the next one can add the
     /// joining partitions.
     pub(crate) fn on_fetch_waited(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
-        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
-        let state = &mut self.fetchers[place];
+        let fetcher_index = self.fetcher_index(fetcher.follower, fetcher.leader);
+        let state = &mut self.fetchers[fetcher_index];
         let waits = state.turn == fetcher.turn && state.state == Fetching::Parked;
         if !waits || state.joining.is_empty() || !self.brokers[fetcher.leader.index()].is_serving()
         {
             return;
         }
-        self.fetchers[place].bytes = 0;
+        self.fetchers[fetcher_index].bytes = 0;
         self.respond_to_follower(ctx, fetcher.follower, fetcher.leader);
     }
 
@@ -473,15 +476,15 @@ impl Cluster {
 
     /// Handles a fetch response at the follower: truncates divergent tails, then writes to disk.
     pub(crate) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
-        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
+        let fetcher_index = self.fetcher_index(fetcher.follower, fetcher.leader);
         let broker = &mut self.brokers[fetcher.follower.index()];
-        if self.fetchers[place].turn != fetcher.turn || broker.process == Process::Down {
+        if self.fetchers[fetcher_index].turn != fetcher.turn || broker.process == Process::Down {
             return;
         }
-        for (index, offset) in std::mem::take(&mut self.fetchers[place].diverging) {
+        for (index, offset) in std::mem::take(&mut self.fetchers[fetcher_index].diverging) {
             self.cut_tail(ctx, fetcher, (index, offset));
         }
-        let bytes = self.fetchers[place].bytes;
+        let bytes = self.fetchers[fetcher_index].bytes;
         let done = ctx.now;
         if !self.reserve_space(ctx, fetcher.follower, bytes) {
             return; // The broker is about to halt.
@@ -504,14 +507,14 @@ impl Cluster {
         fetcher: Fetcher,
         (index, offset): (PartitionIndex, u64),
     ) {
-        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
+        let fetcher_index = self.fetcher_index(fetcher.follower, fetcher.leader);
         let partition = &mut self.partitions[index.index()];
         let source = partition.replica(fetcher.follower).map(|r| r.source);
         if !source.is_some_and(|source| source.is_from(fetcher.leader)) {
             return;
         }
         let records = partition.cut_replica(fetcher.follower, offset);
-        self.fetchers[place].joining.push(index);
+        self.fetchers[fetcher_index].joining.push(index);
         if records > 0 {
             let fact = Fact::TailCut {
                 partition: index,
@@ -528,12 +531,12 @@ impl Cluster {
         let Fetcher {
             follower, leader, ..
         } = fetcher;
-        let place = self.fetcher_place(follower, leader);
-        if self.fetchers[place].turn != fetcher.turn {
+        let fetcher_index = self.fetcher_index(follower, leader);
+        if self.fetchers[fetcher_index].turn != fetcher.turn {
             return;
         }
         let mut lag = 0;
-        for taken in &self.fetchers[place].taking {
+        for taken in &self.fetchers[fetcher_index].taking {
             lag = lag.max(taken.high_watermark.saturating_sub(taken.end_offset));
             let partition = self.partitions.untracked(taken.partition.index());
             let source = partition.replica(follower).map(|replica| replica.source);
@@ -569,11 +572,11 @@ impl Cluster {
         Fetcher {
             follower,
             leader,
-            turn: self.fetchers[self.fetcher_place(follower, leader)].turn,
+            turn: self.fetchers[self.fetcher_index(follower, leader)].turn,
         }
     }
 
-    pub(crate) fn fetcher_place(&self, follower: BrokerIndex, leader: BrokerIndex) -> usize {
+    pub(crate) fn fetcher_index(&self, follower: BrokerIndex, leader: BrokerIndex) -> usize {
         follower.index() * self.brokers.len() + leader.index()
     }
 }

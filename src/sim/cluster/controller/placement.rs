@@ -38,7 +38,7 @@ impl RackList {
     /// Shuffles the cluster's brokers. Only `unfenced` ones may lead.
     pub fn new(brokers: &[BrokerConfig], unfenced: &[bool], draws: &mut Stream) -> Self {
         let mut racks: Vec<Rack> = Vec::new();
-        for ((place, broker), &is_unfenced) in (0..).zip(brokers).zip(unfenced) {
+        for ((broker_index, broker), &is_unfenced) in (0..).zip(brokers).zip(unfenced) {
             let known = racks.iter().position(|rack| rack.name == broker.rack);
             let at = known.unwrap_or_else(|| {
                 racks.push(Rack {
@@ -52,7 +52,7 @@ impl RackList {
             } else {
                 &mut racks[at].fenced
             };
-            list.brokers.push(BrokerIndex(place));
+            list.brokers.push(BrokerIndex(broker_index));
         }
         shuffle(&mut racks, draws);
         for rack in &mut racks {
@@ -75,11 +75,11 @@ impl RackList {
         if count == 0 {
             return Vec::new();
         }
-        let from_offset = |place: usize, offset: usize| (offset + place) % count;
+        let from_offset = |broker_index: usize, offset: usize| (offset + broker_index) % count;
         let mut leader = None;
-        for place in (0..count).map(|place| from_offset(place, self.offset)) {
-            if let Some(broker) = self.racks[place].unfenced.next(epoch) {
-                leader = Some((place, broker));
+        for broker_index in (0..count).map(|broker_index| from_offset(broker_index, self.offset)) {
+            if let Some(broker) = self.racks[broker_index].unfenced.next(epoch) {
+                leader = Some((broker_index, broker));
                 break;
             }
         }
@@ -92,14 +92,16 @@ impl RackList {
         loop {
             let placed = brokers.len();
             let sat_out = sits_out.is_none();
-            for place in (0..count).map(|place| from_offset(place, self.offset)) {
+            for broker_index in
+                (0..count).map(|broker_index| from_offset(broker_index, self.offset))
+            {
                 if brokers.len() >= replication_factor {
                     break;
                 }
-                if sits_out == Some(place) {
+                if sits_out == Some(broker_index) {
                     sits_out = None;
                 } else {
-                    brokers.extend(self.racks[place].next(epoch));
+                    brokers.extend(self.racks[broker_index].next(epoch));
                 }
             }
             if brokers.len() >= replication_factor || (brokers.len() == placed && sat_out) {

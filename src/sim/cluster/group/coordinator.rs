@@ -100,8 +100,8 @@ impl Cluster {
             return self.respond_to_consumer(ctx, id, response, GROUP_RESPONSE_BYTES);
         }
         let member = join.member;
-        if let Some(place) = group.pending.iter().position(|it| it.0 == member) {
-            group.pending.remove(place);
+        if let Some(pending_index) = group.pending.iter().position(|it| it.0 == member) {
+            group.pending.remove(pending_index);
             return self.add_member(ctx, at, (id, join));
         }
         let state = group.state;
@@ -258,8 +258,8 @@ impl Cluster {
 
     fn drop_pending(&mut self, ctx: &mut Context<'_>, index: GroupIndex, member: MemberId) {
         let pending = &mut self.groups[index.index()].pending;
-        if let Some(place) = pending.iter().position(|it| it.0 == member) {
-            pending.remove(place);
+        if let Some(pending_index) = pending.iter().position(|it| it.0 == member) {
+            pending.remove(pending_index);
             self.complete_if_all_joined(ctx, index);
         }
     }
@@ -533,10 +533,10 @@ impl Cluster {
     ) {
         let index = identity.group;
         let group = &mut self.groups[index.index()];
-        let Some(place) = group.members.iter().position(|m| m.id == identity.member) else {
+        let Some(member_index) = group.members.iter().position(|m| m.id == identity.member) else {
             return;
         };
-        let member = group.members.remove(place);
+        let member = group.members.remove(member_index);
         for id in member.joining.into_iter().chain(member.syncing) {
             self.drop_call(ctx, id, ErrorCode::UnknownMemberId);
         }

@@ -35,7 +35,7 @@ impl OffsetsTopic {
             let settings = first.settings.groups;
             let factor = u32::from(settings.offsets_replication_factor).clamp(1, count);
             (0..settings.offsets_num_partitions.min(PARTITIONS_MAX)).map(move |number| {
-                let broker = |place| BrokerIndex(((number + place) % count) as u16);
+                let broker = |position| BrokerIndex(((number + position) % count) as u16);
                 OffsetsPartition {
                     replicas: (0..factor).map(broker).collect(),
                     leader: Some(broker(0)),

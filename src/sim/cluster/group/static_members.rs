@@ -19,7 +19,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::view::GroupState;
 
 impl Group {
-    fn place_of_instance(&self, instance: &Arc<str>) -> Option<usize> {
+    fn index_of_instance(&self, instance: &Arc<str>) -> Option<usize> {
         let holds = |member: &Member| member.join.instance.as_ref() == Some(instance);
         self.members.iter().position(holds)
     }
@@ -27,7 +27,7 @@ impl Group {
     /// The error for a member id that is not in the group.
     pub(super) fn absence_error(&self, member: MemberId) -> ErrorCode {
         let instance = self.instances.get(&member);
-        match instance.and_then(|instance| self.place_of_instance(instance)) {
+        match instance.and_then(|instance| self.index_of_instance(instance)) {
             Some(_) => ErrorCode::FencedInstanceId,
             None => ErrorCode::UnknownMemberId,
         }
@@ -46,10 +46,10 @@ impl Cluster {
         let group = &mut self.groups[join.group.index()];
         group.last_member += 1;
         join.member = group.last_member;
-        let place = group.place_of_instance(&instance);
+        let member_index = group.index_of_instance(&instance);
         group.instances.insert(join.member, instance);
-        match place {
-            Some(place) => self.replace_member(ctx, at, (id, join), place),
+        match member_index {
+            Some(member_index) => self.replace_member(ctx, at, (id, join), member_index),
             None => self.add_member(ctx, at, (id, join)),
         }
     }
@@ -79,7 +79,7 @@ impl Cluster {
         ctx: &mut Context<'_>,
         at: BrokerIndex,
         (id, join): (CallId, Join),
-        place: usize,
+        member_index: usize,
     ) {
         let Some(consumer) = ctx.calls.get(id).map(|call| call.wire.consumer) else {
             return;
@@ -101,10 +101,10 @@ impl Cluster {
             joining: None,
             syncing: None,
             sync_deadline: None,
-            assignment: group.members[place].assignment.clone(),
+            assignment: group.members[member_index].assignment.clone(),
         };
         let protocol = group.choose_protocol();
-        let old = std::mem::replace(&mut group.members[place], new);
+        let old = std::mem::replace(&mut group.members[member_index], new);
         if let Some(assignment) = group.opaque_assignments.remove(&old.id) {
             group.opaque_assignments.insert(member, assignment);
         }
@@ -126,7 +126,7 @@ impl Cluster {
             self.log_group(ctx, index, GroupEvent::StaticRejoin);
             self.respond_to_join(ctx, id, joined);
         } else {
-            group.members[place].joining = Some(id);
+            group.members[member_index].joining = Some(id);
             self.log_reason(ctx, index, (consumer, member), Reason::Updated);
             self.prepare_rebalance(ctx, at, index);
         }

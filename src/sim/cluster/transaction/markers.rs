@@ -30,7 +30,7 @@ const MARKER_RETRY: SimSpan = SimSpan::from_millis(10);
 /// A prepared commit or abort whose markers are being written.
 #[derive(Clone, Debug)]
 pub struct Completion {
-    place: IdIndex,
+    id_index: IdIndex,
     /// The coordinator.
     pub at: BrokerIndex,
     /// The participants that still lack their marker.
@@ -48,9 +48,9 @@ enum MarkerStage {
 
 impl Transactions {
     /// The participants that still lack a marker; `None` unless the transaction is completing.
-    pub(super) fn participants_left(&self, place: IdIndex) -> Option<Vec<Participant>> {
+    pub(super) fn participants_left(&self, id_index: IdIndex) -> Option<Vec<Participant>> {
         let mut completions = self.completions.iter();
-        let found = completions.find(|completion| completion.place == place)?;
+        let found = completions.find(|completion| completion.id_index == id_index)?;
         Some(found.left.keys().copied().collect())
     }
 }
@@ -65,7 +65,7 @@ pub struct MarkerQueue {
 /// One marker to be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerOrder {
-    place: IdIndex,
+    id_index: IdIndex,
     participant: Participant,
     control: ControlRecord,
 }
@@ -99,28 +99,31 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        place: IdIndex,
+        id_index: IdIndex,
     ) {
-        let Some(loaded) = &mut self.transactions.id_mut(place).loaded else {
+        let Some(loaded) = &mut self.transactions.id_mut(id_index).loaded else {
             return;
         };
         loaded.pending = Some(loaded.metadata.complete(ctx.now).state);
         let participants = loaded.metadata.participants.iter();
         let left = participants.map(|&p| (p, MarkerStage::Waiting)).collect();
         let completions = &mut self.transactions.completions;
-        completions.retain(|completion| completion.place != place);
-        completions.push(Completion { place, at, left });
-        self.go_on_completing(ctx, place);
+        completions.retain(|completion| completion.id_index != id_index);
+        completions.push(Completion { id_index, at, left });
+        self.go_on_completing(ctx, id_index);
     }
 
     /// Sends the waiting markers, or writes the Complete record if none is left.
     pub(in crate::sim::cluster) fn go_on_completing(
         &mut self,
         ctx: &mut Context<'_>,
-        place: IdIndex,
+        id_index: IdIndex,
     ) {
         let completions = &mut self.transactions.completions;
-        let Some(completion) = completions.iter_mut().find(|known| known.place == place) else {
+        let Some(completion) = completions
+            .iter_mut()
+            .find(|known| known.id_index == id_index)
+        else {
             return;
         };
         // A deleted partition needs no marker.
@@ -136,62 +139,62 @@ impl Cluster {
         let waiting = waiting.filter(|(_, stage)| **stage == MarkerStage::Waiting);
         let waiting: Vec<Participant> = waiting.map(|(participant, _)| *participant).collect();
         let at = completion.at;
-        let index = self.transactions.id(place).partition;
+        let index = self.transactions.id(id_index).partition;
         if !self.partitions[index.index()].is_led_by(at) {
             // The new coordinator resumes the completion.
-            self.forget_completion(place);
+            self.forget_completion(id_index);
             return;
         }
         if !self.brokers[at.index()].is_serving() {
-            return Self::complete_later(ctx, at, place);
+            return Self::complete_later(ctx, at, id_index);
         }
         let skips = ctx.config.kafka.skips_markers_without_leader();
         let mut has_leaderless = false;
         for participant in waiting {
             match (self.leader_of(ctx, at, participant), participant) {
-                (Some(leader), _) => self.order_marker(ctx, (at, leader), place, participant),
+                (Some(leader), _) => self.order_marker(ctx, (at, leader), id_index, participant),
                 (None, Participant::Partition(index)) if skips => {
-                    self.skip_marker(ctx, (at, place), index);
+                    self.skip_marker(ctx, (at, id_index), index);
                     let completions = self.transactions.completions.iter_mut();
-                    for completion in completions.filter(|known| known.place == place) {
+                    for completion in completions.filter(|known| known.id_index == id_index) {
                         completion.left.remove(&participant);
                     }
                 }
                 (None, _) => has_leaderless = true,
             }
         }
-        let is_done = |known: &Completion| known.place == place && known.left.is_empty();
+        let is_done = |known: &Completion| known.id_index == id_index && known.left.is_empty();
         if self.transactions.completions.iter().any(is_done) {
-            self.complete(ctx, at, place);
+            self.complete(ctx, at, id_index);
         } else if has_leaderless {
-            Self::complete_later(ctx, at, place);
+            Self::complete_later(ctx, at, id_index);
         }
     }
 
     /// Drops a completion that has finished or moved to another coordinator.
-    pub(super) fn forget_completion(&mut self, place: IdIndex) {
+    pub(super) fn forget_completion(&mut self, id_index: IdIndex) {
         let completions = &mut self.transactions.completions;
-        completions.retain(|completion| completion.place != place);
+        completions.retain(|completion| completion.id_index != id_index);
     }
 
-    fn complete_later(ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
-        let event = Event::TransactionCompletion(place);
+    fn complete_later(ctx: &mut Context<'_>, at: BrokerIndex, id_index: IdIndex) {
+        let event = Event::TransactionCompletion(id_index);
         let later = ctx.now + MARKER_RETRY;
         ctx.queue.push(later, Rank::broker(at), event);
     }
 
     /// Writes the Complete record, once every participant has its marker.
-    fn complete(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
+    fn complete(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id_index: IdIndex) {
         let appends = &self.transactions.appends;
-        let is_writing = appends.iter().any(|append| append.completes(place));
-        let Some(loaded) = &self.transactions.id(place).loaded else {
+        let is_writing = appends.iter().any(|append| append.completes(id_index));
+        let Some(loaded) = &self.transactions.id(id_index).loaded else {
             return;
         };
         if is_writing || loaded.metadata.state.prepared().is_none() {
             return;
         }
         let target = Box::new(loaded.metadata.complete(ctx.now));
-        self.write_state(ctx, (at, place), target, Continuation::Completed);
+        self.write_state(ctx, (at, id_index), target, Continuation::Completed);
     }
 
     fn leader_of(
@@ -210,10 +213,10 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (at, leader): (BrokerIndex, BrokerIndex),
-        place: IdIndex,
+        id_index: IdIndex,
         participant: Participant,
     ) {
-        let id = self.transactions.id(place);
+        let id = self.transactions.id(id_index);
         let epoch = self.partitions[id.partition.index()].serving;
         let Some(loaded) = &id.loaded else { return };
         let metadata = &loaded.metadata;
@@ -227,12 +230,12 @@ impl Cluster {
             version: metadata.version,
         };
         let order = MarkerOrder {
-            place,
+            id_index,
             participant,
             control,
         };
         let completions = self.transactions.completions.iter_mut();
-        for completion in completions.filter(|known| known.place == place) {
+        for completion in completions.filter(|known| known.id_index == id_index) {
             completion.left.insert(participant, MarkerStage::Sent);
         }
         let queue = self.transactions.queues.entry((at, leader)).or_default();
@@ -396,18 +399,18 @@ impl Cluster {
     ) {
         let queue = self.transactions.queues.entry((at, leader)).or_default();
         queue.in_flight = 0;
-        let mut places: Vec<IdIndex> = Vec::new();
+        let mut id_indexes: Vec<IdIndex> = Vec::new();
         let mut later: Vec<IdIndex> = Vec::new();
         for (order, error) in orders.iter().zip(errors) {
             let mut completions = self.transactions.completions.iter_mut();
-            let own = |known: &&mut Completion| known.place == order.place && known.at == at;
+            let own = |known: &&mut Completion| known.id_index == order.id_index && known.at == at;
             let Some(completion) = completions.find(own) else {
                 continue;
             };
             match error {
                 None => {
                     completion.left.remove(&order.participant);
-                    places.push(order.place);
+                    id_indexes.push(order.id_index);
                 }
                 // A newer coordinator or producer epoch exists, so this coordinator stops.
                 Some(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => {
@@ -415,21 +418,21 @@ impl Cluster {
                 Some(_) => {
                     let stage = MarkerStage::Waiting;
                     completion.left.insert(order.participant, stage);
-                    later.push(order.place);
+                    later.push(order.id_index);
                 }
             }
         }
         self.send_markers(ctx, (at, leader));
-        places.dedup();
-        for place in places {
-            let is_done = |known: &Completion| known.place == place && known.left.is_empty();
+        id_indexes.dedup();
+        for id_index in id_indexes {
+            let is_done = |known: &Completion| known.id_index == id_index && known.left.is_empty();
             if self.transactions.completions.iter().any(is_done) {
-                self.go_on_completing(ctx, place);
+                self.go_on_completing(ctx, id_index);
             }
         }
         later.dedup();
-        for place in later {
-            Self::complete_later(ctx, at, place);
+        for id_index in later {
+            Self::complete_later(ctx, at, id_index);
         }
     }
 }

@@ -86,9 +86,9 @@ pub struct AddPartitionsRequest {
 impl Peers {
     fn open(&mut self, call: PeerCall) -> PeerCallId {
         let slot = self.slots.acquire(Default::default);
-        let (uses, place) = &mut self.slots[slot];
+        let (uses, entry) = &mut self.slots[slot];
         *uses += 1;
-        *place = Some(call);
+        *entry = Some(call);
         PeerCallId { slot, uses: *uses }
     }
 

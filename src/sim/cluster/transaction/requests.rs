@@ -136,17 +136,19 @@ impl Cluster {
         if !self.partitions[index.index()].is_led_by(at) {
             return IdLookup::Refused(ErrorCode::NotCoordinator);
         }
-        let place = self.transactions.place_of(transactional_id);
-        let loaded = place.and_then(|place| {
-            let loaded = self.transactions.id(place).loaded.as_ref()?;
-            Some((place, loaded))
+        let id_index = self.transactions.index_of(transactional_id);
+        let loaded = id_index.and_then(|id_index| {
+            let loaded = self.transactions.id(id_index).loaded.as_ref()?;
+            Some((id_index, loaded))
         });
         match loaded {
             None => IdLookup::Unknown,
             Some((_, loaded)) if loaded.pending.is_some() => {
                 IdLookup::Busy(Box::new(loaded.metadata.clone()))
             }
-            Some((place, loaded)) => IdLookup::Ready(place, Box::new(loaded.metadata.clone())),
+            Some((id_index, loaded)) => {
+                IdLookup::Ready(id_index, Box::new(loaded.metadata.clone()))
+            }
         }
     }
 
@@ -166,13 +168,13 @@ impl Cluster {
             let error = ErrorCode::InvalidTransactionTimeout;
             return self.refuse_transaction(ctx, request, error);
         }
-        let (place, metadata) = match self.known(at, transactional_id) {
+        let (id_index, metadata) = match self.known(at, transactional_id) {
             IdLookup::Refused(error) => return self.refuse_transaction(ctx, request, error),
             IdLookup::Busy(_) => {
                 let error = ErrorCode::ConcurrentTransactions;
                 return self.refuse_transaction(ctx, request, error);
             }
-            IdLookup::Ready(place, metadata) => (place, metadata),
+            IdLookup::Ready(id_index, metadata) => (id_index, metadata),
             IdLookup::Unknown => {
                 let Some(index) = self.transactions.partition_of(transactional_id) else {
                     return;
@@ -185,14 +187,14 @@ impl Cluster {
             Decision::Refuse(ErrorCode::ConcurrentTransactions)
                 if metadata.state == TransactionState::Ongoing =>
             {
-                self.fence_transaction(ctx, (at, place), Continuation::Fenced(Some(id)));
+                self.fence_transaction(ctx, (at, id_index), Continuation::Fenced(Some(id)));
             }
             Decision::Refuse(error) => self.refuse_transaction(ctx, request, error),
             Decision::Respond => {
                 self.reply(ctx, request, TxnAnswer::Producer(metadata.producer()));
             }
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Continuation::Initialised(id));
+                self.write_state(ctx, (at, id_index), target, Continuation::Initialised(id));
             }
         }
     }
@@ -205,28 +207,28 @@ impl Cluster {
         transactional_id: &Arc<str>,
         timeout_ms: u64,
     ) -> (IdIndex, Box<TransactionMetadata>) {
-        let place = self.transactions.enter(transactional_id, home);
+        let id_index = self.transactions.enter(transactional_id, home);
         let producer_id = self.controller.next_producer_id(at);
         let metadata = TransactionMetadata::new(producer_id, timeout_ms, ctx.now);
-        self.transactions.id_mut(place).loaded = Some(Loaded {
+        self.transactions.id_mut(id_index).loaded = Some(Loaded {
             metadata: metadata.clone(),
             pending: None,
         });
-        (place, Box::new(metadata))
+        (id_index, Box::new(metadata))
     }
 
     /// Aborts an open transaction and fences its owner, for a new producer or after a timeout.
     pub(super) fn fence_transaction(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdIndex),
+        (at, id_index): (BrokerIndex, IdIndex),
         continuation: Continuation,
     ) {
         let version = ctx.config.transactions.version;
-        let loaded = self.transactions.id(place).loaded.as_ref();
+        let loaded = self.transactions.id(id_index).loaded.as_ref();
         let target = loaded.and_then(|loaded| loaded.metadata.fence(version, ctx.now));
         if let Some(target) = target {
-            self.write_state(ctx, (at, place), Box::new(target), continuation);
+            self.write_state(ctx, (at, id_index), Box::new(target), continuation);
         }
     }
 
@@ -258,7 +260,7 @@ impl Cluster {
         owner: &Owner,
         (participants, version): (&[Participant], TransactionVersion),
     ) -> Option<Result<(), ErrorCode>> {
-        let (place, metadata) = match self.known_owner(at, owner) {
+        let (id_index, metadata) = match self.known_owner(at, owner) {
             Ok(known) => known,
             Err(error) => return Some(Err(error)),
         };
@@ -266,7 +268,7 @@ impl Cluster {
             Decision::Refuse(error) => Some(Err(error)),
             Decision::Respond => Some(Ok(())),
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Continuation::Added(requester));
+                self.write_state(ctx, (at, id_index), target, Continuation::Added(requester));
                 None
             }
         }
@@ -298,7 +300,7 @@ impl Cluster {
             IdLookup::Refused(error) => Err(error),
             IdLookup::Unknown => Err(ErrorCode::InvalidProducerIdMapping),
             IdLookup::Busy(_) => Err(ErrorCode::ConcurrentTransactions),
-            IdLookup::Ready(place, metadata) => Ok((place, metadata)),
+            IdLookup::Ready(id_index, metadata) => Ok((id_index, metadata)),
         }
     }
 
@@ -309,7 +311,7 @@ impl Cluster {
         owner: &Owner,
         how: (TransactionResult, TransactionVersion),
     ) {
-        let (place, metadata) = match self.known_owner(at, owner) {
+        let (id_index, metadata) = match self.known_owner(at, owner) {
             Ok(known) => known,
             Err(error) => return self.refuse_transaction(ctx, (at, id), error),
         };
@@ -321,7 +323,7 @@ impl Cluster {
                 self.reply(ctx, (at, id), response);
             }
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Continuation::Ended(id));
+                self.write_state(ctx, (at, id_index), target, Continuation::Ended(id));
             }
         }
     }

@@ -20,10 +20,10 @@ impl Cluster {
     pub(super) fn skip_marker(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdIndex),
+        (at, id_index): (BrokerIndex, IdIndex),
         partition: PartitionIndex,
     ) {
-        let id = self.transactions.id(place);
+        let id = self.transactions.id(id_index);
         let Some(loaded) = &id.loaded else { return };
         let Some(result) = loaded.metadata.state.prepared() else {
             return;

@@ -46,7 +46,7 @@ pub struct StateAppend {
     partition: PartitionIndex,
     /// The high watermark that it needs.
     required_offset: u64,
-    place: IdIndex,
+    id_index: IdIndex,
     target: Box<TransactionMetadata>,
     continuation: Continuation,
 }
@@ -94,8 +94,8 @@ pub enum AddRequester {
 
 impl StateAppend {
     /// Whether it is the Complete record of this id.
-    pub fn completes(&self, place: IdIndex) -> bool {
-        self.place == place && self.continuation == Continuation::Completed
+    pub fn completes(&self, id_index: IdIndex) -> bool {
+        self.id_index == id_index && self.continuation == Continuation::Completed
     }
 }
 
@@ -104,11 +104,11 @@ impl Cluster {
     pub(super) fn write_state(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdIndex),
+        (at, id_index): (BrokerIndex, IdIndex),
         target: Box<TransactionMetadata>,
         continuation: Continuation,
     ) {
-        let index = self.transactions.id(place).partition;
+        let index = self.transactions.id(id_index).partition;
         let is_full = self.brokers[at.index()].disk.space == Space::Full;
         let partition = &mut self.partitions[index.index()];
         let refused = if is_full || !partition.is_led_by(at) {
@@ -119,13 +119,13 @@ impl Cluster {
             None
         };
         if let Some(error) = refused {
-            return self.state_not_written(ctx, (at, place), continuation, error);
+            return self.state_not_written(ctx, (at, id_index), continuation, error);
         }
         let bytes = RECORD_BYTES + PARTICIPANT_BYTES * target.participants.len() as u32;
         let batch = LogBatch::of_broker(bytes, Stamp::NONE);
         let offset = partition.extend_log(batch, ctx.now);
         partition.advance_high_watermark();
-        let id = self.transactions.id_mut(place);
+        let id = self.transactions.id_mut(id_index);
         id.written.push((offset, (*target).clone()));
         if let Some(loaded) = &mut id.loaded {
             loaded.pending = Some(target.state);
@@ -138,7 +138,7 @@ impl Cluster {
             at,
             partition: index,
             required_offset: offset + 1,
-            place,
+            id_index,
             target,
             continuation,
         });
@@ -168,11 +168,11 @@ impl Cluster {
             false
         });
         for (append, is_committed) in done {
-            let place = (append.at, append.place);
+            let owner = (append.at, append.id_index);
             if is_committed {
-                self.state_written(ctx, place, &append.target, append.continuation);
+                self.state_written(ctx, owner, &append.target, append.continuation);
             } else {
-                self.state_not_written(ctx, place, append.continuation, ErrorCode::NotCoordinator);
+                self.state_not_written(ctx, owner, append.continuation, ErrorCode::NotCoordinator);
             }
         }
     }
@@ -188,21 +188,21 @@ impl Cluster {
             return;
         };
         let append = appends.remove(at);
-        let place = (append.at, append.place);
+        let owner = (append.at, append.id_index);
         let error = ErrorCode::CoordinatorNotAvailable;
-        self.state_not_written(ctx, place, append.continuation, error);
+        self.state_not_written(ctx, owner, append.continuation, error);
     }
 
     fn state_written(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdIndex),
+        (at, id_index): (BrokerIndex, IdIndex),
         target: &TransactionMetadata,
         continuation: Continuation,
     ) {
-        let index = self.transactions.id(place).partition;
+        let index = self.transactions.id(id_index).partition;
         let high_watermark = self.partitions[index.index()].high_watermark;
-        let id = self.transactions.id_mut(place);
+        let id = self.transactions.id_mut(id_index);
         let replicated = id
             .written
             .partition_point(|(offset, _)| *offset < high_watermark);
@@ -212,9 +212,9 @@ impl Cluster {
             pending: None,
         });
         self.transactions
-            .note_step(place, ctx.now, continuation.ended_by());
-        self.emit_transaction(ctx, at, place);
-        let id = self.transactions.id(place);
+            .note_step(id_index, ctx.now, continuation.ended_by());
+        self.emit_transaction(ctx, at, id_index);
+        let id = self.transactions.id(id_index);
         let name = &id.name;
         let number = id.partition.name().number;
         match continuation {
@@ -233,30 +233,30 @@ impl Cluster {
                 } else {
                     ctx.log_broker(at, BrokerEvent::RolledBack(Arc::clone(name)));
                 }
-                self.begin_completion(ctx, at, place);
+                self.begin_completion(ctx, at, id_index);
             }
             Continuation::Added(requester) => self.added(ctx, at, requester, None),
             Continuation::Ended(request) => {
                 let response = TxnAnswer::Producer(target.after_end());
                 self.reply(ctx, (at, request), response);
-                self.begin_completion(ctx, at, place);
+                self.begin_completion(ctx, at, id_index);
             }
-            Continuation::Completed => self.forget_completion(place),
-            Continuation::Terminating => self.begin_completion(ctx, at, place),
-            Continuation::Terminated(_) => self.end_termination(place, ctx.now),
+            Continuation::Completed => self.forget_completion(id_index),
+            Continuation::Terminating => self.begin_completion(ctx, at, id_index),
+            Continuation::Terminated(_) => self.end_termination(id_index, ctx.now),
         }
     }
 
     fn state_not_written(
         &mut self,
         ctx: &mut Context<'_>,
-        (at, place): (BrokerIndex, IdIndex),
+        (at, id_index): (BrokerIndex, IdIndex),
         continuation: Continuation,
         error: ErrorCode,
     ) {
-        let index = self.transactions.id(place).partition;
+        let index = self.transactions.id(id_index).partition;
         let is_completing = continuation == Continuation::Completed;
-        if let Some(loaded) = &mut self.transactions.id_mut(place).loaded
+        if let Some(loaded) = &mut self.transactions.id_mut(id_index).loaded
             && !is_completing
         {
             loaded.pending = None;
@@ -269,11 +269,11 @@ impl Cluster {
             }
             Continuation::Added(requester) => self.added(ctx, at, requester, Some(error)),
             Continuation::Completed if self.partitions[index.index()].is_led_by(at) => {
-                let event = Event::TransactionCompletion(place);
+                let event = Event::TransactionCompletion(id_index);
                 let later = ctx.now + COMPLETION_RETRY;
                 ctx.queue.push(later, Rank::broker(at), event);
             }
-            Continuation::Terminated(tries) => retry_termination(ctx, place, tries),
+            Continuation::Terminated(tries) => retry_termination(ctx, id_index, tries),
             Continuation::Fenced(None) | Continuation::Completed | Continuation::Terminating => {}
         }
     }
@@ -294,8 +294,8 @@ impl Cluster {
         }
     }
 
-    fn emit_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, place: IdIndex) {
-        let id = self.transactions.id(place);
+    fn emit_transaction(&self, ctx: &mut Context<'_>, at: BrokerIndex, id_index: IdIndex) {
+        let id = self.transactions.id(id_index);
         let Some(loaded) = &id.loaded else { return };
         let metadata = &loaded.metadata;
         let fact = Fact::TransactionChanged {
@@ -322,7 +322,7 @@ impl Cluster {
         let end_offset = self.partitions[index.index()].log.end_offset();
         let mut decided = Vec::new();
         let mut changed = Vec::new();
-        for (place, id) in (0..).zip(&mut self.transactions.ids) {
+        for (id_index, id) in (0..).zip(&mut self.transactions.ids) {
             if id.partition != index {
                 continue;
             }
@@ -338,20 +338,20 @@ impl Cluster {
             let state = loaded.metadata.state;
             let producer = loaded.metadata.producer();
             if state.prepared().is_some() {
-                decided.push(place);
+                decided.push(id_index);
             }
             let is_known = id.steps.back();
             if is_known.is_none_or(|step| (step.state, step.producer) != (state, producer)) {
-                changed.push(place);
+                changed.push(id_index);
             }
         }
         // Report the transitions that the previous coordinator wrote but never reported.
-        for place in changed {
-            self.transactions.note_step(place, ctx.now, None);
-            self.emit_transaction(ctx, at, place);
+        for id_index in changed {
+            self.transactions.note_step(id_index, ctx.now, None);
+            self.emit_transaction(ctx, at, id_index);
         }
-        for place in decided {
-            self.begin_completion(ctx, at, place);
+        for id_index in decided {
+            self.begin_completion(ctx, at, id_index);
         }
     }
 
@@ -364,11 +364,11 @@ impl Cluster {
         let mut lost = Vec::new();
         self.transactions.appends.retain(|append| {
             if append.at == at {
-                lost.push((append.place, append.continuation));
+                lost.push((append.id_index, append.continuation));
             }
             append.at != at
         });
-        for (place, continuation) in lost {
+        for (id_index, continuation) in lost {
             match continuation {
                 Continuation::Initialised(request)
                 | Continuation::Ended(request)
@@ -376,7 +376,7 @@ impl Cluster {
                 | Continuation::Added(AddRequester::Client(request)) => {
                     ctx.requests.release(request)
                 }
-                Continuation::Terminated(tries) => retry_termination(ctx, place, tries),
+                Continuation::Terminated(tries) => retry_termination(ctx, id_index, tries),
                 Continuation::Fenced(None)
                 | Continuation::Added(AddRequester::Peer(_))
                 | Continuation::Completed

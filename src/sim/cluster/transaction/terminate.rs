@@ -53,17 +53,17 @@ impl Cluster {
         let Some((home, at)) = at else {
             return Err(NO_COORDINATOR.into());
         };
-        let place = self.transactions.place_of(&name);
-        let loaded = place.filter(|&place| self.transactions.id(place).loaded.is_some());
-        let place = match loaded {
-            Some(place) => place,
+        let id_index = self.transactions.index_of(&name);
+        let loaded = id_index.filter(|&id_index| self.transactions.id(id_index).loaded.is_some());
+        let id_index = match loaded {
+            Some(id_index) => id_index,
             // An unknown id is created, as it is for a new producer.
             None => self.enter_id(ctx, (at, home), &name, TIMEOUT_MS).0,
         };
         let deadline = ctx.now + BACKOFF.times(TRIES_MAX.into());
-        let id = self.transactions.id_mut(place);
+        let id = self.transactions.id_mut(id_index);
         id.termination_deadlines.push_back(deadline);
-        self.on_termination(ctx, place, 0);
+        self.on_termination(ctx, id_index, 0);
         Ok(())
     }
 
@@ -82,37 +82,37 @@ impl Cluster {
     }
 
     /// Runs one attempt of the tool's `InitProducerId`.
-    pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
-        let home = self.transactions.id(place).partition;
+    pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, id_index: IdIndex, tries: u16) {
+        let home = self.transactions.id(id_index).partition;
         let Some(at) = self.answering_leader(home) else {
-            return retry_termination(ctx, place, tries);
+            return retry_termination(ctx, id_index, tries);
         };
-        let loaded = self.transactions.id(place).loaded.as_ref();
+        let loaded = self.transactions.id(id_index).loaded.as_ref();
         let ready = loaded.filter(|loaded| loaded.pending.is_none());
         let Some(metadata) = ready.map(|loaded| loaded.metadata.clone()) else {
-            return retry_termination(ctx, place, tries);
+            return retry_termination(ctx, id_index, tries);
         };
         let new_producer_id = || self.controller.next_producer_id(at);
         match metadata.init_producer_id(None, TIMEOUT_MS, ctx.now, new_producer_id) {
             Decision::Refuse(ErrorCode::ConcurrentTransactions) => {
                 if metadata.state == TransactionState::Ongoing {
-                    self.fence_transaction(ctx, (at, place), Continuation::Terminating);
+                    self.fence_transaction(ctx, (at, id_index), Continuation::Terminating);
                 }
-                retry_termination(ctx, place, tries);
+                retry_termination(ctx, id_index, tries);
             }
-            Decision::Refuse(_) | Decision::Respond => self.end_termination(place, ctx.now),
+            Decision::Refuse(_) | Decision::Respond => self.end_termination(id_index, ctx.now),
             Decision::Write(target) => {
-                self.write_state(ctx, (at, place), target, Continuation::Terminated(tries));
+                self.write_state(ctx, (at, id_index), target, Continuation::Terminated(tries));
             }
         }
     }
 }
 
 /// Schedules the tool's next attempt, unless it has run out of retries.
-pub(super) fn retry_termination(ctx: &mut Context<'_>, place: IdIndex, tries: u16) {
+pub(super) fn retry_termination(ctx: &mut Context<'_>, id_index: IdIndex, tries: u16) {
     if tries < TRIES_MAX {
         let tries = tries + 1;
-        let event = Event::TransactionTermination { place, tries };
+        let event = Event::TransactionTermination { id_index, tries };
         ctx.queue.push(ctx.now + BACKOFF, Rank::CONTROLLER, event);
     }
 }

@@ -32,7 +32,7 @@ impl Cluster {
         let expiration = SimSpan::from_millis(broker.settings.transactions.id_expiration_ms);
         let mut overdue = Vec::new();
         let mut unused = Vec::new();
-        for (place, id) in (0..).zip(&self.transactions.ids) {
+        for (id_index, id) in (0..).zip(&self.transactions.ids) {
             let Some(loaded) = &id.loaded else { continue };
             let is_here = self.partitions[id.partition.index()].is_led_by(at);
             if !is_here || loaded.pending.is_some() {
@@ -43,27 +43,27 @@ impl Cluster {
             if metadata.state == TransactionState::Ongoing {
                 let is_overdue = |started: SimTime| started + timeout < ctx.now;
                 if metadata.started.is_some_and(is_overdue) {
-                    overdue.push(place);
+                    overdue.push(id_index);
                 }
             } else if metadata.state.prepared().is_none()
                 && ctx.now.since(metadata.updated) > expiration
             {
-                unused.push(place);
+                unused.push(id_index);
             }
         }
-        for place in overdue {
-            self.fence_transaction(ctx, (at, place), Continuation::Fenced(None));
+        for id_index in overdue {
+            self.fence_transaction(ctx, (at, id_index), Continuation::Fenced(None));
         }
-        for place in unused {
-            self.forget_id(place);
-            self.transactions.id_mut(place).expired = Some((ctx.now, expiration));
+        for id_index in unused {
+            self.forget_id(id_index);
+            self.transactions.id_mut(id_index).expired = Some((ctx.now, expiration));
         }
     }
 
     /// Expires an id. Simplification: no tombstone is awaited, and expiry is checked on every scan
     /// instead of hourly.
-    fn forget_id(&mut self, place: IdIndex) {
-        let id = self.transactions.id_mut(place);
+    fn forget_id(&mut self, id_index: IdIndex) {
+        let id = self.transactions.id_mut(id_index);
         id.loaded = None;
         id.written = Vec::new();
     }

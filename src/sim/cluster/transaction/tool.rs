@@ -79,9 +79,9 @@ impl Cluster {
                 began.is_none_or(|began| now.since(began).as_millis() > filter)
             })
         };
-        let places = self.transactions.by_name.values();
-        let known =
-            places.filter_map(|&place| self.loaded_at_coordinator(self.transactions.id(place)));
+        let id_indexes = self.transactions.by_name.values();
+        let known = id_indexes
+            .filter_map(|&id_index| self.loaded_at_coordinator(self.transactions.id(id_index)));
         let mut listed: Vec<_> = known
             .filter(|(_, _, metadata)| is_long(metadata))
             .map(|(id, coordinator, metadata)| ListedTransaction {
@@ -121,12 +121,12 @@ impl Cluster {
         if self.answering_leader(home).is_none() {
             return Err(undescribed(transactional_id, NO_COORDINATOR));
         }
-        let place = self.transactions.place_of(transactional_id);
-        let place = place.ok_or_else(|| unknown_id(transactional_id))?;
-        let known = self.loaded_at_coordinator(self.transactions.id(place));
+        let id_index = self.transactions.index_of(transactional_id);
+        let id_index = id_index.ok_or_else(|| unknown_id(transactional_id))?;
+        let known = self.loaded_at_coordinator(self.transactions.id(id_index));
         let (_, coordinator, metadata) = known.ok_or_else(|| unknown_id(transactional_id))?;
         let millis = |began: SimTime| (began.as_millis(), now.since(began).as_millis());
-        let left = self.transactions.participants_left(place);
+        let left = self.transactions.participants_left(id_index);
         let partitions = metadata
             .participants
             .iter()

@@ -61,7 +61,7 @@ impl Cluster {
         let mut parts = Vec::new();
         let mut participants = Vec::new();
         let mut producer = (-1, -1);
-        for (place, part) in (0..).zip(&mut request.parts) {
+        for (part_index, part) in (0..).zip(&mut request.parts) {
             let partition = &mut self.partitions[part.partition.index()];
             let is_here = image.find(part.partition).is_some() && partition.is_led_by(at);
             if !is_here || !is_enabled || part.error.is_some() {
@@ -72,7 +72,7 @@ impl Cluster {
                 Need::Refusal => part.error = Some(ErrorCode::InvalidProducerEpoch),
                 Need::Verification(guard) => {
                     producer = (part.producer_id, part.epoch);
-                    parts.push((place, guard));
+                    parts.push((part_index, guard));
                     participants.push(Participant::Partition(part.partition));
                 }
             }
@@ -174,18 +174,18 @@ impl Cluster {
         let known = verifications
             .iter()
             .position(|known| known.request == add.request && known.at == at);
-        let Some(place) = known else { return };
+        let Some(index) = known else { return };
         let settings = &self.brokers[at.index()].settings.transactions;
         let backoff = SimSpan::from_millis(settings.add_partitions_retry_backoff_ms.max(1));
         let timeout = SimSpan::from_millis(settings.add_partitions_retry_backoff_max_ms);
         let is_concurrent = errors.contains(&Some(ErrorCode::ConcurrentTransactions));
         let again_at = ctx.now + backoff;
-        let is_patient = again_at.since(verifications[place].since) <= timeout;
+        let is_patient = again_at.since(verifications[index].since) <= timeout;
         if is_concurrent && is_patient && add.version == TransactionVersion::Two {
             let event = Event::VerifyAgain(add.request);
             return ctx.queue.push(again_at, Rank::broker(at), event);
         }
-        let verification = verifications.remove(place);
+        let verification = verifications.remove(index);
         if verification.parts.is_empty() {
             let error = errors.first().copied().flatten();
             let error = error.map(client_errors::for_offsets);
@@ -203,9 +203,9 @@ impl Cluster {
     ) {
         let id = verification.request;
         let version = verification.add.version;
-        for (&(place, guard), result) in verification.parts.iter().zip(errors) {
+        for (&(part_index, guard), result) in verification.parts.iter().zip(errors) {
             let error = result.map(|error| client_errors::downgraded(ctx, id, error));
-            let part = &mut ctx.requests.get_mut(id).parts[place as usize];
+            let part = &mut ctx.requests.get_mut(id).parts[part_index as usize];
             if let Some(error) = error {
                 part.error = Some(client_errors::for_produce(error, version));
             } else {

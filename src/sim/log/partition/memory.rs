@@ -35,8 +35,8 @@ impl Partition {
         for batch in self.log.batches().filter(|b| is_remembered(b.stamp)) {
             let part = part_of(self, &batch);
             let last_at = last.get(&batch.producer.index()).copied();
-            let place = (batch.base_offset, last_at.unwrap_or(SimTime::ZERO));
-            remember(&mut producers, batch.producer, &part, place);
+            let location = (batch.base_offset, last_at.unwrap_or(SimTime::ZERO));
+            remember(&mut producers, batch.producer, &part, location);
         }
         self.producers = producers;
     }

@@ -119,9 +119,9 @@ impl Partition {
     /// Orders the replicas, which must all exist. The others leave.
     pub(crate) fn assign(&mut self, assignment: Assignment) {
         let order = &assignment.replicas;
-        let place = |replica: &Replica| order.iter().position(|&it| it == replica.broker);
+        let position = |replica: &Replica| order.iter().position(|&it| it == replica.broker);
         self.replicas
-            .stable_sort_by_key(|it| place(it).unwrap_or(usize::MAX));
+            .stable_sort_by_key(|it| position(it).unwrap_or(usize::MAX));
         let holders = self.replicas.iter().map(|replica| replica.broker);
         self.leaving = holders.filter(|it| !order.contains(it)).collect();
         self.reassignment = assignment.is_moving().then(|| Box::new(assignment));

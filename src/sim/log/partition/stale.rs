@@ -89,11 +89,11 @@ impl Partition {
 
     /// Removes and returns a stale leader that has learnt of its successor, or died.
     pub fn step_down(&mut self, broker: BrokerIndex) -> Option<StaleLeader> {
-        let place = self
+        let index = self
             .stale
             .iter()
             .position(|leader| leader.broker == broker)?;
-        let leader = self.stale.remove(place);
+        let leader = self.stale.remove(index);
         if let Some(replica) = self.replica_mut(broker) {
             replica.high_watermark = leader.high_watermark.min(replica.end_offset);
         }

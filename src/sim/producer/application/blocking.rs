@@ -14,11 +14,11 @@ impl Application {
     pub(super) fn block(
         &mut self,
         ctx: &mut Context<'_>,
-        place: usize,
+        thread_index: usize,
         on: BlockedOn,
         deadline: SimTime,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let (since, reported) = match thread.waiting {
             Waiting::Blocked {
                 on: before,
@@ -47,9 +47,9 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Waiting::Blocked {
             on,
             since,
@@ -65,7 +65,7 @@ impl Application {
                 let waited = ctx.now.since(since);
                 let fact = Fact::ThreadBlocked {
                     producer,
-                    thread: place as u32,
+                    thread: thread_index as u32,
                     on,
                     waited,
                 };
@@ -80,33 +80,33 @@ impl Application {
             thread.next_at = deadline;
             return;
         }
-        self.unblock(ctx, place);
+        self.unblock(ctx, thread_index);
         if on == BlockedOn::Reports {
-            self.end_poll(ctx, place);
+            self.end_poll(ctx, thread_index);
             return;
         }
         if let BlockedOn::Transaction(operation) = on
-            && self.threads[place].load.is_some()
+            && self.threads[thread_index].load.is_some()
         {
-            return self.call_timed_out(ctx, client, place, operation);
+            return self.call_timed_out(ctx, client, thread_index, operation);
         }
         if let BlockedOn::Transaction(operation) = on {
             let exception = client.transaction_timed_out(operation);
-            self.call_returned(ctx, place, Some(exception));
+            self.call_returned(ctx, thread_index, Some(exception));
             return;
         }
-        let Some(call) = self.threads[place].call else {
+        let Some(call) = self.threads[thread_index].call else {
             client.close_forcefully(ctx);
-            self.call_returned(ctx, place, None);
+            self.call_returned(ctx, thread_index, None);
             return;
         };
         let exception = client.time_out(ctx, on, &call);
-        self.refused(ctx, client, place, &exception);
+        self.refused(ctx, client, thread_index, &exception);
     }
 
     /// Wakes a blocked thread and accounts for its wait.
-    pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, place: usize) {
-        let thread = &mut self.threads[place];
+    pub(super) fn unblock(&mut self, ctx: &mut Context<'_>, thread_index: usize) {
+        let thread = &mut self.threads[thread_index];
         let Waiting::Blocked {
             on,
             since,
@@ -125,7 +125,7 @@ impl Application {
         }
         if reported == BlockReported::Yes {
             let producer = self.me;
-            let thread = place as u32;
+            let thread = thread_index as u32;
             ctx.fact(
                 self.rank,
                 Fact::ThreadUnblocked {

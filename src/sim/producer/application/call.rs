@@ -20,29 +20,29 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(super) const BACKLOG_MAX: usize = 1_000_000;
 
 impl Application {
-    /// Executes the due action of the thread with index `place`.
+    /// Executes the due action of the thread with index `thread_index`.
     pub(in crate::sim::producer) fn act<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         match thread.waiting {
             Waiting::Done | Waiting::NewClient => thread.next_at = SimTime::NEVER,
-            Waiting::Blocked { .. } => self.go_on_waiting(ctx, client, place),
+            Waiting::Blocked { .. } => self.go_on_waiting(ctx, client, thread_index),
             Waiting::Working | Waiting::Pausing => {
                 thread.waiting = Waiting::Working;
                 if thread.call.is_some() {
-                    self.send(ctx, client, place);
-                } else if thread.load.is_some() && !self.may_send(ctx, client, place) {
+                    self.send(ctx, client, thread_index);
+                } else if thread.load.is_some() && !self.may_send(ctx, client, thread_index) {
                     // A transactional call or the source task must go first.
-                } else if self.threads[place].pending_record.is_some() {
-                    self.send(ctx, client, place);
-                } else if self.threads[place].load.is_some() {
-                    self.next_record(ctx, client, place);
+                } else if self.threads[thread_index].pending_record.is_some() {
+                    self.send(ctx, client, thread_index);
+                } else if self.threads[thread_index].load.is_some() {
+                    self.next_record(ctx, client, thread_index);
                 } else {
-                    self.next_call(ctx, client, place);
+                    self.next_call(ctx, client, thread_index);
                 }
             }
         }
@@ -52,22 +52,27 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) -> bool {
         match self.source {
             Some(_) => self.may_forward(ctx, client),
-            None => self.is_in_transaction(ctx, client, place),
+            None => self.is_in_transaction(ctx, client, thread_index),
         }
     }
 
     /// A load's thread takes the next record: from its backlog, or a new one.
-    fn next_record<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
-        let thread = &mut self.threads[place];
+    fn next_record<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        thread_index: usize,
+    ) {
+        let thread = &mut self.threads[thread_index];
         let Some(load) = thread.load.map(|at| &mut self.loads[at]) else {
             return;
         };
         if load.is_client_spent() {
-            return self.close(ctx, client, place, None);
+            return self.close(ctx, client, thread_index, None);
         }
         if (load.left() > 0 || !thread.backlog.is_empty()) && load.take_new_client() {
             self.process_request = ProcessRequest::NewClient;
@@ -98,7 +103,7 @@ impl Application {
             thread.pending_record = Some(load.next(thread, client));
             thread.from_backlog = false;
         } else if thread.backlog.is_empty() {
-            self.end_of_load(ctx, client, place);
+            self.end_of_load(ctx, client, thread_index);
             return;
         } else {
             // Nothing new to send: the backlog is all that is left.
@@ -106,19 +111,19 @@ impl Application {
             thread.next_at = ctx.now;
             return;
         }
-        self.send(ctx, client, place);
+        self.send(ctx, client, thread_index);
     }
 
     /// Calls `send()` with the thread's current record, or resumes a blocked call.
-    fn send<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
-        let on_full = self.on_full(place);
-        let thread = &mut self.threads[place];
+    fn send<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, thread_index: usize) {
+        let on_full = self.on_full(thread_index);
+        let thread = &mut self.threads[thread_index];
         let Some(record) = &mut thread.pending_record else {
             return;
         };
         record.called = record.called.min(ctx.now);
         let call = thread.call.get_or_insert(SendCall {
-            thread: place as u32,
+            thread: thread_index as u32,
             topic: record.topic,
             route: record.route,
             payload: record.payload,
@@ -132,24 +137,24 @@ impl Application {
             on_full,
         });
         match client.send(ctx, call) {
-            Sent::Appended(taken) => self.sent(ctx, client, place, taken),
+            Sent::Appended(taken) => self.sent(ctx, client, thread_index, taken),
             Sent::WaitsForMetadata(deadline) => {
                 let on = BlockedOn::Metadata {
                     topic: record.topic,
                 };
-                self.block(ctx, place, on, deadline);
+                self.block(ctx, thread_index, on, deadline);
             }
             Sent::WaitsForMemory(bytes, deadline) => {
                 if ctx.now.since(self.memory_wait_ended) >= WORTH_SAYING {
                     ctx.fact(self.rank, Fact::PoolExhausted { producer: self.me });
                 }
                 self.memory_wait_ended = ctx.now;
-                self.block(ctx, place, BlockedOn::Memory { bytes }, deadline);
+                self.block(ctx, thread_index, BlockedOn::Memory { bytes }, deadline);
             }
-            Sent::WaitsForSpace => self.block(ctx, place, BlockedOn::Room, SimTime::NEVER),
-            Sent::Failed(exception) => self.refused(ctx, client, place, &exception),
+            Sent::WaitsForSpace => self.block(ctx, thread_index, BlockedOn::Room, SimTime::NEVER),
+            Sent::Failed(exception) => self.refused(ctx, client, thread_index, &exception),
             Sent::TakenAndThrown(taken, exception) => {
-                self.taken_and_thrown(ctx, client, place, (taken, exception));
+                self.taken_and_thrown(ctx, client, thread_index, (taken, exception));
             }
         }
     }
@@ -159,17 +164,17 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         taken: u32,
     ) {
-        if let Some(record) = self.threads[place].pending_record {
-            self.note_record(ctx, client, place, (&record, taken));
+        if let Some(record) = self.threads[thread_index].pending_record {
+            self.note_record(ctx, client, thread_index, (&record, taken));
             self.trace_again(ctx, client.identity(taken), record.before);
         }
-        if self.threads[place].load.is_some() {
+        if self.threads[thread_index].load.is_some() {
             self.count_in_transaction();
         }
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let record = thread.pending_record.take();
         thread.call = None;
         thread.waiting = Waiting::Working;
@@ -191,22 +196,27 @@ impl Application {
         } else {
             thread.note_awaited(client, taken);
         }
-        self.count_call(ctx, client, place);
+        self.count_call(ctx, client, thread_index);
         if waits_for_acks {
-            self.await_acks(ctx, client, place);
+            self.await_acks(ctx, client, thread_index);
         } else {
-            self.call_returned(ctx, place, None);
+            self.call_returned(ctx, thread_index, None);
         }
     }
 
-    fn await_acks<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
-        let thread = &mut self.threads[place];
+    fn await_acks<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        thread_index: usize,
+    ) {
+        let thread = &mut self.threads[thread_index];
         thread.since_await = 0;
         thread.awaited.retain(|&receipt| client.is_open(receipt));
         if thread.awaited.is_empty() {
-            self.call_returned(ctx, place, None);
+            self.call_returned(ctx, thread_index, None);
         } else {
-            self.block(ctx, place, BlockedOn::Acks, SimTime::NEVER);
+            self.block(ctx, thread_index, BlockedOn::Acks, SimTime::NEVER);
         }
     }
 
@@ -215,7 +225,7 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         exception: &Arc<Exception>,
     ) {
         self.counts.refused += 1;
@@ -226,7 +236,7 @@ impl Application {
                 self.note_failed_send(ctx.now, self.loads[0].config.topic);
             }
         }
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Some(call) = thread.call.take() else {
             return;
         };
@@ -237,7 +247,7 @@ impl Application {
             self.rank,
             Fact::RecordRefused {
                 producer,
-                thread: place as u32,
+                thread: thread_index as u32,
                 topic,
                 partition,
                 exception: exception.clone(),
@@ -246,7 +256,7 @@ impl Application {
         let Some(load) = thread.load.map(|at| &self.loads[at]) else {
             thread.pending_record = None;
             self.drop_records(ctx, topic, call.first_called, 1);
-            self.call_returned(ctx, place, Some(exception.clone()));
+            self.call_returned(ctx, thread_index, Some(exception.clone()));
             return;
         };
         // A record that can never succeed is dropped, whatever the policy.
@@ -255,19 +265,19 @@ impl Application {
         } else {
             OnRefused::Drop
         };
-        self.count_call(ctx, client, place);
+        self.count_call(ctx, client, thread_index);
         if C::WAITS_BEFORE_A_RETRY && policy == OnRefused::Retry {
-            self.wait_and_retry(ctx, place);
+            self.wait_and_retry(ctx, thread_index);
         } else {
-            self.apply(ctx, place, policy);
+            self.apply(ctx, thread_index, policy);
             if call.started == ctx.now {
-                self.repeat_refusal(ctx, client, place, (exception, policy));
+                self.repeat_refusal(ctx, client, thread_index, (exception, policy));
             }
         }
     }
 
-    fn apply(&mut self, ctx: &mut Context<'_>, place: usize, policy: OnRefused) {
-        let thread = &mut self.threads[place];
+    fn apply(&mut self, ctx: &mut Context<'_>, thread_index: usize, policy: OnRefused) {
+        let thread = &mut self.threads[thread_index];
         thread.waiting = Waiting::Working;
         match policy {
             OnRefused::Drop => {
@@ -275,10 +285,10 @@ impl Application {
                     self.note_failed_send(ctx.now, record.topic);
                     self.drop_records(ctx, record.topic, record.called, 1);
                 }
-                self.call_returned(ctx, place, None);
+                self.call_returned(ctx, thread_index, None);
             }
             // `Block` never occurs with the Java client.
-            OnRefused::Retry | OnRefused::Block => self.pace_retry(ctx, place),
+            OnRefused::Retry | OnRefused::Block => self.pace_retry(ctx, thread_index),
             OnRefused::Pause(span) => {
                 thread.waiting = Waiting::Pausing;
                 thread.next_at = ctx.now + span;
@@ -301,7 +311,7 @@ impl Application {
                 } else {
                     thread.backlog.push_back(record);
                 }
-                self.call_returned(ctx, place, None);
+                self.call_returned(ctx, thread_index, None);
             }
         }
     }
@@ -336,18 +346,18 @@ impl Application {
     pub(super) fn call_returned(
         &mut self,
         ctx: &mut Context<'_>,
-        place: usize,
+        thread_index: usize,
         exception: Option<Arc<Exception>>,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         thread.waiting = Waiting::Working;
         if let Some(load) = thread.load {
             if self.loads[load].count_for_client() {
                 thread.next_at = ctx.now;
                 return;
             }
-            self.pace_on(ctx, place);
-            self.wake_for_commit(ctx, place);
+            self.pace_on(ctx, thread_index);
+            self.wake_for_commit(ctx, thread_index);
             return;
         }
         let call = thread.next_call as u32;
@@ -371,13 +381,13 @@ impl Application {
 
     /// Schedules the next attempt of a refused record, at the load's rate. In an open load, that
     /// attempt takes no later record's place.
-    fn pace_retry(&mut self, ctx: &Context<'_>, place: usize) {
-        let thread = &mut self.threads[place];
+    fn pace_retry(&mut self, ctx: &Context<'_>, thread_index: usize) {
+        let thread = &mut self.threads[thread_index];
         let load = thread.load.map(|at| &self.loads[at]);
         let Some(load) =
             load.filter(|it| it.config.pacing == Pacing::Open && it.config.replay.is_none())
         else {
-            return self.pace_on(ctx, place);
+            return self.pace_on(ctx, thread_index);
         };
         let interval =
             SimSpan::from_nanos((load.pace.step(thread.arrives_at).interval >> 32) as u64);
@@ -385,8 +395,8 @@ impl Application {
     }
 
     /// A load's thread goes on to its next record, by its pacing.
-    fn pace_on(&mut self, ctx: &Context<'_>, place: usize) {
-        let thread = &mut self.threads[place];
+    fn pace_on(&mut self, ctx: &Context<'_>, thread_index: usize) {
+        let thread = &mut self.threads[thread_index];
         let Some(load) = thread.load.map(|at| &self.loads[at]) else {
             return;
         };
@@ -410,8 +420,13 @@ impl Application {
     }
 
     /// A load's thread has sent its last record.
-    fn end_of_load<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
-        let thread = &mut self.threads[place];
+    fn end_of_load<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        thread_index: usize,
+    ) {
+        let thread = &mut self.threads[thread_index];
         thread.waiting = Waiting::Done;
         thread.next_at = SimTime::NEVER;
         let Some(load) = thread.load.map(|at| &mut self.loads[at]) else {
@@ -423,16 +438,21 @@ impl Application {
         }
         match load.config.at_end {
             AtEnd::Idle => {}
-            AtEnd::Flush => self.flush(ctx, client, place),
-            AtEnd::Close => self.close(ctx, client, place, None),
+            AtEnd::Flush => self.flush(ctx, client, thread_index),
+            AtEnd::Close => self.close(ctx, client, thread_index, None),
             AtEnd::Exit => self.process_request = ProcessRequest::Exit,
         }
     }
 
     /// The script's thread makes its next call.
-    fn next_call<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
+    fn next_call<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        thread_index: usize,
+    ) {
         let script = &ctx.config.producers[self.me.index()].script;
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Some(step) = script.get(thread.next_call) else {
             thread.waiting = Waiting::Done;
             thread.next_at = SimTime::NEVER;
@@ -441,25 +461,25 @@ impl Application {
         match &step.call {
             Call::Produce(record) => {
                 thread.pending_record = Some(pending_record(record, client));
-                self.send(ctx, client, place);
+                self.send(ctx, client, thread_index);
             }
-            Call::Poll(timeout) => self.poll(ctx, client, (place, *timeout)),
-            Call::Flush => self.flush(ctx, client, place),
-            Call::Close(timeout) => self.close(ctx, client, place, *timeout),
+            Call::Poll(timeout) => self.poll(ctx, client, (thread_index, *timeout)),
+            Call::Flush => self.flush(ctx, client, thread_index),
+            Call::Close(timeout) => self.close(ctx, client, thread_index, *timeout),
             Call::NewProducer => {
                 self.process_request = ProcessRequest::NewClient;
-                self.call_returned(ctx, place, None);
+                self.call_returned(ctx, thread_index, None);
             }
             Call::Exit => {
                 self.process_request = ProcessRequest::Exit;
-                self.call_returned(ctx, place, None);
+                self.call_returned(ctx, thread_index, None);
             }
             Call::InitTransactions
             | Call::BeginTransaction
             | Call::SendOffsets(..)
             | Call::CommitTransaction
             | Call::AbortTransaction
-            | Call::Within(..) => self.transact(ctx, client, place, &step.call),
+            | Call::Within(..) => self.transact(ctx, client, thread_index, &step.call),
         }
     }
 
@@ -467,31 +487,31 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) {
         let Some(upto) = client.begin_flush(ctx.now) else {
-            self.after_flush(ctx, place);
+            self.after_flush(ctx, thread_index);
             return;
         };
-        self.threads[place].awaited = vec![(u32::MAX, upto)];
-        self.block(ctx, place, BlockedOn::Flush, SimTime::NEVER);
+        self.threads[thread_index].awaited = vec![(u32::MAX, upto)];
+        self.block(ctx, thread_index, BlockedOn::Flush, SimTime::NEVER);
     }
 
-    pub(super) fn after_flush(&mut self, ctx: &mut Context<'_>, place: usize) {
+    pub(super) fn after_flush(&mut self, ctx: &mut Context<'_>, thread_index: usize) {
         // `awaited` held a flush marker, not record receipts.
-        self.threads[place].awaited.clear();
+        self.threads[thread_index].awaited.clear();
         if self.source_flushed(ctx.now) {
             return;
         }
-        if let Some(load) = self.threads[place].load {
+        if let Some(load) = self.threads[thread_index].load {
             if self.loads[load].note_client_closed() {
-                self.threads[place].waiting = Waiting::Working;
-                return self.pace_on(ctx, place);
+                self.threads[thread_index].waiting = Waiting::Working;
+                return self.pace_on(ctx, thread_index);
             }
             if ctx.config.is_tool(self.me) {
                 self.process_request = super::ProcessRequest::Exit;
             }
-            let thread = &mut self.threads[place];
+            let thread = &mut self.threads[thread_index];
             let is_open = self.loads[load].config.at_end == AtEnd::Flush;
             // Records that failed during the flush are resent after it.
             (thread.waiting, thread.next_at) = if is_open && !thread.backlog.is_empty() {
@@ -500,7 +520,7 @@ impl Application {
                 (Waiting::Done, SimTime::NEVER)
             };
         } else {
-            self.call_returned(ctx, place, None);
+            self.call_returned(ctx, thread_index, None);
         }
     }
 
@@ -508,17 +528,17 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         timeout: Option<SimSpan>,
     ) {
         client.close(ctx);
         if client.is_closed() {
             // Another thread closed it before: there is nothing to wait for.
-            self.after_flush(ctx, place);
+            self.after_flush(ctx, thread_index);
             return;
         }
         let deadline = timeout.map_or(SimTime::NEVER, |timeout| ctx.now + timeout);
-        self.block(ctx, place, BlockedOn::Close, deadline);
+        self.block(ctx, thread_index, BlockedOn::Close, deadline);
     }
 }
 

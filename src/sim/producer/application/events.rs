@@ -18,17 +18,17 @@ use crate::sim::time::SimTime;
 impl Application {
     /// A thread was given the memory that it waited for.
     pub fn on_memory(&mut self, ctx: &mut Context<'_>, waiter: &Waiter) {
-        let place = waiter.thread as usize;
-        self.unblock(ctx, place);
-        if let Some(call) = &mut self.threads[place].call {
+        let thread_index = waiter.thread as usize;
+        self.unblock(ctx, thread_index);
+        if let Some(call) = &mut self.threads[thread_index].call {
             call.memory = Some(waiter.size);
         }
     }
 
     /// Rechecks the threads that wait for metadata, after an update.
     pub fn on_metadata(&mut self, ctx: &mut Context<'_>, client: &mut Client) {
-        for place in 0..self.threads.len() {
-            let thread = &self.threads[place];
+        for thread_index in 0..self.threads.len() {
+            let thread = &self.threads[thread_index];
             let Waiting::Blocked {
                 on: BlockedOn::Metadata { topic },
                 deadline,
@@ -45,7 +45,7 @@ impl Application {
             };
             let started = thread.call.map_or(ctx.now, |call| call.started);
             if is_there || client.metadata.has_error_for(topic, started) {
-                self.unblock(ctx, place);
+                self.unblock(ctx, thread_index);
             } else if ctx.now < deadline {
                 client.metadata.request_topic(topic);
                 client.sleep.wake_by(ctx.now);
@@ -55,30 +55,30 @@ impl Application {
 
     /// Wakes the threads whose acknowledgements, `flush()` or `close()` have completed.
     pub fn on_completed<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
-        for place in 0..self.threads.len() {
-            let Waiting::Blocked { on, since, .. } = self.threads[place].waiting else {
+        for thread_index in 0..self.threads.len() {
+            let Waiting::Blocked { on, since, .. } = self.threads[thread_index].waiting else {
                 continue;
             };
-            let awaited = &mut self.threads[place].awaited;
+            let awaited = &mut self.threads[thread_index].awaited;
             match on {
                 BlockedOn::Acks => {
                     awaited.retain(|&receipt| client.is_open(receipt));
                     if awaited.is_empty() {
-                        self.unblock(ctx, place);
-                        self.call_returned(ctx, place, None);
+                        self.unblock(ctx, thread_index);
+                        self.call_returned(ctx, thread_index, None);
                     }
                 }
                 BlockedOn::Flush => {
                     let upto = awaited.first().map_or(0, |&(_, upto)| upto);
                     if client.is_flushed(upto) {
                         client.end_flush(ctx.now.since(since));
-                        self.unblock(ctx, place);
-                        self.after_flush(ctx, place);
+                        self.unblock(ctx, thread_index);
+                        self.after_flush(ctx, thread_index);
                     }
                 }
                 BlockedOn::Close if client.is_closed() => {
-                    self.unblock(ctx, place);
-                    self.after_flush(ctx, place);
+                    self.unblock(ctx, thread_index);
+                    self.after_flush(ctx, thread_index);
                 }
                 _ => {}
             }
@@ -102,17 +102,17 @@ impl Application {
                 .load
                 .is_some_and(|at| self.loads[at].config.topic == record.topic)
         };
-        let Some(place) = self.threads.iter().position(of_topic) else {
+        let Some(thread_index) = self.threads.iter().position(of_topic) else {
             return;
         };
-        let Some(load) = self.threads[place].load.map(|at| &self.loads[at]) else {
+        let Some(load) = self.threads[thread_index].load.map(|at| &self.loads[at]) else {
             return;
         };
         let policy = load.config.on_failed;
         if policy == OnFailed::Count {
             return;
         }
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let room = BACKLOG_MAX.saturating_sub(thread.backlog.len());
         if room < records as usize {
             ctx.fact(

@@ -90,33 +90,34 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) -> bool {
         if self.transactions.is_none() {
             return true;
         }
-        let is_exhausted = self.is_exhausted(place);
-        let are_all_exhausted = (0..self.threads.len()).all(|place| self.is_exhausted(place));
+        let is_exhausted = self.is_exhausted(thread_index);
+        let are_all_exhausted =
+            (0..self.threads.len()).all(|thread_index| self.is_exhausted(thread_index));
         let mut threads = self.threads.iter();
         let is_sending = threads.any(|thread| thread.load.is_some() && thread.call.is_some());
         let Some(of_loads) = &mut self.transactions else {
             return true;
         };
         match of_loads.phase {
-            Phase::New => self.call_of_loads(ctx, client, place, &Call::InitTransactions),
+            Phase::New => self.call_of_loads(ctx, client, thread_index, &Call::InitTransactions),
             Phase::Again(operation) => {
                 let call = call_of(operation);
-                self.call_of_loads(ctx, client, place, &call);
+                self.call_of_loads(ctx, client, thread_index, &call);
             }
-            Phase::Calling(_) => self.threads[place].next_at = SimTime::NEVER,
+            Phase::Calling(_) => self.threads[thread_index].next_at = SimTime::NEVER,
             Phase::Broken(at) if at <= ctx.now => {
                 of_loads.phase = Phase::New;
                 self.process_request = ProcessRequest::NewClient;
-                self.threads[place].next_at = ctx.now;
+                self.threads[thread_index].next_at = ctx.now;
             }
-            Phase::Broken(at) => self.threads[place].next_at = at,
+            Phase::Broken(at) => self.threads[thread_index].next_at = at,
             Phase::Ready if is_exhausted => return true,
-            Phase::Ready => self.call_of_loads(ctx, client, place, &Call::BeginTransaction),
+            Phase::Ready => self.call_of_loads(ctx, client, thread_index, &Call::BeginTransaction),
             Phase::Open { state, .. } => {
                 let end = match state {
                     Open::Spoiled => Some(Call::AbortTransaction),
@@ -126,16 +127,16 @@ impl Application {
                     Open::Whole => None,
                 };
                 let due_at = of_loads.due_at();
-                let arrives_at = self.threads[place].arrives_at;
-                let has_pending_record = self.threads[place].pending_record.is_some();
+                let arrives_at = self.threads[thread_index].arrives_at;
+                let has_pending_record = self.threads[thread_index].pending_record.is_some();
                 match end {
                     // A `send()` in progress belongs to this transaction; that thread will end it.
-                    Some(_) if is_sending => self.threads[place].next_at = SimTime::NEVER,
-                    Some(call) => self.call_of_loads(ctx, client, place, &call),
+                    Some(_) if is_sending => self.threads[thread_index].next_at = SimTime::NEVER,
+                    Some(call) => self.call_of_loads(ctx, client, thread_index, &call),
                     // Another thread is still sending, and will commit.
                     None if is_exhausted => return true,
                     None if arrives_at <= ctx.now || has_pending_record => return true,
-                    None => self.threads[place].next_at = arrives_at.min(due_at),
+                    None => self.threads[thread_index].next_at = arrives_at.min(due_at),
                 }
             }
         }
@@ -143,8 +144,8 @@ impl Application {
     }
 
     /// Whether a thread has nothing to send, now and later.
-    fn is_exhausted(&self, place: usize) -> bool {
-        let thread = &self.threads[place];
+    fn is_exhausted(&self, thread_index: usize) -> bool {
+        let thread = &self.threads[thread_index];
         let load = thread.load.map(|at| &self.loads[at]);
         load.is_none_or(|load| load.left() == 0)
             && thread.backlog.is_empty()
@@ -155,7 +156,7 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         call: &Call,
     ) {
         let operation = match call {
@@ -176,7 +177,12 @@ impl Application {
                 if let Some(of_loads) = &mut self.transactions {
                     of_loads.phase = Phase::Calling(operation);
                 }
-                self.block(ctx, place, BlockedOn::Transaction(operation), deadline);
+                self.block(
+                    ctx,
+                    thread_index,
+                    BlockedOn::Transaction(operation),
+                    deadline,
+                );
             }
         }
     }
@@ -223,7 +229,7 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         operation: AwaitedOperation,
     ) {
         let thrown = client.transaction_timed_out(operation);
@@ -233,7 +239,7 @@ impl Application {
             return self.broken(ctx);
         }
         let call = call_of(operation);
-        self.call_of_loads(ctx, client, place, &call);
+        self.call_of_loads(ctx, client, thread_index, &call);
     }
 
     fn emit_thrown(
@@ -306,7 +312,7 @@ impl Application {
     }
 
     /// Wakes a load's thread no later than when the transaction is due to commit.
-    pub(super) fn wake_for_commit(&mut self, ctx: &Context<'_>, place: usize) {
+    pub(super) fn wake_for_commit(&mut self, ctx: &Context<'_>, thread_index: usize) {
         let Some(of_loads) = &self.transactions else {
             return;
         };
@@ -315,7 +321,7 @@ impl Application {
         } else {
             of_loads.due_at()
         };
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         if thread.load.is_some() && thread.waiting == Waiting::Working {
             thread.next_at = thread.next_at.min(due_at);
         }

@@ -19,11 +19,11 @@ impl Application {
         &self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         (record, taken): (&PendingRecord, u32),
     ) {
         // Records typed into a producer tool are logged on every topic, to be read back.
-        let is_typed = || self.threads[place].load.is_none() && ctx.config.is_tool(self.me);
+        let is_typed = || self.threads[thread_index].load.is_none() && ctx.config.is_tool(self.me);
         if !ctx.records.notes(record.topic) && !is_typed() {
             return;
         }
@@ -36,7 +36,7 @@ impl Application {
             }
             return;
         }
-        let thread = &self.threads[place];
+        let thread = &self.threads[thread_index];
         let replayed = thread.load.and_then(|at| self.loads[at].replayed.as_ref());
         let (key, has_value) = if let Some(replayed) = replayed {
             let key = replayed.key.as_deref();

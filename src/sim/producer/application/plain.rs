@@ -19,16 +19,16 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut Client,
-        place: usize,
+        thread_index: usize,
         limit: SimTime,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Some(load) = thread.load.map(|at| &mut self.loads[at]) else {
             return;
         };
         let left = load.left();
         if left == 0 || !load.prepare(ctx, client) {
-            self.act(ctx, client, place);
+            self.act(ctx, client, thread_index);
             return;
         }
         thread.keys.use_table(&load.keys.table);
@@ -79,7 +79,7 @@ impl Application {
                 Some(load.pending_record(client, Some(key), load.config.values.fixed()));
             let before = ctx.now;
             ctx.now = thread.next_at;
-            self.act(ctx, client, place);
+            self.act(ctx, client, thread_index);
             ctx.now = before;
         }
     }

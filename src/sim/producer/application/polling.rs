@@ -24,19 +24,19 @@ impl Application {
             return;
         }
         client.poll(ctx);
-        for place in 0..self.threads.len() {
-            if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Reports) {
-                self.unblock(ctx, place);
-                self.end_poll(ctx, place);
+        for thread_index in 0..self.threads.len() {
+            if self.threads[thread_index].waiting.blocked_on() == Some(BlockedOn::Reports) {
+                self.unblock(ctx, thread_index);
+                self.end_poll(ctx, thread_index);
             }
         }
     }
 
     /// Wakes the threads that are blocked on a full queue.
     pub fn on_queue_space(&mut self, ctx: &mut Context<'_>) {
-        for place in 0..self.threads.len() {
-            if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Room) {
-                self.unblock(ctx, place);
+        for thread_index in 0..self.threads.len() {
+            if self.threads[thread_index].waiting.blocked_on() == Some(BlockedOn::Room) {
+                self.unblock(ctx, thread_index);
             }
         }
     }
@@ -46,9 +46,9 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Some(Polling::Calls(calls)) = thread.load.map(|at| self.loads[at].config.polling)
         else {
             return;
@@ -62,12 +62,12 @@ impl Application {
 
     /// The queue is full, and the thread tries the same record again: after a poll, or a sleep
     /// where it does not poll by itself.
-    pub(super) fn wait_and_retry(&mut self, ctx: &mut Context<'_>, place: usize) {
+    pub(super) fn wait_and_retry(&mut self, ctx: &mut Context<'_>, thread_index: usize) {
         let deadline = ctx.now + FULL_QUEUE_PAUSE;
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let polling = thread.load.map(|at| self.loads[at].config.polling);
         if let Some(Polling::Calls(_)) = polling {
-            self.block(ctx, place, BlockedOn::Reports, deadline);
+            self.block(ctx, thread_index, BlockedOn::Reports, deadline);
         } else {
             thread.waiting = Waiting::Pausing;
             thread.next_at = deadline;
@@ -79,27 +79,27 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        (place, timeout): (usize, SimSpan),
+        (thread_index, timeout): (usize, SimSpan),
     ) {
         if client.has_reports() || timeout == SimSpan::ZERO {
             client.poll(ctx);
-            self.call_returned(ctx, place, None);
+            self.call_returned(ctx, thread_index, None);
         } else {
-            self.block(ctx, place, BlockedOn::Reports, ctx.now + timeout);
+            self.block(ctx, thread_index, BlockedOn::Reports, ctx.now + timeout);
         }
     }
 
     /// Ends a `poll()`: a script continues, and a load retries its record.
-    pub(super) fn end_poll(&mut self, ctx: &mut Context<'_>, place: usize) {
-        if self.threads[place].load.is_none() {
-            self.call_returned(ctx, place, None);
+    pub(super) fn end_poll(&mut self, ctx: &mut Context<'_>, thread_index: usize) {
+        if self.threads[thread_index].load.is_none() {
+            self.call_returned(ctx, thread_index, None);
         }
     }
 
     /// Whether this thread's calls block or fail on a full queue.
     #[inline]
-    pub(super) fn on_full(&self, place: usize) -> OnFull {
-        let load = self.threads[place].load.map(|at| &self.loads[at]);
+    pub(super) fn on_full(&self, thread_index: usize) -> OnFull {
+        let load = self.threads[thread_index].load.map(|at| &self.loads[at]);
         match load {
             Some(load) if load.config.on_refused == OnRefused::Block => OnFull::Wait,
             _ => OnFull::Refuse,

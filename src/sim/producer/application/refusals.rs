@@ -25,10 +25,10 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         (exception, policy): (&Exception, OnRefused),
     ) {
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let Some(load) = thread.load.map(|at| &mut self.loads[at]) else {
             return;
         };

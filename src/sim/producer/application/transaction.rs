@@ -16,14 +16,19 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         call: &Call,
     ) {
         match client.transact(ctx, call) {
-            Transacted::Returned => self.call_returned(ctx, place, None),
-            Transacted::Threw(exception) => self.call_returned(ctx, place, Some(exception)),
+            Transacted::Returned => self.call_returned(ctx, thread_index, None),
+            Transacted::Threw(exception) => self.call_returned(ctx, thread_index, Some(exception)),
             Transacted::Waits(operation, deadline) => {
-                self.block(ctx, place, BlockedOn::Transaction(operation), deadline);
+                self.block(
+                    ctx,
+                    thread_index,
+                    BlockedOn::Transaction(operation),
+                    deadline,
+                );
             }
         }
     }
@@ -31,21 +36,24 @@ impl Application {
     /// Wakes the thread that is blocked in a transactional call, if the result is known.
     pub fn on_transacted<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         let mut threads = self.threads.iter().enumerate();
-        let waits = threads.find_map(|(place, thread)| match thread.waiting.blocked_on()? {
-            BlockedOn::Transaction(operation) => Some((place, operation)),
-            _ => None,
-        });
-        let Some((place, operation)) = waits else {
+        let waits =
+            threads.find_map(
+                |(thread_index, thread)| match thread.waiting.blocked_on()? {
+                    BlockedOn::Transaction(operation) => Some((thread_index, operation)),
+                    _ => None,
+                },
+            );
+        let Some((thread_index, operation)) = waits else {
             return;
         };
         let Some(outcome) = client.transacted(ctx) else {
             return;
         };
-        self.unblock(ctx, place);
-        if self.threads[place].load.is_some() {
+        self.unblock(ctx, thread_index);
+        if self.threads[thread_index].load.is_some() {
             self.after_call(ctx, operation, outcome);
         } else {
-            self.call_returned(ctx, place, outcome.err());
+            self.call_returned(ctx, thread_index, outcome.err());
         }
     }
 
@@ -55,27 +63,27 @@ impl Application {
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
-        place: usize,
+        thread_index: usize,
         (taken, exception): (u32, Arc<Exception>),
     ) {
         self.counts.refused += 1;
         self.spoil_transaction(ctx);
-        if let Some(record) = self.threads[place].pending_record {
+        if let Some(record) = self.threads[thread_index].pending_record {
             self.note_failed_send(ctx.now, record.topic);
-            self.note_record(ctx, client, place, (&record, taken));
+            self.note_record(ctx, client, thread_index, (&record, taken));
         }
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         thread.pending_record = None;
         if let Some(call) = thread.call.take() {
             let fact = Fact::RecordRefused {
                 producer: self.me,
-                thread: place as u32,
+                thread: thread_index as u32,
                 topic: call.topic,
                 partition: client.partition_of(&call),
                 exception: Arc::clone(&exception),
             };
             ctx.fact(self.rank, fact);
         }
-        self.call_returned(ctx, place, Some(exception));
+        self.call_returned(ctx, thread_index, Some(exception));
     }
 }

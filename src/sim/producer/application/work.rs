@@ -61,10 +61,10 @@ impl Application {
         &mut self,
         ctx: &Context<'_>,
         client: &C,
-        place: usize,
+        thread_index: usize,
     ) -> bool {
         let time = client.thread_time();
-        let thread = &mut self.threads[place];
+        let thread = &mut self.threads[thread_index];
         let polls = |load: usize| matches!(self.loads[load].config.polling, Polling::Calls(_));
         let waits = C::RUNS_CALLBACKS_IN_POLL
             && time.is_in_callback(ctx.now)

@@ -357,12 +357,14 @@ impl Accumulator {
     /// estimated size. The previous batch must be closed.
     pub fn open_batch(&mut self, queue: u32, limit: u32, payload: u32, now: SimTime) -> u32 {
         self.extend_backlog(queue);
-        let place = queue;
+        let queue_index = queue;
         let queue = &mut self.queues[queue as usize];
-        let id = self.batches.open(place, limit, queue.next_ordinal, now);
+        let id = self
+            .batches
+            .open(queue_index, limit, queue.next_ordinal, now);
         let estimate = self.compressor.estimate(queue.topic);
         let size = FillingBatch::with_first(limit, payload).estimated(estimate);
-        self.tails[place as usize] = Tail {
+        self.tails[queue_index as usize] = Tail {
             batch: id,
             size,
             payload_max: payload,
@@ -371,8 +373,8 @@ impl Accumulator {
         };
         queue.is_used = true;
         queue.deque.push_back(id);
-        self.active.insert(place);
-        self.note_head(place);
+        self.active.insert(queue_index);
+        self.note_head(queue_index);
         size.written()
     }
 
@@ -452,8 +454,8 @@ impl Accumulator {
     pub fn enqueue_before_new(&mut self, id: BatchId) {
         let batch = self.batches.get(id);
         let sequence = batch.base_sequence;
-        let place = batch.queue;
-        let queue = &mut self.queues[place as usize];
+        let queue_index = batch.queue;
+        let queue = &mut self.queues[queue_index as usize];
         let mut at = 0;
         if sequence >= 0 {
             // The order of first sending is the order of sequences, wrapping included.
@@ -466,17 +468,17 @@ impl Accumulator {
                 .count();
         }
         queue.deque.insert(at, id);
-        self.active.insert(place);
-        self.note_head(place);
+        self.active.insert(queue_index);
+        self.note_head(queue_index);
     }
 
     /// Removes a completed batch from its queue. The caller frees its memory and slab slot.
     pub fn finish(&mut self, id: BatchId) {
-        let place = self.batches.get(id).queue;
-        if self.tails[place as usize].batch == id {
-            self.close_open(place);
+        let queue_index = self.batches.get(id).queue;
+        if self.tails[queue_index as usize].batch == id {
+            self.close_open(queue_index);
         }
-        let queue = &mut self.queues[place as usize];
+        let queue = &mut self.queues[queue_index as usize];
         if let Some(at) = queue.unfinished.iter().position(|&other| other == id) {
             queue.unfinished.remove(at);
         }
@@ -487,11 +489,11 @@ impl Accumulator {
         {
             queue.deque.remove(at);
             self.leave_backlog(id);
-            self.note_head(place);
+            self.note_head(queue_index);
         }
-        let queue = &self.queues[place as usize];
+        let queue = &self.queues[queue_index as usize];
         if queue.deque.is_empty() && queue.unfinished.is_empty() {
-            self.active.remove(place);
+            self.active.remove(queue_index);
         }
     }
 

@@ -325,7 +325,7 @@ impl Client {
             (None, Route::Hash(hash)) => hash % (queues.len() as u32).max(1),
             (None, Route::Sticky | Route::Drawn | Route::Custom(_)) => return None,
         };
-        let place = *queues.get(number as usize)?;
-        Some(self.accumulator.queues[place as usize].partition)
+        let queue_index = *queues.get(number as usize)?;
+        Some(self.accumulator.queues[queue_index as usize].partition)
     }
 }

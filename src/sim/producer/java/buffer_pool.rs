@@ -149,11 +149,11 @@ impl BufferPool {
 
     /// Removes a waiter and frees its partial allocation. Call [`BufferPool::serve`] afterwards.
     pub fn give_up(&mut self, thread: u32) -> Option<Waiter> {
-        let place = self
+        let waiter_index = self
             .waiters
             .iter()
             .position(|waiter| waiter.thread == thread)?;
-        let waiter = self.waiters.remove(place)?;
+        let waiter = self.waiters.remove(waiter_index)?;
         self.non_pooled += waiter.accumulated;
         Some(waiter)
     }

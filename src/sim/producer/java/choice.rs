@@ -119,12 +119,12 @@ impl Client {
         let timeout_ms = partitioner.availability_timeout_ms;
         let accumulator = &self.accumulator;
         for (topic, sticky) in self.sticky.iter_mut() {
-            let places = &self.metadata.topic(TopicIndex(topic as u16)).queues;
-            let unchecked = places.iter().skip(sticky.used);
+            let queue_indexes = &self.metadata.topic(TopicIndex(topic as u16)).queues;
+            let unchecked = queue_indexes.iter().skip(sticky.used);
             sticky.used += unchecked
-                .take_while(|&&place| accumulator.queues[place as usize].is_used)
+                .take_while(|&&queue_index| accumulator.queues[queue_index as usize].is_used)
                 .count();
-            if !is_adaptive || sticky.used < places.len() {
+            if !is_adaptive || sticky.used < queue_indexes.len() {
                 sticky.forget_weights();
                 continue;
             }
@@ -135,13 +135,13 @@ impl Client {
                     timeout_ms > 0 && ready.saturating_sub(drained) > timeout_ms
                 })
             };
-            sticky.weigh(accumulator.active().iter().filter_map(|place| {
-                let queue = &accumulator.queues[place as usize];
-                let is_own = places.get(queue.number as usize) == Some(&place);
+            sticky.weigh(accumulator.active().iter().filter_map(|queue_index| {
+                let queue = &accumulator.queues[queue_index as usize];
+                let is_own = queue_indexes.get(queue.number as usize) == Some(&queue_index);
                 is_own.then(|| Backlog {
                     number: queue.number,
                     batches: queue.deque.len() as u32,
-                    is_late: is_late(accumulator.front(place).leader),
+                    is_late: is_late(accumulator.front(queue_index).leader),
                 })
             }));
         }
@@ -259,8 +259,8 @@ impl<'a> PartitionerView<'a> {
     /// The partitions of a topic, in order of their numbers.
     fn partitions(self, topic: TopicIndex) -> impl Iterator<Item = Leadership> + Clone + 'a {
         let queues = self.metadata.topic(topic).queues.iter();
-        queues.map(move |&place| {
-            let Some(leader) = self.accumulator.front(place).leader else {
+        queues.map(move |&queue_index| {
+            let Some(leader) = self.accumulator.front(queue_index).leader else {
                 return Leadership::Leaderless;
             };
             if self.prefers_rack && self.metadata.rack_locality(leader) == RackLocality::SameRack {

@@ -229,16 +229,19 @@ impl Client {
             // Queues are keyed by name: batches of a deleted partition go to the recreated topic.
             let mut queues = self.accumulator.queues.iter();
             if self.metadata.topic(topic).deletions > 0
-                && let Some(place) = queues.position(|queue| queue.partition == partition)
+                && let Some(queue_index) = queues.position(|queue| queue.partition == partition)
             {
-                self.metadata.topic_mut(topic).queues.push(place as u32);
+                self.metadata
+                    .topic_mut(topic)
+                    .queues
+                    .push(queue_index as u32);
                 continue;
             }
             let mut queue = Queue::new(partition);
             queue.next_ordinal = self.first_ordinals.get(&partition).copied().unwrap_or(0);
             self.accumulator.add_queue(queue);
-            let place = self.accumulator.queues.len() as u32 - 1;
-            self.metadata.topic_mut(topic).queues.push(place);
+            let queue_index = self.accumulator.queues.len() as u32 - 1;
+            self.metadata.topic_mut(topic).queues.push(queue_index);
         }
         self.metadata.topic_mut(topic).is_known = true;
     }
@@ -248,9 +251,11 @@ impl Client {
         for led in &mut self.leader_partitions {
             led.queues.clear();
         }
-        for (place, front) in (0..).zip(self.accumulator.fronts()) {
+        for (queue_index, front) in (0..).zip(self.accumulator.fronts()) {
             let Some(leader) = front.leader else { continue };
-            self.leader_partitions[leader.index()].queues.push(place);
+            self.leader_partitions[leader.index()]
+                .queues
+                .push(queue_index);
         }
         for led in &mut self.leader_partitions {
             led.cursor = if led.queues.is_empty() {
@@ -280,8 +285,8 @@ impl Client {
         if state.deletions < deletions {
             state.deletions = deletions;
             state.is_known = false;
-            for place in std::mem::take(&mut state.queues) {
-                self.accumulator.front_mut(place).leader = None;
+            for queue_index in std::mem::take(&mut state.queues) {
+                self.accumulator.front_mut(queue_index).leader = None;
             }
             self.sticky.remove(topic.index());
             self.class_partitioners.remove(topic.index());

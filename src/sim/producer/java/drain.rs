@@ -67,7 +67,7 @@ impl Client {
 
     fn what_is_left(&self, broker: BrokerIndex) -> Drain {
         let active = self.accumulator.active().iter();
-        let mut fronts = active.map(|place| self.accumulator.front(place));
+        let mut fronts = active.map(|queue_index| self.accumulator.front(queue_index));
         if fronts.all(|front| front.leader != Some(broker) || front.head().is_none()) {
             Drain::NoneLeft
         } else {
@@ -96,11 +96,11 @@ impl Client {
         let mut group = Drained::default();
         // A drained queue stays active while its batch is in flight.
         for position in self.accumulator.active().positions_from(start) {
-            let place = self.accumulator.active().as_slice()[position];
-            if self.accumulator.front(place).leader != Some(broker) {
+            let queue_index = self.accumulator.active().as_slice()[position];
+            if self.accumulator.front(queue_index).leader != Some(broker) {
                 continue;
             }
-            let head = match self.pick(place, bytes, now_ms) {
+            let head = match self.pick(queue_index, bytes, now_ms) {
                 Pick::Take(head) => head,
                 Pick::HeldBack => {
                     lap = Drain::HeldBack;
@@ -109,15 +109,15 @@ impl Client {
                 Pick::Skip => continue,
                 Pick::Stop => {
                     let led = &mut self.leader_partitions[broker.index()];
-                    led.cursor = led.queues.partition_point(|&other| other < place);
+                    led.cursor = led.queues.partition_point(|&other| other < queue_index);
                     break;
                 }
             };
             self.idempotence.assign(&mut self.accumulator, head);
-            self.accumulator.drain_head(place, ctx.now);
+            self.accumulator.drain_head(queue_index, ctx.now);
             let batch = self.accumulator.batches.get(head);
             bytes += u64::from(batch.written);
-            let of_topic = self.accumulator.queues[place as usize].topic;
+            let of_topic = self.accumulator.queues[queue_index as usize].topic;
             if topic.is_some_and(|topic: TopicIndex| topic != of_topic) {
                 let done = std::mem::take(&mut group);
                 self.metrics
@@ -133,13 +133,13 @@ impl Client {
     }
 
     /// Whether the head of a queue may go into a request that has `bytes` already.
-    fn pick(&mut self, place: u32, bytes: u64, now_ms: u64) -> Pick {
-        let front = self.accumulator.front(place);
+    fn pick(&mut self, queue_index: u32, bytes: u64, now_ms: u64) -> Pick {
+        let front = self.accumulator.front(queue_index);
         let Some(head) = front.head().filter(|_| !front.is_muted) else {
             return Pick::Skip;
         };
-        self.accumulator.settle(place);
-        let queue = &self.accumulator.queues[place as usize];
+        self.accumulator.settle(queue_index);
+        let queue = &self.accumulator.queues[queue_index as usize];
         let batch = self.accumulator.batches.get(head);
         let mut backoff = RetryBackoff {
             backoff: self.settings.retry_backoff,
@@ -154,7 +154,7 @@ impl Client {
         }
         let is_member = match &self.transaction {
             None => true,
-            Some(transaction) => transaction.lets_pass(place),
+            Some(transaction) => transaction.lets_pass(queue_index),
         };
         match self.idempotence.gate(queue, &self.accumulator, head) {
             _ if !is_member => Pick::Stop,
@@ -197,8 +197,8 @@ impl Client {
                 });
             }
             if mutes {
-                let place = batch.queue;
-                self.accumulator.front_mut(place).is_muted = true;
+                let queue_index = batch.queue;
+                self.accumulator.front_mut(queue_index).is_muted = true;
             }
         }
         let bytes = self.measure(ctx, id, batches);

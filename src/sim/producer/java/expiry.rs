@@ -53,22 +53,25 @@ impl Client {
     /// Batches that can expire, queue by queue: those in flight, then those that wait. Batches that
     /// were never sent come last and by age, so a queue ends at the first of them that is not old.
     fn waiting_batches(&self, is_old: impl Fn(&Batch) -> bool) -> impl Iterator<Item = BatchId> {
-        self.accumulator.active().iter().flat_map(move |place| {
-            let queue = &self.accumulator.queues[place as usize];
-            let on_wire = queue
-                .unfinished
-                .iter()
-                .filter(|&&id| self.accumulator.batches.get(id).stage == Stage::InFlight);
-            let last = queue.deque.iter().position(|&id| {
-                let batch = self.accumulator.batches.get(id);
-                batch.attempts == 0 && batch.origin == Origin::Appended && !is_old(batch)
-            });
-            let queued = queue
-                .deque
-                .iter()
-                .take(last.map_or(usize::MAX, |it| it + 1));
-            on_wire.chain(queued).copied()
-        })
+        self.accumulator
+            .active()
+            .iter()
+            .flat_map(move |queue_index| {
+                let queue = &self.accumulator.queues[queue_index as usize];
+                let on_wire = queue
+                    .unfinished
+                    .iter()
+                    .filter(|&&id| self.accumulator.batches.get(id).stage == Stage::InFlight);
+                let last = queue.deque.iter().position(|&id| {
+                    let batch = self.accumulator.batches.get(id);
+                    batch.attempts == 0 && batch.origin == Origin::Appended && !is_old(batch)
+                });
+                let queued = queue
+                    .deque
+                    .iter()
+                    .take(last.map_or(usize::MAX, |it| it + 1));
+                on_wire.chain(queued).copied()
+            })
     }
 
     fn expire_batch(&mut self, ctx: &mut Context<'_>, id: BatchId) {

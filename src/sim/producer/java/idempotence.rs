@@ -147,15 +147,15 @@ impl Idempotence {
         }
         *epoch += 1;
         let current = (*producer_id, *epoch);
-        for place in std::mem::take(&mut self.rewrite) {
+        for queue_index in std::mem::take(&mut self.rewrite) {
             let mut next = 0;
-            for id in accumulator.queues[place as usize].unfinished.clone() {
+            for id in accumulator.queues[queue_index as usize].unfinished.clone() {
                 let batch = accumulator.batches.get_mut(id);
                 batch.base_sequence = next;
                 (batch.producer_id, batch.epoch) = current;
                 next = next_sequence(next, batch.records as i32);
             }
-            accumulator.queues[place as usize].sequences = Sequences::starting(current, next);
+            accumulator.queues[queue_index as usize].sequences = Sequences::starting(current, next);
         }
         true
     }
@@ -167,8 +167,10 @@ impl Idempotence {
 
     /// Forgets unresolved sequences (`resetSequenceNumbers`).
     pub fn reset_sequences(&mut self, accumulator: &mut Accumulator) {
-        for place in std::mem::take(&mut self.unresolved) {
-            accumulator.queues[place as usize].sequences.unresolved = None;
+        for queue_index in std::mem::take(&mut self.unresolved) {
+            accumulator.queues[queue_index as usize]
+                .sequences
+                .unresolved = None;
         }
     }
 
@@ -196,8 +198,8 @@ impl Idempotence {
         if self.unresolved.is_empty() {
             return;
         }
-        for place in self.lost(accumulator) {
-            self.request_bump(place);
+        for queue_index in self.lost(accumulator) {
+            self.request_bump(queue_index);
         }
     }
 
@@ -212,19 +214,19 @@ impl Idempotence {
         if self.unresolved.is_empty() {
             return lost;
         }
-        for place in std::mem::take(&mut self.unresolved) {
-            let queue = &mut accumulator.queues[place as usize];
+        for queue_index in std::mem::take(&mut self.unresolved) {
+            let queue = &mut accumulator.queues[queue_index as usize];
             if queue.sequences.unresolved.is_none() {
                 continue;
             }
             if !queue.unfinished.is_empty() {
-                self.unresolved.push(place);
+                self.unresolved.push(queue_index);
                 continue;
             }
             let is_acked = queue.sequences.next == next_sequence(queue.sequences.last_acked, 1);
             queue.sequences.unresolved = None;
             if !is_acked {
-                lost.push(place);
+                lost.push(queue_index);
             }
         }
         lost

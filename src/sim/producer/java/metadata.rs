@@ -264,7 +264,7 @@ impl ClientMetadata {
         self.topics
             .iter()
             .filter(|(_, topic)| topic.used_ms.is_some() && (topic.is_new || !is_partial))
-            .map(|(place, _)| TopicIndex(place as u16))
+            .map(|(topic_index, _)| TopicIndex(topic_index as u16))
             .collect()
     }
 
@@ -336,7 +336,7 @@ impl ClientMetadata {
             .topics
             .iter()
             .filter(|(_, topic)| !topic.is_new && topic.used_ms.is_some_and(is_expired))
-            .map(|(place, _)| TopicIndex(place as u16))
+            .map(|(topic_index, _)| TopicIndex(topic_index as u16))
             .collect();
         for topic in &idle {
             self.topics[topic.index()].used_ms = None;

@@ -86,8 +86,8 @@ impl Client {
     fn rebootstrap(&mut self, ctx: &mut Context<'_>) {
         self.fix_weights();
         self.metadata.rebootstrap(ctx.now.as_millis());
-        for place in 0..self.accumulator.queues.len() as u32 {
-            self.accumulator.front_mut(place).leader = None;
+        for queue_index in 0..self.accumulator.queues.len() as u32 {
+            self.accumulator.front_mut(queue_index).leader = None;
         }
         self.sort_by_leader();
         self.wakeups.push(Wakeup::Metadata);
@@ -135,8 +135,8 @@ impl Client {
             if (1..to).contains(&from) {
                 self.emit_learned(ctx, topic, (from as u32, to as u32));
             }
-            for place in self.metadata.topic(topic).queues.clone() {
-                let queue = &mut self.accumulator.queues[place as usize];
+            for queue_index in self.metadata.topic(topic).queues.clone() {
+                let queue = &mut self.accumulator.queues[queue_index as usize];
                 // The response may be from a broker with stale metadata.
                 let state = image.find(queue.partition);
                 let Some(state) = state.filter(|state| state.epoch >= queue.leader_epoch) else {
@@ -144,11 +144,11 @@ impl Client {
                 };
                 let is_newer = state.epoch > queue.leader_epoch;
                 queue.leader_epoch = state.epoch;
-                self.accumulator.front_mut(place).leader = state.leader;
+                self.accumulator.front_mut(queue_index).leader = state.leader;
                 wants_another |= state.leader.is_none();
                 if is_newer {
                     change = MetadataChange::Newer;
-                    self.skip_backoff(place);
+                    self.skip_backoff(queue_index);
                 }
             }
         }
@@ -186,8 +186,8 @@ impl Client {
     fn forget_topic(&mut self, topic: TopicIndex) {
         let state = self.metadata.topic_mut(topic);
         state.is_known = false;
-        for &place in &state.queues {
-            self.accumulator.front_mut(place).leader = None;
+        for &queue_index in &state.queues {
+            self.accumulator.front_mut(queue_index).leader = None;
         }
     }
 

@@ -26,8 +26,8 @@ impl Client {
         if let Some(batch) = batch {
             self.accumulator.batches.prefetch(batch);
         }
-        for place in self.accumulator.active().iter().take(3) {
-            self.accumulator.prefetch(place);
+        for queue_index in self.accumulator.active().iter().take(3) {
+            self.accumulator.prefetch(queue_index);
         }
     }
 
@@ -37,10 +37,10 @@ impl Client {
         network: &Network,
         (topic, hash): (TopicIndex, u32),
     ) {
-        for place in self.accumulator.active().iter().take(3) {
-            let unfinished = &self.accumulator.queues[place as usize].unfinished;
+        for queue_index in self.accumulator.active().iter().take(3) {
+            let unfinished = &self.accumulator.queues[queue_index as usize].unfinished;
             unfinished.front().map(prefetch);
-            self.prefetch_leader(network, place);
+            self.prefetch_leader(network, queue_index);
         }
         let queues = &self.metadata.topic(topic).queues;
         if let Some(number) = hash.checked_rem(queues.len() as u32) {
@@ -49,8 +49,8 @@ impl Client {
         }
     }
 
-    fn prefetch_leader(&self, network: &Network, place: u32) {
-        if let Some(leader) = self.accumulator.front(place).leader {
+    fn prefetch_leader(&self, network: &Network, queue_index: u32) {
+        if let Some(leader) = self.accumulator.front(queue_index).leader {
             self.connections.prefetch_sending(network, leader);
             prefetch_at(&self.leader_partitions, leader.index());
             self.metrics

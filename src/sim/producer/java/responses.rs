@@ -117,8 +117,8 @@ impl Client {
     }
 
     /// KIP-951: a retried batch goes at once to a leader that is newer than its last attempt.
-    pub(super) fn skip_backoff(&mut self, place: u32) {
-        for id in self.accumulator.queues[place as usize].deque.clone() {
+    pub(super) fn skip_backoff(&mut self, queue_index: u32) {
+        for id in self.accumulator.queues[queue_index as usize].deque.clone() {
             self.skip_backoff_of(id);
         }
     }
@@ -157,13 +157,14 @@ impl Client {
             };
             let mut queues = self.accumulator.queues.iter().zip(0_u32..);
             let queue = queues.find(|(queue, _)| queue.partition == part.partition);
-            let Some((_, place)) = queue.filter(|(queue, _)| epoch > queue.leader_epoch) else {
+            let Some((_, queue_index)) = queue.filter(|(queue, _)| epoch > queue.leader_epoch)
+            else {
                 continue;
             };
             self.fix_weights();
-            self.accumulator.queues[place as usize].leader_epoch = epoch;
-            self.accumulator.front_mut(place).leader = Some(leader);
-            self.skip_backoff(place);
+            self.accumulator.queues[queue_index as usize].leader_epoch = epoch;
+            self.accumulator.front_mut(queue_index).leader = Some(leader);
+            self.skip_backoff(queue_index);
             has_changed = true;
         }
         if has_changed {
@@ -182,8 +183,8 @@ impl Client {
     }
 
     fn unmute(&mut self, batch: BatchId) {
-        let place = self.accumulator.batches.get(batch).queue;
-        self.accumulator.front_mut(place).is_muted = false;
+        let queue_index = self.accumulator.batches.get(batch).queue;
+        self.accumulator.front_mut(queue_index).is_muted = false;
     }
 
     fn succeed(&mut self, ctx: &mut Context<'_>, request: RequestId, part: &Part) {
@@ -262,7 +263,7 @@ impl Client {
             return;
         }
         let batch = self.accumulator.batches.get(id);
-        let place = batch.queue;
+        let queue_index = batch.queue;
         let had_retries = batch.attempts < self.settings.retries;
         // What fails as out of order leaves a gap in the log, however often it was tried
         // (`TransactionManager.handleFailedBatch`; `UnknownProducerIdException` is one of these).
@@ -280,9 +281,9 @@ impl Client {
         self.fail_batch(ctx, id, exception);
         self.release(id, ctx.now);
         if adjusts && self.transaction.is_some() {
-            Idempotence::close_gap(&mut self.accumulator, place, failed);
+            Idempotence::close_gap(&mut self.accumulator, queue_index, failed);
         } else if adjusts {
-            self.idempotence.request_bump(place);
+            self.idempotence.request_bump(queue_index);
         }
     }
 
@@ -370,9 +371,9 @@ impl Client {
         let now_ms = ctx.now.as_millis();
         self.accumulator.reenqueue(id, now_ms);
         let batch = self.accumulator.batches.get(id);
-        let place = batch.queue;
+        let queue_index = batch.queue;
         // The client may have heard of a newer leader while the batch was in flight.
-        if self.accumulator.queues[place as usize].leader_epoch > batch.leader_epoch {
+        if self.accumulator.queues[queue_index as usize].leader_epoch > batch.leader_epoch {
             self.skip_backoff_of(id);
         }
         let batch = self.accumulator.batches.get(id);

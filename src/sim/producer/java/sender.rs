@@ -207,14 +207,14 @@ impl Client {
                 draws: &mut self.draws.retry_backoff,
             },
         };
-        for place in self.accumulator.active().iter() {
-            let front = self.accumulator.front(place);
+        for queue_index in self.accumulator.active().iter() {
+            let front = self.accumulator.front(queue_index);
             let Some(head) = front.head() else {
                 continue;
             };
             let Some(leader) = front.leader else {
                 result.has_unknown_leaders = true;
-                let topic = self.accumulator.queues[place as usize].topic;
+                let topic = self.accumulator.queues[queue_index as usize].topic;
                 self.metadata.touch(topic, now_ms);
                 continue;
             };
@@ -226,7 +226,7 @@ impl Client {
                 continue;
             }
             let accumulator = &self.accumulator;
-            match accumulator.readiness(place, head, &mut delays, now_ms) {
+            match accumulator.readiness(queue_index, head, &mut delays, now_ms) {
                 Readiness::Ready => result.ready.insert(leader),
                 Readiness::Lingers(until_ms) => result.wait_until(until_ms),
                 Readiness::HeldBack(until_ms) => {

@@ -91,8 +91,8 @@ fn parts_of(whole: &Batch, target: u32) -> Vec<Batch> {
     let payloads = Payloads::of(whole);
     let mut parts: Vec<Batch> = Vec::new();
     let mut open: Option<FillingBatch> = None;
-    for place in 0..whole.records {
-        let payload = payloads.at(place);
+    for record_index in 0..whole.records {
+        let payload = payloads.at(record_index);
         if let (Some(filling), Some(part)) = (&mut open, parts.last_mut())
             && filling.append(0, RecordSize::new(payload))
         {
@@ -109,13 +109,13 @@ fn parts_of(whole: &Batch, target: u32) -> Vec<Batch> {
             written: filling.bytes(),
             records: 1,
             payload_max: payload,
-            first_ordinal: whole.first_ordinal + u64::from(place),
+            first_ordinal: whole.first_ordinal + u64::from(record_index),
             last_attempt_ms: whole.created_ms(),
             leader: LeaderOfRetry::Same,
             attempts: 0,
             base_sequence: match whole.base_sequence {
                 -1 => -1,
-                base => next_sequence(base, place as i32),
+                base => next_sequence(base, record_index as i32),
             },
             origin: Origin::Split,
             send_times: SendTimes::default(),
@@ -138,7 +138,7 @@ impl Payloads {
         let largest = batch.payload_max;
         let last = batch.records.saturating_sub(1);
         let alike: u64 = (0..batch.records)
-            .map(|place| u64::from(record_bytes(place, 0, largest)))
+            .map(|record_index| u64::from(record_bytes(record_index, 0, largest)))
             .sum();
         let written = u64::from(batch.plain.saturating_sub(BATCH_OVERHEAD));
         let other = if alike <= written || last == 0 {
@@ -157,8 +157,8 @@ impl Payloads {
         }
     }
 
-    fn at(&self, place: u32) -> u32 {
-        if place + 1 == self.records {
+    fn at(&self, record_index: u32) -> u32 {
+        if record_index + 1 == self.records {
             self.largest
         } else {
             self.other

@@ -196,9 +196,9 @@ impl Rdkafka {
         if self.threads[broker.index()].health == Health::Decommissioned {
             return;
         }
-        for place in self.threads[broker.index()].toppars.clone() {
-            self.move_to(ctx, place, None);
-            self.toppars[place as usize].leader_epoch = 0;
+        for toppar_index in self.threads[broker.index()].toppars.clone() {
+            self.move_to(ctx, toppar_index, None);
+            self.toppars[toppar_index as usize].leader_epoch = 0;
         }
         self.reset_broker(ctx, broker);
         self.threads[broker.index()].health = Health::Decommissioned;

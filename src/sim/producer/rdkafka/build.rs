@@ -68,9 +68,9 @@ impl Rdkafka {
         &mut self,
         ctx: &mut Context<'_>,
         broker: BrokerIndex,
-        place: u32,
+        toppar_index: u32,
     ) -> Option<u64> {
-        let topic = self.toppars[place as usize].topic;
+        let topic = self.toppars[toppar_index as usize].topic;
         let name_bytes = ctx.config.topics[topic.index()].name.len() as u32;
         let settings = &self.settings;
         let id_bytes = self.transactional_id_bytes();
@@ -78,7 +78,7 @@ impl Rdkafka {
             REQUEST_OVERHEAD + u64::from(name_bytes + id_bytes) + self.client_id.len() as u64;
         let limit = settings.message_max_bytes.min(settings.batch_size_bytes);
         let (id, mut batch) = self.batches.blank();
-        batch.toppar = place;
+        batch.toppar = toppar_index;
         batch.broker = broker.0;
         let mut builder = BatchBuilder {
             batch,
@@ -87,7 +87,7 @@ impl Rdkafka {
             bytes_max: u64::from(limit),
             first_ms: 0,
         };
-        self.fill(&mut builder, place, ctx.now);
+        self.fill(&mut builder, toppar_index, ctx.now);
         let mut batch = builder.batch;
         let Some(oldest) = batch.messages.first().copied() else {
             self.batches.close(id, batch);
@@ -104,7 +104,7 @@ impl Rdkafka {
         let bytes = self.count_built(&batch, broker, ctx.now);
         let request = self.open_produce(ctx, broker, (id, &batch, codec), name_bytes);
         let records = batch.len();
-        self.toppars[place as usize].in_flight += records;
+        self.toppars[toppar_index as usize].in_flight += records;
         self.batches.put(id, batch);
         let outgoing = Outgoing {
             request,
@@ -122,9 +122,9 @@ impl Rdkafka {
     }
 
     /// Takes messages in order, retries first.
-    fn fill(&mut self, builder: &mut BatchBuilder, place: u32, now: SimTime) {
+    fn fill(&mut self, builder: &mut BatchBuilder, toppar_index: u32, now: SimTime) {
         let is_idempotent = self.settings.idempotence.is_on();
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         while let Some(&head) = toppar.returned.front() {
             if head.not_before > now || !builder.takes(&head.message) {
                 return;

@@ -43,14 +43,14 @@ impl Rdkafka {
                 self.purge_request(ctx, sent.request, RdkafkaError::PurgeInflight);
             }
         }
-        for place in 0..self.threads.len() {
-            for out in std::mem::take(&mut self.threads[place].outbufs) {
+        for broker_index in 0..self.threads.len() {
+            for out in std::mem::take(&mut self.threads[broker_index].outbufs) {
                 ctx.requests.release(out.request);
                 self.purge_request(ctx, out.request, RdkafkaError::PurgeQueue);
             }
         }
-        for place in 0..self.toppars.len() as u32 {
-            self.fail_queued(ctx, place, RdkafkaError::PurgeQueue);
+        for toppar_index in 0..self.toppars.len() as u32 {
+            self.fail_queued(ctx, toppar_index, RdkafkaError::PurgeQueue);
         }
     }
 
@@ -89,14 +89,14 @@ impl Rdkafka {
     pub(super) fn perish(&mut self, ctx: &mut Context<'_>) -> u64 {
         let producer = self.me;
         let mut stretches: Vec<(u32, u64, u32)> = Vec::new();
-        for (place, toppar) in (0..).zip(&self.toppars) {
+        for (toppar_index, toppar) in (0..).zip(&self.toppars) {
             let returned = toppar
                 .returned
                 .iter()
-                .map(|returned| (place, returned.ordinal, 1));
+                .map(|returned| (toppar_index, returned.ordinal, 1));
             stretches.extend(returned);
             let fresh = toppar.fresh.len() as u32;
-            stretches.push((place, toppar.first_fresh(), fresh));
+            stretches.push((toppar_index, toppar.first_fresh(), fresh));
         }
         for batch in self.batches.in_use() {
             let runs = batch.runs.iter();
@@ -105,15 +105,16 @@ impl Rdkafka {
         let mut lost = 0;
         let mut unassigned = Vec::new();
         while let Some(report) = self.reports.waiting.pop() {
-            if let Some((place, first)) = report.at {
-                stretches.push((place, first, report.records));
+            if let Some((toppar_index, first)) = report.at {
+                stretches.push((toppar_index, first, report.records));
             } else if let Outcome::Failed { topic, .. } = report.outcome {
                 unassigned.push((topic, report.records));
             }
         }
-        for (place, first_ordinal, records) in stretches.into_iter().filter(|(.., n)| *n > 0) {
+        for (toppar_index, first_ordinal, records) in stretches.into_iter().filter(|(.., n)| *n > 0)
+        {
             lost += u64::from(records);
-            let partition = self.partition_at(place);
+            let partition = self.partition_at(toppar_index);
             let step = TraceStep::Abandoned;
             ctx.trace_now(producer, partition, first_ordinal, records, step);
             let flow = Flow::Abandoned {

@@ -34,19 +34,24 @@ impl Rdkafka {
     }
 
     /// When a partition's oldest queued message times out.
-    fn next_expiry(&self, place: u32) -> SimTime {
-        let head = self.toppars[place as usize].head();
+    fn next_expiry(&self, toppar_index: u32) -> SimTime {
+        let head = self.toppars[toppar_index as usize].head();
         head.map_or(SimTime::NEVER, |(head, _)| self.expires_at(&head))
     }
 
     /// Fails the messages of a partition that are too old, and returns their number.
-    fn expire(&mut self, ctx: &mut Context<'_>, place: u32) -> usize {
+    fn expire(&mut self, ctx: &mut Context<'_>, toppar_index: u32) -> usize {
         let mut gone = Vec::new();
-        while self.next_expiry(place) <= ctx.now {
-            gone.extend(self.toppars[place as usize].pop());
+        while self.next_expiry(toppar_index) <= ctx.now {
+            gone.extend(self.toppars[toppar_index as usize].pop());
         }
         if !gone.is_empty() {
-            self.fail(ctx, place, &gone, &exception(RdkafkaError::MsgTimedOut));
+            self.fail(
+                ctx,
+                toppar_index,
+                &gone,
+                &exception(RdkafkaError::MsgTimedOut),
+            );
         }
         gone.len()
     }
@@ -54,16 +59,16 @@ impl Rdkafka {
     /// A broker thread's scan. Messages that time out leave a gap in the sequence numbers, which
     /// ends the epoch and the transaction.
     pub(super) fn expire_messages(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        for place in self.threads[broker.index()].active.rotated(0) {
-            let count = self.expire(ctx, place);
+        for toppar_index in self.threads[broker.index()].active.rotated(0) {
+            let count = self.expire(ctx, toppar_index);
             if count == 0 || !matches!(self.producer_ids.state, State::Assigned { .. }) {
                 continue;
             }
             if self.transactions.is_none() {
-                self.drain_and_bump(place);
+                self.drain_and_bump(toppar_index);
                 continue;
             }
-            let toppar = &self.toppars[place as usize];
+            let toppar = &self.toppars[toppar_index as usize];
             let topic = &ctx.config.topics[toppar.topic.index()].name;
             let text = format!(
                 "{count} message(s) timed out on {topic} [{}]",
@@ -77,10 +82,10 @@ impl Rdkafka {
     /// so the next leader finds the gap.
     pub(super) fn expire_leaderless(&mut self, ctx: &mut Context<'_>) -> SimTime {
         let mut next = SimTime::NEVER;
-        for place in self.active.rotated(0) {
-            if self.toppars[place as usize].thread.is_none() {
-                self.expire(ctx, place);
-                next = next.min(self.next_expiry(place));
+        for toppar_index in self.active.rotated(0) {
+            if self.toppars[toppar_index as usize].thread.is_none() {
+                self.expire(ctx, toppar_index);
+                next = next.min(self.next_expiry(toppar_index));
             }
         }
         next

@@ -222,11 +222,11 @@ impl Rdkafka {
 
     /// Whether the producer id allows a partition to send. A partition with an old id or epoch
     /// adopts the current one, and restarts its sequences, once it has nothing in flight.
-    pub(super) fn adopt_producer_id(&mut self, place: u32) -> bool {
+    pub(super) fn adopt_producer_id(&mut self, toppar_index: u32) -> bool {
         let State::Assigned { producer_id, epoch } = self.producer_ids.state else {
             return self.producer_ids.state == State::Off;
         };
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         if toppar.sequences.producer_id == (producer_id, epoch) {
             return true;
         }
@@ -273,8 +273,8 @@ impl Rdkafka {
         batch: &Batch,
         code: ErrorCode,
     ) -> bool {
-        let place = batch.toppar;
-        let sequences = self.toppars[place as usize].sequences;
+        let toppar_index = batch.toppar;
+        let sequences = self.toppars[toppar_index as usize].sequences;
         let error = RdkafkaError::of_broker(code);
         if sequences.producer_id != batch.producer_id {
             self.fail_batch(ctx, batch, &exception(error));
@@ -289,7 +289,7 @@ impl Rdkafka {
                 self.acknowledge_sequences(ctx, batch);
                 for (run, messages) in batch.parts() {
                     for (ordinal, message) in (run.first..).zip(messages) {
-                        self.delivered_implicitly(ctx, place, (ordinal, *message));
+                        self.delivered_implicitly(ctx, toppar_index, (ordinal, *message));
                     }
                 }
             }
@@ -324,7 +324,7 @@ impl Rdkafka {
                     let text = self.refusal(ctx, batch, (error, meaning));
                     self.fail_fatally(ctx, RdkafkaError::GaplessGuarantee, text);
                 } else {
-                    self.drain_and_bump(place);
+                    self.drain_and_bump(toppar_index);
                 }
             }
         }
@@ -420,14 +420,14 @@ impl Rdkafka {
     }
 
     /// Pauses a partition until it has nothing in flight, and requeues its unsent requests.
-    pub(super) fn drain(&mut self, ctx: &mut Context<'_>, place: u32) {
-        self.toppars[place as usize].sequences.drain = Drain::Until;
-        self.pull_back(ctx, place);
+    pub(super) fn drain(&mut self, ctx: &mut Context<'_>, toppar_index: u32) {
+        self.toppars[toppar_index as usize].sequences.drain = Drain::Until;
+        self.pull_back(ctx, toppar_index);
     }
 
     /// Stops all sending until nothing is in flight, for an epoch bump.
-    pub(super) fn drain_and_bump(&mut self, place: u32) {
-        self.toppars[place as usize].sequences.drain = Drain::Until;
+    pub(super) fn drain_and_bump(&mut self, toppar_index: u32) {
+        self.toppars[toppar_index as usize].sequences.drain = Drain::Until;
         if let State::Assigned { producer_id, epoch } = self.producer_ids.state {
             self.producer_ids.state = State::DrainBump { producer_id, epoch };
             self.wakes_at = SimTime::ZERO;

@@ -45,10 +45,10 @@ impl Dialect for Rdkafka {
         application: &mut Application,
         ctx: &mut Context<'_>,
         client: &mut Self,
-        place: usize,
+        thread_index: usize,
         limit: SimTime,
     ) {
-        client.run_loop(application, ctx, place, limit);
+        client.run_loop(application, ctx, thread_index, limit);
     }
 
     fn route(&self, key: Option<(&[u8], HashedKey)>) -> Route {
@@ -99,21 +99,21 @@ impl Dialect for Rdkafka {
     fn note(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         key: Option<&[u8]>,
         value: NotedValue,
     ) -> Room {
-        self.note_last(ctx, place, key, value)
+        self.note_last(ctx, toppar_index, key, value)
     }
 
-    fn identity(&self, place: u32) -> Option<(PartitionIndex, u64)> {
-        let (toppar, ordinal) = self.place_of_last(place);
+    fn identity(&self, toppar_index: u32) -> Option<(PartitionIndex, u64)> {
+        let (toppar, ordinal) = self.position_of_last(toppar_index);
         let toppar = self.toppars.get(toppar as usize)?;
         Some((toppar.partition, ordinal))
     }
 
-    fn receipt(&mut self, place: u32) -> Receipt {
-        let at = self.place_of_last(place);
+    fn receipt(&mut self, toppar_index: u32) -> Receipt {
+        let at = self.position_of_last(toppar_index);
         self.reports.open_ticket(at)
     }
 

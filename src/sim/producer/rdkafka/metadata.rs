@@ -156,8 +156,8 @@ impl Rdkafka {
     }
 
     /// A Produce request failed in a way that suggests another leader.
-    pub(super) fn suspect_leader(&mut self, place: u32, now: SimTime) {
-        let topic = self.toppars[place as usize].topic;
+    pub(super) fn suspect_leader(&mut self, toppar_index: u32, now: SimTime) {
+        let topic = self.toppars[toppar_index as usize].topic;
         self.topics[topic.index()].is_leader_unavailable = true;
         let soon = now + SimSpan::from_millis(self.settings.metadata.refresh_fast_interval_ms);
         if self.metadata.query_at > soon {
@@ -200,8 +200,9 @@ impl Rdkafka {
         // A partition without a leader stays active.
         let leaderless = self.active_toppars().filter(|it| it.thread.is_none());
         let unreachable = self.brokers().filter(|&it| self.is_connecting(it));
-        let places = unreachable.flat_map(|it| &self.threads[it.index()].toppars);
-        let lost = leaderless.chain(places.map(|&place| &self.toppars[place as usize]));
+        let toppar_indexes = unreachable.flat_map(|it| &self.threads[it.index()].toppars);
+        let lost = leaderless
+            .chain(toppar_indexes.map(|&toppar_index| &self.toppars[toppar_index as usize]));
         let mut topics = self.topics_where(|topic| {
             topic.metadata_state == TopicState::Unknown
                 || topic.toppars.is_empty()

@@ -9,7 +9,7 @@ use crate::kafka::rdkafka_window::RdkafkaWindowFigures;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::Rdkafka;
-use crate::sim::producer::rdkafka::statistics::{BrokerStatistics, api_place, micros};
+use crate::sim::producer::rdkafka::statistics::{BrokerStatistics, api_index, micros};
 use crate::sim::protocol::request::{ApiKey, RequestId, Requests};
 use crate::sim::time::SimTime;
 
@@ -116,9 +116,9 @@ impl Rdkafka {
         metric: RdkafkaPartitionMetric,
     ) -> Option<f64> {
         use RdkafkaPartitionMetric as M;
-        let places = &self.topics.get(partition.topic.index())?.toppars;
-        let &place = places.get(partition.number as usize)?;
-        let toppar = &self.toppars[place as usize];
+        let toppar_indexes = &self.topics.get(partition.topic.index())?.toppars;
+        let &toppar_index = toppar_indexes.get(partition.number as usize)?;
+        let toppar = &self.toppars[toppar_index as usize];
         let sequences = &toppar.sequences;
         Some(match metric {
             M::LeaderEpoch => f64::from(toppar.leader_epoch),
@@ -137,7 +137,7 @@ impl Rdkafka {
 }
 
 fn requests_of(statistics: &BrokerStatistics, api: ApiKey) -> f64 {
-    statistics.requests[api_place(api)] as f64
+    statistics.requests[api_index(api)] as f64
 }
 
 fn window(figures: &RdkafkaWindowFigures, field: WindowField) -> f64 {

@@ -33,7 +33,7 @@ pub struct Topic {
     /// By partition number: the index of its `Toppar`, once known.
     pub toppars: Vec<u32>,
     /// Like `toppars`, but including removed partitions.
-    pub places: Vec<u32>,
+    pub toppar_indexes: Vec<u32>,
     /// Messages that wait for metadata, oldest first.
     pub unassigned: VecDeque<Unassigned>,
     /// How many messages have left `unassigned`, which gives its entries stable numbers.
@@ -137,7 +137,7 @@ impl Rdkafka {
     /// connected does not matter.
     fn is_available(&self, topic: TopicIndex, number: u32) -> bool {
         let toppar = self.topics[topic.index()].toppars.get(number as usize);
-        toppar.is_some_and(|&place| self.toppars[place as usize].thread.is_some())
+        toppar.is_some_and(|&toppar_index| self.toppars[toppar_index as usize].thread.is_some())
     }
 
     /// Draws a partition uniformly, and once more if the first has no leader.

@@ -43,16 +43,16 @@ impl Rdkafka {
         &mut self,
         application: &mut Application,
         ctx: &mut Context<'_>,
-        place: usize,
+        thread_index: usize,
         limit: SimTime,
     ) {
-        let thread = &mut application.threads[place];
+        let thread = &mut application.threads[thread_index];
         let Some(load) = thread.load.map(|at| &mut application.loads[at]) else {
             return;
         };
         let left = load.left();
         if left == 0 || !self.prepare(ctx, load) {
-            application.act(ctx, self, place);
+            application.act(ctx, self, thread_index);
             return;
         }
         let topic = load.config.topic;
@@ -114,7 +114,7 @@ impl Rdkafka {
             load.begun += 1;
             thread.pending_record = Some(load.pending_record(self, key, value));
             ctx.now = thread.next_at;
-            application.act(ctx, self, place);
+            application.act(ctx, self, thread_index);
         }
     }
 

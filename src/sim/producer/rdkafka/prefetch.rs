@@ -36,12 +36,12 @@ impl Rdkafka {
         network: &Network,
         (topic, hash): (TopicIndex, u32),
     ) {
-        let places = self
+        let toppar_indexes = self
             .topics
             .get(topic.index())
             .map_or(&[][..], |it| &it.toppars);
-        if let Some(number) = hash.checked_rem(places.len() as u32) {
-            let toppar = &self.toppars[places[number as usize] as usize];
+        if let Some(number) = hash.checked_rem(toppar_indexes.len() as u32) {
+            let toppar = &self.toppars[toppar_indexes[number as usize] as usize];
             prefetch_from(&toppar.next_ordinal, size_of::<Toppar>());
             if let Some(broker) = toppar.thread {
                 self.connections.prefetch_sending(network, broker);

@@ -74,12 +74,12 @@ impl Rdkafka {
             TopicState::Known => {
                 let number = self.number_of(call.topic, call.route, ctx.now);
                 let toppars = &self.topics[call.topic.index()].toppars;
-                let Some(&place) = toppars.get(number as usize) else {
+                let Some(&toppar_index) = toppars.get(number as usize) else {
                     return Sent::Failed(exception(RdkafkaError::UnknownPartition));
                 };
-                self.enqueue(place, message);
+                self.enqueue(toppar_index, message);
                 self.counts.sent += 1;
-                return Sent::Appended(place);
+                return Sent::Appended(toppar_index);
             }
         }
         self.queue.add(message.value);
@@ -107,17 +107,17 @@ impl Rdkafka {
 
     /// Enqueues an accepted message on a partition. Returns whether its thread is woken.
     #[inline]
-    pub(super) fn enqueue(&mut self, place: u32, message: Message) -> Signal {
+    pub(super) fn enqueue(&mut self, toppar_index: u32, message: Message) -> Signal {
         self.queue.add(message.value);
-        self.push(place, message)
+        self.push(toppar_index, message)
     }
 
-    fn push(&mut self, place: u32, message: Message) -> Signal {
-        self.join_transaction(place, message.enqueued);
-        if !self.toppars[place as usize].is_active {
-            self.activate(place);
+    fn push(&mut self, toppar_index: u32, message: Message) -> Signal {
+        self.join_transaction(toppar_index, message.enqueued);
+        if !self.toppars[toppar_index as usize].is_active {
+            self.activate(toppar_index);
         }
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         let signal = toppar.push(message);
         if signal == Signal::On
             && let Some(broker) = toppar.thread
@@ -129,12 +129,12 @@ impl Rdkafka {
 
     /// Adds a message's partition to the current transaction.
     #[inline]
-    fn join_transaction(&mut self, place: u32, now: SimTime) {
+    fn join_transaction(&mut self, toppar_index: u32, now: SimTime) {
         let Some(own) = &mut self.transactions else {
             return;
         };
         let at = now + SimSpan::from_millis(1);
-        if own.join(place, at) {
+        if own.join(toppar_index, at) {
             self.wake_by(at);
         }
     }
@@ -154,22 +154,25 @@ impl Rdkafka {
             } = waiting;
             let number = self.number_of(topic, route, ctx.now);
             let toppars = &self.topics[topic.index()].toppars;
-            let Some(&place) = toppars.get(number as usize) else {
+            let Some(&toppar_index) = toppars.get(number as usize) else {
                 self.reports
                     .move_ticket((UNASSIGNED | u32::from(topic.0), serial), None);
                 nowhere.push(message);
                 continue;
             };
-            let to = (place, self.toppars[place as usize].next_ordinal);
+            let to = (
+                toppar_index,
+                self.toppars[toppar_index as usize].next_ordinal,
+            );
             self.reports
                 .move_ticket((UNASSIGNED | u32::from(topic.0), serial), Some(to));
             if let Some(noted) = noted {
-                let at = (self.toppars[place as usize].partition, to.1);
+                let at = (self.toppars[toppar_index as usize].partition, to.1);
                 let key = noted.key.as_deref();
                 let taken = message.enqueued;
                 let _full = ctx.records.note(self.me, (at, taken), key, noted.value);
             }
-            self.push(place, message);
+            self.push(toppar_index, message);
         }
         self.fail_unassigned(
             ctx,
@@ -180,13 +183,16 @@ impl Rdkafka {
     }
 
     /// The queue index and ordinal of the message just added to this queue.
-    pub(super) fn place_of_last(&self, place: u32) -> (u32, u64) {
-        if place & UNASSIGNED == 0 {
-            return (place, self.toppars[place as usize].next_ordinal - 1);
+    pub(super) fn position_of_last(&self, toppar_index: u32) -> (u32, u64) {
+        if toppar_index & UNASSIGNED == 0 {
+            return (
+                toppar_index,
+                self.toppars[toppar_index as usize].next_ordinal - 1,
+            );
         }
-        let topic = &self.topics[(place & !UNASSIGNED) as usize];
+        let topic = &self.topics[(toppar_index & !UNASSIGNED) as usize];
         let serial = topic.unassigned_gone + topic.unassigned.len() as u64 - 1;
-        (place, serial)
+        (toppar_index, serial)
     }
 
     /// Logs the key and value of the message just added to this queue: now, or once it has a
@@ -194,16 +200,16 @@ impl Rdkafka {
     pub(super) fn note_last(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         key: Option<&[u8]>,
         value: NotedValue,
     ) -> Room {
-        if place & UNASSIGNED == 0 {
-            let toppar = &self.toppars[place as usize];
+        if toppar_index & UNASSIGNED == 0 {
+            let toppar = &self.toppars[toppar_index as usize];
             let at = (toppar.partition, toppar.next_ordinal - 1);
             return ctx.records.note(self.me, (at, ctx.now), key, value);
         }
-        let topic = &mut self.topics[(place & !UNASSIGNED) as usize];
+        let topic = &mut self.topics[(toppar_index & !UNASSIGNED) as usize];
         if let Some(last) = topic.unassigned.back_mut() {
             let key = key.map(Box::from);
             last.noted = Some(Box::new(TrackedContent { key, value }));
@@ -238,8 +244,8 @@ impl Rdkafka {
             Route::Hash(hash) => hash % (toppars.len() as u32).max(1),
             Route::Sticky | Route::Drawn | Route::Custom(_) => return None,
         };
-        let &place = toppars.get(number as usize)?;
-        Some(self.toppars[place as usize].partition)
+        let &toppar_index = toppars.get(number as usize)?;
+        Some(self.toppars[toppar_index as usize].partition)
     }
 
     /// Frees messages' space in the producer queue, which may wake blocked `produce()` calls.

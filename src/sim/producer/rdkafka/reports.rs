@@ -152,21 +152,21 @@ impl Reports {
 
     /// Updates a ticket when its message gets a partition, or closes it if `to` is `None`.
     pub fn move_ticket(&mut self, from: (u32, u64), to: Option<(u32, u64)>) {
-        let Some(place) = self.tickets.iter().position(|ticket| ticket.at == from) else {
+        let Some(ticket_index) = self.tickets.iter().position(|ticket| ticket.at == from) else {
             return;
         };
         match to {
-            Some(at) => self.tickets[place].at = at,
+            Some(at) => self.tickets[ticket_index].at = at,
             None => {
-                self.tickets.swap_remove(place);
+                self.tickets.swap_remove(ticket_index);
             }
         }
     }
 
-    fn close_tickets(&mut self, (place, first): (u32, u64), records: u32) {
+    fn close_tickets(&mut self, (toppar_index, first): (u32, u64), records: u32) {
         let range = first..first + u64::from(records);
         self.tickets
-            .retain(|ticket| ticket.at.0 != place || !range.contains(&ticket.at.1));
+            .retain(|ticket| ticket.at.0 != toppar_index || !range.contains(&ticket.at.1));
     }
 }
 
@@ -306,11 +306,11 @@ impl Rdkafka {
     pub(super) fn fail(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         messages: &[(u64, Message)],
         exception: &Arc<Exception>,
     ) {
-        let toppar = &self.toppars[place as usize];
+        let toppar = &self.toppars[toppar_index as usize];
         let topic = toppar.topic;
         let partition = Some((toppar.partition, toppar.number));
         if let Some(own) = &mut self.transactions {
@@ -324,7 +324,7 @@ impl Rdkafka {
             let values = run.iter().map(|(_, message)| message);
             let report = Report {
                 operation,
-                at: Some((place, *first)),
+                at: Some((toppar_index, *first)),
                 records: run.len() as u32,
                 timing: Timing::of(values.clone(), ctx.now),
                 value_bytes: values.clone().map(|message| u64::from(message.value)).sum(),
@@ -344,13 +344,13 @@ impl Rdkafka {
     pub(super) fn fail_queued(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         error: RdkafkaError,
     ) -> u64 {
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
         if !gone.is_empty() {
-            self.fail(ctx, place, &gone, &exception(error));
+            self.fail(ctx, toppar_index, &gone, &exception(error));
         }
         gone.len() as u64
     }

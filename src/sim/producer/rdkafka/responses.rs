@@ -142,13 +142,13 @@ impl Rdkafka {
     fn delivered(
         &mut self,
         ctx: &mut Context<'_>,
-        (place, operation): (u32, Operation),
+        (toppar_index, operation): (u32, Operation),
         (run, messages): (&Run, &[Message]),
         acknowledged: Acknowledged,
     ) {
         let report = Report {
             operation,
-            at: Some((place, run.first)),
+            at: Some((toppar_index, run.first)),
             records: run.count,
             value_bytes: messages.iter().map(|m| u64::from(m.value)).sum(),
             timing: Timing::of(messages.iter(), ctx.now),
@@ -161,7 +161,7 @@ impl Rdkafka {
     pub(super) fn delivered_implicitly(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         (ordinal, message): (u64, Message),
     ) {
         let run = Run {
@@ -174,7 +174,7 @@ impl Rdkafka {
         };
         let acknowledged = Acknowledged {
             producer: self.me,
-            partition: self.partition_at(place),
+            partition: self.partition_at(toppar_index),
             first_ordinal: ordinal,
             records: 1,
             bytes: 0,
@@ -185,7 +185,7 @@ impl Rdkafka {
             answered: ctx.now,
             at: ctx.now,
         };
-        let operation = (place, Operation::Own);
+        let operation = (toppar_index, Operation::Own);
         self.delivered(ctx, operation, (&run, &[message]), acknowledged);
     }
 

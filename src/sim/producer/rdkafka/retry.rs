@@ -209,14 +209,14 @@ impl Rdkafka {
     }
 
     /// Cancels a partition's unsent requests, and requeues their messages with a backoff.
-    pub(super) fn pull_back(&mut self, ctx: &mut Context<'_>, place: u32) {
-        let Some(broker) = self.toppars[place as usize].thread else {
+    pub(super) fn pull_back(&mut self, ctx: &mut Context<'_>, toppar_index: u32) {
+        let Some(broker) = self.toppars[toppar_index as usize].thread else {
             return;
         };
         let outbufs = std::mem::take(&mut self.threads[broker.index()].outbufs);
         for out in outbufs {
             let part = ctx.requests.get(out.request).parts.first().copied();
-            let partition = self.toppars[place as usize].partition;
+            let partition = self.toppars[toppar_index as usize].partition;
             let Some(part) = part.filter(|part| part.partition == partition) else {
                 self.threads[broker.index()].outbufs.push_back(out);
                 continue;
@@ -236,7 +236,7 @@ impl Rdkafka {
                 .last()
                 .map_or(0, |run| run.first + u64::from(run.count) - 1);
             for (run, messages) in batch.parts() {
-                self.return_run(ctx, place, (run, messages, last), (terms, jitter));
+                self.return_run(ctx, toppar_index, (run, messages, last), (terms, jitter));
             }
             self.batches.close(part.batch, batch);
             ctx.requests.release(out.request);
@@ -254,7 +254,7 @@ impl Rdkafka {
     pub(super) fn return_run(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         (run, messages, batch_last): (&Run, &[Message], u64),
         (terms, jitter): (RetryTerms, u64),
     ) {
@@ -264,7 +264,7 @@ impl Rdkafka {
         let numbered = (run.first..).zip(messages.iter().copied());
         if terms.counts == Counts::Yes && retries > self.settings.retries {
             let failed: Vec<_> = numbered.collect();
-            self.fail(ctx, place, &failed, &exception(terms.error));
+            self.fail(ctx, toppar_index, &failed, &exception(terms.error));
             return;
         }
         let backoff_us = rdkafka_backoff_us(
@@ -290,12 +290,12 @@ impl Rdkafka {
                 batch_last,
             })
             .collect();
-        self.activate(place);
-        self.toppars[place as usize].put_back(&returned);
-        if self.toppars[place as usize].thread.is_none() {
+        self.activate(toppar_index);
+        self.toppars[toppar_index as usize].put_back(&returned);
+        if self.toppars[toppar_index as usize].thread.is_none() {
             self.metadata.leaderless_expiry = ctx.now;
         }
-        let partition = self.partition_at(place);
+        let partition = self.partition_at(toppar_index);
         let fact = Fact::BatchRetried {
             producer: self.me,
             partition,
@@ -308,8 +308,8 @@ impl Rdkafka {
         ctx.fact(self.rank, fact);
     }
 
-    pub(super) fn partition_at(&self, place: u32) -> PartitionIndex {
-        self.toppars[place as usize].partition
+    pub(super) fn partition_at(&self, toppar_index: u32) -> PartitionIndex {
+        self.toppars[toppar_index as usize].partition
     }
 
     /// All messages of a batch fail.

@@ -222,8 +222,8 @@ impl Rdkafka {
         let first = thread.toppars.get(start as usize).copied();
         let mut built = 0;
         let mut next = SimTime::NEVER;
-        for place in thread.active.rotated(first.unwrap_or(0)) {
-            match self.visit(ctx, broker, place) {
+        for toppar_index in thread.active.rotated(first.unwrap_or(0)) {
+            match self.visit(ctx, broker, toppar_index) {
                 Visit::Built => built += 1,
                 Visit::NotBefore(at) => next = next.min(at),
                 Visit::Held => {}
@@ -240,20 +240,21 @@ impl Rdkafka {
         (self.settings.backpressure_requests_max as usize).saturating_sub(waiting)
     }
 
-    fn visit(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, place: u32) -> Visit {
-        if self.toppars[place as usize].queued.messages == 0 {
+    fn visit(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, toppar_index: u32) -> Visit {
+        if self.toppars[toppar_index as usize].queued.messages == 0 {
             let wake = self.wake_rule_when_empty(ctx.now);
-            let toppar = &mut self.toppars[place as usize];
+            let toppar = &mut self.toppars[toppar_index as usize];
             toppar.take_over();
             toppar.wake = wake;
             // Further visits would change nothing that matters: its next message wakes the thread.
             toppar.is_active = false;
-            self.threads[broker.index()].active.remove(place);
-            self.active.remove(place);
+            self.threads[broker.index()].active.remove(toppar_index);
+            self.active.remove(toppar_index);
             return Visit::NotBefore(SimTime::NEVER);
         }
-        let may_send =
-            self.fatal.is_none() && self.lets_pass(place) && self.adopt_producer_id(place);
+        let may_send = self.fatal.is_none()
+            && self.lets_pass(toppar_index)
+            && self.adopt_producer_id(toppar_index);
         let mut space = if may_send {
             self.space(ctx.now, broker)
         } else {
@@ -262,10 +263,10 @@ impl Rdkafka {
         if space == 0 {
             return Visit::Held;
         }
-        self.toppars[place as usize].take_over();
-        let ready = self.ready_at(place, ctx.now);
+        self.toppars[toppar_index as usize].take_over();
+        let ready = self.ready_at(toppar_index, ctx.now);
         if self.settings.idempotence.is_on() {
-            space = space.min(self.idempotent_space(place));
+            space = space.min(self.idempotent_space(toppar_index));
         }
         let slot = self.connections.slot_of(broker);
         let is_up = self.connections.get(slot).state == ConnectionState::Ready
@@ -277,12 +278,12 @@ impl Rdkafka {
         }
         let mut built = false;
         for _ in 0..space {
-            built |= self.build(ctx, broker, place).is_some();
-            if self.toppars[place as usize].queued.messages == 0 {
+            built |= self.build(ctx, broker, toppar_index).is_some();
+            if self.toppars[toppar_index as usize].queued.messages == 0 {
                 break;
             }
         }
-        let rest = self.ready_at(place, ctx.now);
+        let rest = self.ready_at(toppar_index, ctx.now);
         match (built, rest) {
             (true, _) => Visit::Built,
             (false, Some(at)) => Visit::NotBefore(at),
@@ -291,13 +292,13 @@ impl Rdkafka {
     }
 
     /// When a partition will be ready to send, or `None` if it is now. Also sets its wake rule.
-    fn ready_at(&mut self, place: u32, now: SimTime) -> Option<SimTime> {
+    fn ready_at(&mut self, toppar_index: u32, now: SimTime) -> Option<SimTime> {
         let linger = self.linger();
         let settings = &self.settings;
         let count_max = u64::from(settings.batch_messages_max);
         let size_max = u64::from(settings.batch_size_bytes);
         let when_empty = self.wake_rule_when_empty(now);
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         let Some((head, not_before)) = toppar.head() else {
             toppar.wake = when_empty;
             return Some(SimTime::NEVER);
@@ -323,9 +324,9 @@ impl Rdkafka {
     }
 
     /// Whether a partition takes part in the present transaction, if there are transactions.
-    fn lets_pass(&self, place: u32) -> bool {
+    fn lets_pass(&self, toppar_index: u32) -> bool {
         let own = self.transactions.as_ref();
-        own.is_none_or(|own| own.lets_pass(place))
+        own.is_none_or(|own| own.lets_pass(toppar_index))
     }
 
     fn wake_rule_when_empty(&self, now: SimTime) -> WakeRule {
@@ -339,8 +340,8 @@ impl Rdkafka {
     }
 
     /// How many requests idempotence allows. The limit counts messages in flight, not requests.
-    fn idempotent_space(&mut self, place: u32) -> usize {
-        let toppar = &mut self.toppars[place as usize];
+    fn idempotent_space(&mut self, toppar_index: u32) -> usize {
+        let toppar = &mut self.toppars[toppar_index as usize];
         if toppar.sequences.drain == Drain::Until {
             if toppar.in_flight > 0 {
                 return 0;

@@ -55,7 +55,7 @@ pub struct BrokerStatistics {
     pub last_tx: Option<SimTime>,
     /// When the last response was read.
     pub last_rx: Option<SimTime>,
-    /// `req.*`: requests written, indexed by [`api_place`].
+    /// `req.*`: requests written, indexed by [`api_index`].
     pub requests: [u64; 5],
     /// `rxcorriderrs`: responses to requests that had already timed out.
     pub rx_unmatched: u64,
@@ -145,7 +145,7 @@ impl BrokerStatistics {
     /// Counts a request that was written after waiting for `waited`.
     pub fn written(&mut self, api: ApiKey, bytes: u32, (now, waited): (SimTime, SimSpan)) {
         self.tx = (self.tx.0 + 1, self.tx.1 + u64::from(bytes));
-        self.requests[api_place(api)] += 1;
+        self.requests[api_index(api)] += 1;
         self.outbuf_latency.add(micros(waited));
         self.last_tx = Some(now);
     }
@@ -159,7 +159,7 @@ impl BrokerStatistics {
 }
 
 /// An API's index in [`BrokerStatistics::requests`].
-pub const fn api_place(api: ApiKey) -> usize {
+pub const fn api_index(api: ApiKey) -> usize {
     match api {
         ApiKey::ApiVersions => 0,
         ApiKey::Metadata => 1,

@@ -82,8 +82,8 @@ impl Rdkafka {
             self.assign(ctx, topic);
         }
         let mut has_all_leaders = true;
-        for place in self.topics[topic.index()].toppars.clone() {
-            let toppar = &self.toppars[place as usize];
+        for toppar_index in self.topics[topic.index()].toppars.clone() {
+            let toppar = &self.toppars[toppar_index as usize];
             // A lagging broker may not know the partition, or only an older leader.
             let current = image.find(toppar.partition);
             let Some(current) = current.filter(|it| it.epoch >= toppar.leader_epoch) else {
@@ -93,7 +93,7 @@ impl Rdkafka {
             let leader = current.leader.filter(|&it| self.is_learned(it));
             has_all_leaders &= leader.is_some();
             has_changed |= leader.is_some() && leader != toppar.thread;
-            self.set_leader(ctx, place, leader, current.epoch);
+            self.set_leader(ctx, toppar_index, leader, current.epoch);
         }
         self.topics[topic.index()].is_leader_unavailable &= !has_all_leaders;
         has_changed
@@ -103,32 +103,34 @@ impl Rdkafka {
     pub(super) fn follow_leader_hint(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         (leader, epoch): (BrokerIndex, u32),
     ) {
         self.add_broker(leader);
-        if !self.is_removed(place) && epoch >= self.toppars[place as usize].leader_epoch {
-            self.set_leader(ctx, place, Some(leader), epoch);
+        if !self.is_removed(toppar_index)
+            && epoch >= self.toppars[toppar_index as usize].leader_epoch
+        {
+            self.set_leader(ctx, toppar_index, Some(leader), epoch);
         }
     }
 
     fn set_leader(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         leader: Option<BrokerIndex>,
         epoch: u32,
     ) {
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         toppar.leader_epoch = epoch;
         if toppar.thread != leader {
-            self.move_to(ctx, place, leader);
+            self.move_to(ctx, toppar_index, leader);
         }
     }
 
     /// Whether a partition no longer belongs to its topic.
-    pub(super) fn is_removed(&self, place: u32) -> bool {
-        let toppar = &self.toppars[place as usize];
+    pub(super) fn is_removed(&self, toppar_index: u32) -> bool {
+        let toppar = &self.toppars[toppar_index as usize];
         toppar.number as usize >= self.topics[toppar.topic.index()].toppars.len()
     }
 
@@ -147,18 +149,18 @@ impl Rdkafka {
         let from = known.len() as u32;
         let to = count as u32;
         self.log(ctx, RdkafkaEvent::PartitionCount { topic, from, to });
-        for &place in &known[count..] {
-            self.move_to(ctx, place, None);
-            self.fail_queued(ctx, place, error);
-            self.active.remove(place);
+        for &toppar_index in &known[count..] {
+            self.move_to(ctx, toppar_index, None);
+            self.fail_queued(ctx, toppar_index, error);
+            self.active.remove(toppar_index);
             // A successor inherits only the producer id and the message numbers.
-            let toppar = &mut self.toppars[place as usize];
+            let toppar = &mut self.toppars[toppar_index as usize];
             toppar.is_active = false;
             toppar.leader_epoch = 0;
             toppar.sequences.next_ack = 0;
             toppar.sequences.next_err = 0;
             if let Some(own) = &mut self.transactions {
-                own.leave(place);
+                own.leave(toppar_index);
             }
         }
         self.topics[topic.index()].toppars.truncate(count);
@@ -187,15 +189,15 @@ impl Rdkafka {
         for &partition in partitions.iter().skip(known) {
             let number = partition.name().number;
             let state = &mut self.topics[topic.index()];
-            if number as usize == state.places.len() {
+            if number as usize == state.toppar_indexes.len() {
                 let first = self.first_ordinals.get(&partition).copied().unwrap_or(0);
-                state.places.push(self.toppars.len() as u32);
+                state.toppar_indexes.push(self.toppars.len() as u32);
                 self.toppars
                     .push(Toppar::new(partition, topic, number, first));
             }
-            let place = state.places[number as usize];
-            state.toppars.push(place);
-            self.activate(place);
+            let toppar_index = state.toppar_indexes[number as usize];
+            state.toppars.push(toppar_index);
+            self.activate(toppar_index);
         }
     }
 
@@ -203,21 +205,21 @@ impl Rdkafka {
     pub(super) fn move_to(
         &mut self,
         ctx: &mut Context<'_>,
-        place: u32,
+        toppar_index: u32,
         leader: Option<BrokerIndex>,
     ) {
-        if let Some(before) = self.toppars[place as usize].thread {
-            self.pull_back(ctx, place);
+        if let Some(before) = self.toppars[toppar_index as usize].thread {
+            self.pull_back(ctx, toppar_index);
             let thread = &mut self.threads[before.index()];
-            if let Ok(index) = thread.toppars.binary_search(&place) {
+            if let Ok(index) = thread.toppars.binary_search(&toppar_index) {
                 thread.toppars.remove(index);
             }
-            if !thread.active.remove(place) {
+            if !thread.active.remove(toppar_index) {
                 // Passes skip inactive partitions, so set the wake time of the last pass here.
-                self.toppars[place as usize].wake.at = thread.lingered_at;
+                self.toppars[toppar_index as usize].wake.at = thread.lingered_at;
             }
         }
-        let toppar = &mut self.toppars[place as usize];
+        let toppar = &mut self.toppars[toppar_index as usize];
         toppar.thread = leader;
         toppar.is_active = false;
         if self.settings.idempotence.is_on() && toppar.in_flight > 0 {
@@ -225,12 +227,12 @@ impl Rdkafka {
         }
         if let Some(leader) = leader {
             let toppars = &mut self.threads[leader.index()].toppars;
-            let at = toppars.partition_point(|&other| other < place);
-            toppars.insert(at, place);
+            let at = toppars.partition_point(|&other| other < toppar_index);
+            toppars.insert(at, toppar_index);
             self.interrupt_thread(leader, ctx.now);
         } else {
             self.metadata.leaderless_expiry = ctx.now;
         }
-        self.activate(place);
+        self.activate(toppar_index);
     }
 }

@@ -188,24 +188,24 @@ impl Transactions {
 
     /// Whether messages of a partition may be sent (`rd_kafka_txn_may_send_msg`,
     /// `rd_kafka_txn_toppar_may_send_msg`).
-    pub fn lets_pass(&self, place: u32) -> bool {
-        self.state.sends() && self.memberships.of(place) == Membership::In
+    pub fn lets_pass(&self, toppar_index: u32) -> bool {
+        self.state.sends() && self.memberships.of(toppar_index) == Membership::In
     }
 
     /// Schedules a partition's registration for `at`, and returns whether it is new to the
     /// transaction (`rd_kafka_txn_add_partition`).
-    pub fn join(&mut self, place: u32, at: SimTime) -> bool {
-        if self.memberships.of(place) != Membership::Out {
+    pub fn join(&mut self, toppar_index: u32, at: SimTime) -> bool {
+        if self.memberships.of(toppar_index) != Membership::Out {
             return false;
         }
-        self.memberships.set(place, Membership::New);
+        self.memberships.set(toppar_index, Membership::New);
         self.schedule_registration(at);
         true
     }
 
     /// A partition was removed from its topic.
-    pub fn leave(&mut self, place: u32) {
-        self.memberships.set(place, Membership::Out);
+    pub fn leave(&mut self, toppar_index: u32) {
+        self.memberships.set(toppar_index, Membership::Out);
     }
 
     /// Starts the registration timer, unless it is running.

@@ -25,9 +25,9 @@ impl Cluster {
     }
 
     fn drop_fetcher(&mut self, follower: BrokerIndex, leader: BrokerIndex) {
-        let place = self.fetcher_place(follower, leader);
-        let was_parked = self.fetchers[place].state == Fetching::Parked;
-        let turn = self.fetchers[place].turn + 1;
+        let fetcher_index = self.fetcher_index(follower, leader);
+        let was_parked = self.fetchers[fetcher_index].state == Fetching::Parked;
+        let turn = self.fetchers[fetcher_index].turn + 1;
         let mut joining = Vec::new();
         for &index in &self.brokers[follower.index()].replica_of {
             let partition = &mut self.partitions[index.index()];
@@ -50,7 +50,7 @@ impl Cluster {
                 joining.push(index);
             }
         }
-        self.fetchers[place] = FetcherState {
+        self.fetchers[fetcher_index] = FetcherState {
             turn,
             joining,
             ..FetcherState::default()
@@ -65,7 +65,7 @@ impl Cluster {
     }
 
     fn start_fetcher(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
-        let state = &self.fetchers[self.fetcher_place(follower, leader)];
+        let state = &self.fetchers[self.fetcher_index(follower, leader)];
         let waits = state.state == Fetching::Idle && !state.joining.is_empty();
         if waits && self.brokers[follower.index()].is_serving() {
             self.send_fetch(ctx, follower, leader);
@@ -92,7 +92,7 @@ impl Cluster {
     /// ignored during the pause.
     pub(crate) fn wake_fetchers(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
-            let state = &self.fetchers[self.fetcher_place(follower, broker)];
+            let state = &self.fetchers[self.fetcher_index(follower, broker)];
             if state.state == Fetching::Parked && !state.joining.is_empty() {
                 self.bring_in(ctx, follower, broker);
             }
@@ -108,8 +108,8 @@ impl Cluster {
 
     /// Reconnects a fetcher after its backoff.
     pub(crate) fn on_fetcher_started(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
-        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
-        if self.fetchers[place].turn == fetcher.turn {
+        let fetcher_index = self.fetcher_index(fetcher.follower, fetcher.leader);
+        if self.fetchers[fetcher_index].turn == fetcher.turn {
             self.start_fetcher(ctx, fetcher.follower, fetcher.leader);
         }
     }

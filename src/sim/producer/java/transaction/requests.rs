@@ -123,10 +123,10 @@ impl TxnRequest {
 impl TransactionManager {
     pub(super) fn enqueue(&mut self, request: TxnRequest) {
         let priority = request.priority();
-        let place = self
+        let position = self
             .pending
             .partition_point(|other| other.priority() <= priority);
-        self.pending.insert(place, request);
+        self.pending.insert(position, request);
     }
 
     /// Queues a retry, which waits for the backoff.
@@ -162,13 +162,13 @@ impl TransactionManager {
 
     /// Tells the coordinator of all partitions that are new to the transaction, in one request.
     pub(super) fn enqueue_new_partitions(&mut self) {
-        if self.memberships.places(Membership::New).is_empty() {
+        if self.memberships.queues_with(Membership::New).is_empty() {
             return;
         }
         self.memberships
             .replace(Membership::New, Membership::Requested);
         // Includes partitions that are still being added.
-        let queues = self.memberships.places(Membership::Requested);
+        let queues = self.memberships.queues_with(Membership::Requested);
         let kind = TxnRequestKind::AddPartitions {
             queues,
             backoff_ms: self.retry_backoff_ms,

@@ -182,7 +182,7 @@ impl TransactionManager {
         match verdict(&request.kind, error, own, self.client) {
             Verdict::LookUp => self.redirect(request),
             Verdict::Retry => {
-                let is_first = self.memberships.places(Membership::In).is_empty();
+                let is_first = self.memberships.queues_with(Membership::In).is_empty();
                 if let TxnRequestKind::AddPartitions { backoff_ms, .. } = &mut request.kind {
                     *backoff_ms = self.retry_backoff_ms;
                     if error == ErrorCode::ConcurrentTransactions && is_first {

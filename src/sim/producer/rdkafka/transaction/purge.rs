@@ -18,10 +18,10 @@ impl Rdkafka {
             let count = self.topics[topic.index()].unassigned.len();
             self.expire_unassigned(ctx, topic, count, purged());
         }
-        for place in 0..self.threads.len() {
-            for out in std::mem::take(&mut self.threads[place].outbufs) {
+        for broker_index in 0..self.threads.len() {
+            for out in std::mem::take(&mut self.threads[broker_index].outbufs) {
                 if out.api != ApiKey::Produce {
-                    self.threads[place].outbufs.push_back(out);
+                    self.threads[broker_index].outbufs.push_back(out);
                     continue;
                 }
                 let part = ctx.requests.get(out.request).parts.first().copied();
@@ -35,9 +35,9 @@ impl Rdkafka {
                 ctx.requests.release(out.request);
             }
         }
-        for place in 0..self.toppars.len() as u32 {
-            let count = self.fail_queued(ctx, place, RdkafkaError::PurgeQueue);
-            self.toppars[place as usize].sequences.base += count;
+        for toppar_index in 0..self.toppars.len() as u32 {
+            let count = self.fail_queued(ctx, toppar_index, RdkafkaError::PurgeQueue);
+            self.toppars[toppar_index as usize].sequences.base += count;
         }
         self.wake_all_threads(ctx.now);
     }

@@ -73,8 +73,11 @@ impl Rdkafka {
             RequestStage::At(at) => return at,
             RequestStage::Idle | RequestStage::Requested => return SimTime::NEVER,
         }
-        let pending = own.memberships.places(Membership::New);
-        let has_pending_request = !own.memberships.places(Membership::Requested).is_empty();
+        let pending = own.memberships.queues_with(Membership::New);
+        let has_pending_request = !own
+            .memberships
+            .queues_with(Membership::Requested)
+            .is_empty();
         if !own.state.sends() || pending.is_empty() || has_pending_request {
             return SimTime::NEVER;
         }
@@ -82,8 +85,9 @@ impl Rdkafka {
             // `coordinator_is_up` reschedules the registration.
             return SimTime::NEVER;
         };
-        let places = pending.iter();
-        let partitions = places.map(|&place| self.toppars[place as usize].partition);
+        let toppar_indexes = pending.iter();
+        let partitions =
+            toppar_indexes.map(|&toppar_index| self.toppars[toppar_index as usize].partition);
         let body = TxnAsk::AddPartitions(owner, partitions.collect());
         self.send_request(ctx, slot, body);
         if let Some(own) = &mut self.transactions {
