@@ -162,6 +162,7 @@ impl Session {
         for command in &spec.omitted {
             simulation.cancel(command.at, &command.operation);
         }
+
         let config = Arc::clone(&scenario.config);
         let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
@@ -169,6 +170,7 @@ impl Session {
         let plan = scenario.plan.as_ref();
         let rehearsal =
             plan.map(|it| Rehearsal::open(&scenario.playbook, it, &mut insight, &config));
+
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
@@ -185,7 +187,6 @@ impl Session {
             is_sample_stale: false,
             snapshots: Snapshots::new(memory),
             known: Known::default(),
-
             tracked: Vec::new(),
             is_finished: false,
             unchanged: None,
@@ -196,6 +197,7 @@ impl Session {
             output: EventBatch::default(),
             spec,
         };
+
         session.keep_snapshot();
         session
     }
@@ -301,6 +303,7 @@ impl Session {
             let _reached = self.advance_observing(self.now(), u64::MAX, listener);
             self.resample();
         }
+
         let mut budget = events_max;
         loop {
             let advance = self.simulation.advance_to(self.next_stop(target), budget);
@@ -310,6 +313,7 @@ impl Session {
             if self.samples_after_commands() && self.submit_due() {
                 continue;
             }
+
             // The engine always completes an instant, so sampling is safe with a spent budget.
             self.sample_if_due();
             if advance.progress == Progress::BudgetSpent {
@@ -319,6 +323,7 @@ impl Session {
                 // Handle the command's effects at this instant first.
                 continue;
             }
+
             if self.end() <= self.now() {
                 // The server finishes a live run, because it has the records to compare.
                 if !self.is_live() {
@@ -335,6 +340,7 @@ impl Session {
                     progress: Progress::Reached,
                 };
             }
+
             // The engine does not return an event count, so its output size stands in for one.
             budget = budget.saturating_sub(emitted + 1);
             if budget == 0 {
@@ -375,6 +381,7 @@ impl Session {
     pub(crate) fn execute(&mut self, line: &str) -> Result<Reply, Problem> {
         // Finish this instant first, so that a replay applies the command in the same order.
         let _reached = self.advance_to(self.now(), u64::MAX);
+
         if let Some(expanded) = command::expand_set(line, &self.names)? {
             return self.execute(&expanded).map_err(|mut problem| {
                 problem.detail.range = 0..line.len();
@@ -384,6 +391,7 @@ impl Session {
         if let Some(output) = self.session_command(line) {
             return Ok(output?.into());
         }
+
         self.follow_real_names();
         let invocation = command::parse_invocation(line, &self.names, &self.simulation)?;
         let bootstrap = invocation.bootstrap;
@@ -395,6 +403,7 @@ impl Session {
                     .map_err(Problem::rejected);
             }
         };
+
         // The operation has no secrets or roles, so its rendering is safe to store and to replay.
         let line = if secrets::spans(line).is_empty() && !invocation.has_roles {
             line.to_owned()
@@ -415,13 +424,14 @@ impl Session {
         bootstrap: command::Bootstrap,
         line: &str,
     ) -> Result<Reply, CommandProblem> {
-        let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation)
-            .filter(|_| !self.undoes_pending_deploy(&operation));
-        let reply = reply.unwrap_or_else(|| match operation.command() {
-            Some(command) => self.reply(command, line).map(Reply::from),
-            None => Ok(line.to_owned().into()),
-        });
+        let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
+        let reply = match (reply, operation.command()) {
+            (Some(reply), _) if !self.undoes_pending_deploy(&operation) => reply,
+            (_, Some(command)) => self.reply(command, line).map(Reply::from),
+            (_, None) => Ok(line.to_owned().into()),
+        };
         interrupt::check().map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
+
         let meanings = operation.meanings(self.simulation.config());
         let is_read = !meanings.iter().any(Meaning::is_change);
         let kind = match &reply {
@@ -430,6 +440,7 @@ impl Session {
             Err(_) if output::fails_midway(&operation, &self.simulation) => Kind::Change,
             Err(problem) => Kind::Refused(problem.message.clone()),
         };
+
         let operation = Arc::new(operation);
         let entry = Entry {
             operation: (!matches!(kind, Kind::Refused(_))).then(|| Arc::clone(&operation)),
@@ -445,8 +456,11 @@ impl Session {
             self.record(entry);
             return reply;
         }
+
         let delayed = self.act(entry, &operation)?;
-        if let Some(tool) = operation.tool_producer().filter(|_| delayed.is_none()) {
+        if delayed.is_none()
+            && let Some(tool) = operation.tool_producer()
+        {
             self.await_tool(tool.index);
         }
         delayed.map_or(reply, |it| Ok(it.into()))
@@ -485,6 +499,7 @@ impl Session {
                 .check_buffer_limit(earlier.chain([command]))
                 .map_err(|why| CommandProblem::new(why, 0..line.len()))?;
         }
+
         match command {
             Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
             Command::Follow { key, record } => {
@@ -551,6 +566,7 @@ impl Session {
         } else {
             SimTime::NEVER
         };
+
         target
             .min(routine)
             .min(self.next_sample)
@@ -563,6 +579,7 @@ impl Session {
     fn observe(&mut self) -> u64 {
         self.simulation.drain_batch(&mut self.output);
         self.insight.observe_batch(&self.output);
+
         if self.playbook().variant > 0 {
             self.output.log.extend(self.logs.routine(&self.simulation));
         }
@@ -573,12 +590,14 @@ impl Session {
         }
         self.narrator
             .observe(&self.output, self.simulation.config());
+
         if self.reconfigurations != self.simulation.reconfigurations() {
             self.follow_config();
         }
         if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();
         }
+
         (self.output.facts().count() + self.output.flows.len()) as u64
     }
 

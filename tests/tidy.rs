@@ -37,8 +37,8 @@ const FENCED: &[&str] = &[
     "serde",
     "toml::",
 ];
-/// The maximum lines of a source file.
-const FILE_LINES_MAX: usize = 620;
+/// The maximum lines of a source file, without blanks and comments.
+const FILE_LINES_MAX: usize = 560;
 /// The maximum characters of a line. Lines with a string literal are exempt.
 const LINE_CHARS_MAX: usize = 100;
 /// Banned words, each with the advice to print.
@@ -173,8 +173,10 @@ fn source_files_and_lines_stay_within_their_length_limits() {
     let mut problems = Vec::new();
     for path in files(&root().join("src"), "rs") {
         let lines = lines(&path);
-        if lines.len() > FILE_LINES_MAX {
-            problems.push(format!("{}: {} lines", path.display(), lines.len()));
+        let is_code = |line: &str| !line.is_empty() && !line.starts_with("//");
+        let code = lines.iter().filter(|(_, it)| is_code(it.trim())).count();
+        if code > FILE_LINES_MAX {
+            problems.push(format!("{}: {code} lines of code", path.display()));
         }
         for (number, line) in lines {
             let is_literal = line.contains('"');

@@ -199,9 +199,9 @@ pub struct GroupConfig {
 /// One consumer: a Java client with its application, one member of a group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerConfig {
-    /// Its consumer group.
+    /// The member's consumer group.
     pub group: GroupIndex,
-    /// Its number in the group, from 1.
+    /// The member's number in its group, from 1.
     pub number: u16,
     /// Name in the scenario.
     pub name: String,
@@ -280,9 +280,9 @@ pub enum TransactionEnd {
 /// An application's reaction when its client is fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnFenced {
-    /// Its process ends.
+    /// The application's process ends.
     Exit,
-    /// It creates a new client after this delay.
+    /// The application creates a new client after this delay.
     Rebuild(SimSpan),
 }
 

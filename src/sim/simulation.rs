@@ -150,6 +150,7 @@ impl Simulation {
         let mut queue = EventQueue::new(ranks);
         let network = Network::new(&config, &setup.environment);
         let cluster = Cluster::new(setup, &mut queue);
+
         let (keys, key_tallies, key_tables) = keys_of_loads(&config);
         let producers = (0_u16..)
             .zip(keys)
@@ -162,9 +163,11 @@ impl Simulation {
         let consumers = (0..config.consumers.len() as u16)
             .map(|index| Consumer::new(&config, ConsumerIndex(index)))
             .collect();
+
         let records = RecordBook::new(&config);
         let mut outbox = Outbox::new(Rank::first_added(&config));
         outbox.reserve_ranks(ranks);
+
         let mut simulation = Self {
             environment: Arc::new(setup.environment.clone()),
             focus: setup.focus.clone(),
@@ -198,6 +201,7 @@ impl Simulation {
             handled: 0,
             config,
         };
+
         simulation.apply_group_setup(&setup.groups);
         match setup.external {
             Some(producer) => simulation.admit_real_clients(producer, &setup.timeline),
@@ -322,6 +326,7 @@ impl Simulation {
         let target = target.min(self.end());
         let mut left = events_max.max(1);
         let prefetches = self.is_worth_prefetching();
+
         while let Some((at, event)) = self.queue.pop_until(target) {
             if prefetches {
                 self.prefetch();
@@ -329,6 +334,7 @@ impl Simulation {
             left = left.saturating_sub(1);
             self.handled += 1;
             self.dispatch(at, event, target);
+
             // Never stop between two events of the same time.
             if left == 0 && self.queue.next_at().is_some_and(|next| next > at) {
                 self.now = at;
@@ -339,6 +345,7 @@ impl Simulation {
                 };
             }
         }
+
         self.now = self.now.max(target);
         self.finish()
     }
@@ -427,6 +434,7 @@ impl Simulation {
             read_order: &mut self.read_order,
             coverage: &mut self.coverage,
         };
+
         let cluster = &mut self.cluster;
         let producers = &mut self.producers;
         (context, cluster, producers, &mut self.consumers)

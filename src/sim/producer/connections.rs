@@ -78,10 +78,17 @@ pub struct Connection {
     pub(crate) syn: (Address, u8),
     /// When it was last attempted.
     pub attempted: SimTime,
-    /// `NodeLatencyStats`: when the sender last had data ready for this node, and when it last
-    /// could drain to it.
-    pub latency_stats: (u64, u64),
+    pub(super) latency_stats: NodeLatencyStats,
     pub handshake: Handshake,
+}
+
+/// The times by which the Java partitioner detects an unavailable node, on the client's clock.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct NodeLatencyStats {
+    /// When the sender last had data ready for the node.
+    pub(super) ready_ms: u64,
+    /// When the sender last could drain to the node.
+    pub(super) drained_ms: u64,
 }
 
 /// A request that awaits its response.
@@ -138,7 +145,7 @@ impl Connections {
             used_ms: 0,
             attempted: SimTime::ZERO,
             throttled_until_ms: 0,
-            latency_stats: (0, 0),
+            latency_stats: NodeLatencyStats::default(),
             written: 0,
             read: 0,
             capacity: 0,
@@ -188,7 +195,7 @@ impl Connections {
 
     /// No timeout depends on these, so the connection is not marked as changed.
     #[inline]
-    pub(super) fn latency_stats_mut(&mut self, slot: Slot) -> &mut (u64, u64) {
+    pub(super) fn latency_stats_mut(&mut self, slot: Slot) -> &mut NodeLatencyStats {
         &mut self.list[slot as usize].latency_stats
     }
 

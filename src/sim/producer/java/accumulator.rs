@@ -23,7 +23,7 @@ use crate::sim::time::SimTime;
 pub struct Accumulator {
     /// One for each partition that the client has metadata for.
     pub queues: Vec<Queue>,
-    /// Those that have a batch, queued or in flight.
+    /// The queues that have a batch, queued or in flight.
     active: IndexSet,
     /// By queue: the fields that the sender scans.
     fronts: Vec<Front>,
@@ -103,11 +103,11 @@ pub struct Queue {
     pub next_ordinal: u64,
     /// The partition that the batches are for.
     pub partition: PartitionIndex,
-    /// Its number in the topic.
+    /// The partition's number in its topic.
     pub number: u32,
     /// The leader's epoch.
     pub leader_epoch: u32,
-    /// Its topic.
+    /// The partition's topic.
     pub topic: TopicIndex,
     /// Whether anything was ever produced to it: the deque exists.
     pub is_used: bool,
@@ -165,9 +165,9 @@ impl Queue {
 /// Whether a record fitted into its partition's open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendResult {
-    /// It was appended.
+    /// The record was appended.
     Appended,
-    /// It was appended, and the batch is now full.
+    /// The record was appended, and the batch is now full.
     Filled,
     /// There is no open batch, or not enough room in it.
     None,
@@ -176,7 +176,7 @@ pub enum AppendResult {
 /// Whether a head batch may be sent, or when it may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readiness {
-    /// It may be sent now.
+    /// The batch may be sent now.
     Ready,
     /// When `linger.ms` ends, at this time on the client's clock.
     Lingers(u64),
@@ -225,6 +225,7 @@ impl Accumulator {
         if !tail.size.append(delta as i64, record) {
             return AppendResult::None;
         }
+
         tail.payload_max = tail.payload_max.max(record.payload);
         if tail.shared_until <= now {
             tail.shared_until = now + RESOLUTION;
@@ -233,6 +234,7 @@ impl Accumulator {
                 .send_times
                 .push(tail.size.records() - 1, now);
         }
+
         if tail.size.is_full() {
             AppendResult::Filled
         } else {
@@ -342,7 +344,7 @@ impl Accumulator {
         &self.fronts[queue as usize]
     }
 
-    /// The same, to change the leader or whether it is muted.
+    /// A queue's front, to change its leader or whether it is muted.
     pub fn front_mut(&mut self, queue: u32) -> &mut Front {
         &mut self.fronts[queue as usize]
     }
@@ -362,6 +364,7 @@ impl Accumulator {
         let id = self
             .batches
             .open(queue_index, limit, queue.next_ordinal, now);
+
         let estimate = self.compressor.estimate(queue.topic);
         let size = FillingBatch::with_first(limit, payload).estimated(estimate);
         self.tails[queue_index as usize] = Tail {
@@ -371,6 +374,7 @@ impl Accumulator {
             created_ms: now.as_millis(),
             shared_until: now + RESOLUTION,
         };
+
         queue.is_used = true;
         queue.deque.push_back(id);
         self.active.insert(queue_index);
@@ -397,6 +401,7 @@ impl Accumulator {
             urgency,
             backoff,
         } = delays;
+
         let tail = &self.tails[queue as usize];
         if tail.batch == head {
             // An open batch is the last of its queue and was never sent.
@@ -407,6 +412,7 @@ impl Accumulator {
                 Readiness::Lingers(tail.created_ms.saturating_add(*linger_ms))
             };
         }
+
         let head = self.batches.get(head);
         if backoff.holds_back(head, now_ms) {
             Readiness::HeldBack(backoff.over_at_ms(head))
@@ -424,6 +430,7 @@ impl Accumulator {
         self.queues[queue as usize].deque.pop_front();
         self.leave_backlog(id);
         self.note_head(queue);
+
         let queue = &mut self.queues[queue as usize];
         let batch = self.batches.get_mut(id);
         // A part of a split batch that has a sequence is already in `unfinished`.
@@ -433,6 +440,7 @@ impl Accumulator {
             queue.unfinished.push_back(id);
             batch.written = self.compressor.close(queue.topic, batch.plain);
         }
+
         batch.stage = Stage::InFlight;
         batch.drained = now;
         batch.leader_epoch = queue.leader_epoch;
@@ -456,6 +464,7 @@ impl Accumulator {
         let sequence = batch.base_sequence;
         let queue_index = batch.queue;
         let queue = &mut self.queues[queue_index as usize];
+
         let mut at = 0;
         if sequence >= 0 {
             // The order of first sending is the order of sequences, wrapping included.
@@ -467,6 +476,7 @@ impl Accumulator {
                 .take_while(|&&other| order(other).is_some_and(|other| Some(other) < own))
                 .count();
         }
+
         queue.deque.insert(at, id);
         self.active.insert(queue_index);
         self.note_head(queue_index);
@@ -478,6 +488,7 @@ impl Accumulator {
         if self.tails[queue_index as usize].batch == id {
             self.close_open(queue_index);
         }
+
         let queue = &mut self.queues[queue_index as usize];
         if let Some(at) = queue.unfinished.iter().position(|&other| other == id) {
             queue.unfinished.remove(at);
@@ -491,6 +502,7 @@ impl Accumulator {
             self.leave_backlog(id);
             self.note_head(queue_index);
         }
+
         let queue = &self.queues[queue_index as usize];
         if queue.deque.is_empty() && queue.unfinished.is_empty() {
             self.active.remove(queue_index);

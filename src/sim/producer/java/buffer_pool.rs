@@ -90,6 +90,7 @@ impl BufferPool {
             self.free_buffers -= 1;
             return true;
         }
+
         let is_there = self.available_bytes() >= size;
         if is_there {
             self.unpool(size);
@@ -106,6 +107,7 @@ impl BufferPool {
         if self.allocate_at_once(size) {
             return Allocation::Granted;
         }
+
         let waiter = Waiter {
             thread,
             size,
@@ -135,11 +137,13 @@ impl BufferPool {
             self.free_buffers -= 1;
             return self.waiters.pop_front();
         }
+
         let wanted = waiter.size - waiter.accumulated;
         self.unpool(wanted);
         let got = wanted.min(self.non_pooled);
         self.non_pooled -= got;
         waiter.accumulated += got;
+
         if waiter.accumulated == waiter.size {
             return self.waiters.pop_front();
         }

@@ -131,8 +131,8 @@ impl Client {
             let is_late = |leader: Option<BrokerIndex>| {
                 leader.is_some_and(|leader| {
                     let slot = self.connections.slot_of(leader);
-                    let (ready, drained) = self.connections.get(slot).latency_stats;
-                    timeout_ms > 0 && ready.saturating_sub(drained) > timeout_ms
+                    let stats = self.connections.get(slot).latency_stats;
+                    timeout_ms > 0 && stats.ready_ms.saturating_sub(stats.drained_ms) > timeout_ms
                 })
             };
             sticky.weigh(accumulator.active().iter().filter_map(|queue_index| {

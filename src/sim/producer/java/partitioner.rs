@@ -95,6 +95,7 @@ impl Sticky {
         let Some(backlogs) = self.backlogs.take() else {
             return;
         };
+
         let idle = |(number, leadership)| PartitionLoad {
             number,
             queue_size: 0,
@@ -107,6 +108,7 @@ impl Sticky {
             load.queue_size = backlog.batches;
             load.is_late = backlog.is_late;
         }
+
         self.load = LoadTable::new(&loads);
     }
 

@@ -27,7 +27,7 @@ enum Pass {
     Last,
 }
 
-/// The result of one scan of the deques (`ReadyCheckResult`).
+/// The result of one scan of the deques.
 #[derive(Debug, Default)]
 struct ReadyCheckResult {
     /// Nodes with something to be sent.
@@ -72,11 +72,13 @@ impl Client {
         if self.closing == Closing::Done || self.waits_for_callbacks(ctx) {
             return;
         }
+
         self.finish_callbacks(ctx);
         if self.timeout_not_before_ms <= ctx.now.as_millis() {
             self.time_out(ctx);
         }
         self.update_metadata(ctx);
+
         if let Some(fatal) = self.fatal.clone() {
             self.abort_batches(ctx, &fatal, Abort::All);
         } else if self.idempotence.is_on() && self.transaction.is_none() {
@@ -86,6 +88,7 @@ impl Client {
             }
             self.init_producer_id(ctx);
         }
+
         let mut serving = Serving::Data;
         for _ in 0..PASSES_MAX {
             serving = self.serve_transaction(ctx);
@@ -99,6 +102,7 @@ impl Client {
             }
         }
         self.finish_closing(ctx);
+
         let now_ms = ctx.now.as_millis();
         if serving == Serving::OnlyTransaction {
             self.poll_every(self.settings.retry_backoff_ms, now_ms);
@@ -113,7 +117,7 @@ impl Client {
             self.sleep.wake_by_ms(timeout_ms);
             self.refresh_timeout(now_ms);
         }
-        // While the thread waits for something of a transaction, no batch expires.
+        // While the thread waits for a transactional request, no batch expires.
         if serving == Serving::Data && self.sleep.would_reach(self.expiry_not_before_ms) {
             self.refresh_expiry();
             self.sleep.wake_by_ms(self.expiry_not_before_ms);
@@ -137,6 +141,7 @@ impl Client {
             && self.idempotence.is_at_rest()
             && self.transaction.is_none()
             && self.fatal.is_none();
+
         if can_skip {
             self.sleep.begin(ctx.now);
         } else {
@@ -153,7 +158,7 @@ impl Client {
             .wake_by_ms(first_ms.max(now_ms.saturating_add(poll_ms.max(1))));
     }
 
-    /// One turn: ready nodes, drain, expiry, requests.
+    /// One pass: ready nodes, drain, expiry, requests.
     fn send_produce(&mut self, ctx: &mut Context<'_>) -> Pass {
         let now_ms = ctx.now.as_millis();
         let result = self.check_ready(now_ms);
@@ -165,6 +170,7 @@ impl Client {
         if let Some(next_ms) = result.next_ms {
             self.sleep.wake_by_ms(next_ms);
         }
+
         if result.has_unknown_leaders {
             self.metadata.request_update();
             self.update_metadata(ctx);
@@ -172,6 +178,7 @@ impl Client {
         if self.weighs_partitions() {
             self.weigh_partitions();
         }
+
         // A backoff that is over by its second jitter draw, but not its first, needs another pass.
         let mut pass = if result.next_ms.is_some_and(|next_ms| next_ms <= now_ms) {
             Pass::Another
@@ -183,6 +190,7 @@ impl Client {
                 self.remaining_work = RemainingWork::Possible;
                 continue;
             }
+
             // Once everything ready is sent, another pass would change only the sticky
             // partitioner's load tables.
             match self.drain_to(ctx, broker) {
@@ -192,6 +200,7 @@ impl Client {
                 Drain::Nothing => self.remaining_work = RemainingWork::Possible,
             }
         }
+
         self.expire(ctx);
         pass
     }
@@ -207,6 +216,7 @@ impl Client {
                 draws: &mut self.draws.retry_backoff,
             },
         };
+
         for queue_index in self.accumulator.active().iter() {
             let front = self.accumulator.front(queue_index);
             let Some(head) = front.head() else {
@@ -225,6 +235,7 @@ impl Client {
             if result.ready.contains(leader) {
                 continue;
             }
+
             let accumulator = &self.accumulator;
             match accumulator.readiness(queue_index, head, &mut delays, now_ms) {
                 Readiness::Ready => result.ready.insert(leader),
@@ -249,9 +260,9 @@ impl Client {
         let is_metadata_due = self.metadata.due_ms(&self.settings.metadata) <= now_ms;
         let may = self.approach(ctx, slot) && !is_metadata_due;
         let stats = self.connections.latency_stats_mut(slot);
-        stats.0 = now_ms;
+        stats.ready_ms = now_ms;
         if may {
-            stats.1 = now_ms;
+            stats.drained_ms = now_ms;
         }
         may
     }

@@ -151,6 +151,7 @@ impl Accumulator {
                     records += self.totals_of(id).records;
                 }
             });
+
             let backlog = self.backlog(queue);
             if !backlog.is_empty() && self.queued(queue, backlog.start).created <= time {
                 // Retries precede the backlog in any order, but all are older than it.
@@ -180,6 +181,7 @@ impl Accumulator {
         let mut long_queues = Vec::new();
         for queue in self.active.iter() {
             self.for_each_outside_backlog(queue, |id| self.read_ages(id, stopwatch, visit));
+
             let deque = &self.queues[queue as usize].deque;
             let backlog = self.backlog(queue);
             let first_indexed = backlog.end - self.indexed(queue);
@@ -189,6 +191,7 @@ impl Accumulator {
             if first_indexed == backlog.end {
                 continue;
             }
+
             let mut long = LongQueue {
                 index: &self.call_indexes[queue as usize],
                 read: Box::new(move |item, visit| {
