@@ -1,6 +1,7 @@
 """Plays a scenario with real clients and brokers on loopback, and compares kdrill with them.
 
 Exits with 0 if one run agrees in every value, 1 if none does, and 2 if the scenario cannot be played.
+A run in which the player could not offer the scenario's rate is neither compared nor saved.
 """
 
 import argparse
@@ -24,6 +25,7 @@ from scenario import plan as plans
 from scenario.kdrill import Table, Unplayable
 from scenario.measures import Value
 from scenario.plan import Plan
+from scenario.shortfall import RateNotOffered
 
 RECORDINGS = kdrill.ROOT / "tests" / "golden" / "real" / "scenarios"
 OTHER_SEEDS = range(101, 109)
@@ -74,11 +76,20 @@ def main() -> int:
         recording = json.loads(path.read_text())
     if arguments.save:
         save(path, recording)
+
+    discarded = 0
     for number in range(arguments.runs):
         print(f"Run {number + 1} of {arguments.runs}", file=sys.stderr, flush=True)
-        recording["runs"].append(record(plan, arguments.keep))
+        try:
+            recording["runs"].append(record(plan, arguments.keep))
+        except RateNotOffered as reason:
+            print(f"Run {number + 1} is not compared, because {reason}", flush=True)
+            discarded += 1
         if arguments.save:
             save(path, recording)
+    if 0 < discarded == arguments.runs:
+        raise Unplayable("no run reached the scenario's rate")
+
     misses = print_comparison(prediction, recording["runs"])
     if recording["runs"]:
         partly = f"; {len(plan.not_played)} not played (see above)" * bool(

@@ -23,6 +23,7 @@ from scenario.clients import Client, Failure, JavaClient, RdkafkaClient, Record
 from scenario.kdrill import Table
 from scenario.links import background
 from scenario.load import Load
+from scenario.shortfall import CLIENT_TIME
 from scenario.transactions import Transactions
 
 WARM_UP_ROUNDS, WARM_UP_RECORDS = 6, 100
@@ -137,6 +138,7 @@ class Application:
         record = pending.record
         if not self.is_java:
             time.sleep(record.callback_seconds)
+            CLIENT_TIME.seconds += record.callback_seconds
         checksum = "/".join(
             str(zlib.crc32(it or b"")) for it in (record.key, record.value)
         )
@@ -149,8 +151,9 @@ class Application:
             pending.on_failed(record)
 
     def wait_for(self, pending: Pending) -> None:
-        while not pending.done.wait(None if self.is_java else 0):
-            self.client.poll(10)
+        with CLIENT_TIME.waiting():
+            while not pending.done.wait(None if self.is_java else 0):
+                self.client.poll(10)
 
     def run_script(self) -> None:
         for number, step in enumerate(self.table.get("script", [])):

@@ -11,6 +11,7 @@ import struct
 import subprocess
 import threading
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
@@ -18,6 +19,7 @@ from harness import java, rdkafka
 from harness.rdkafka import LIB
 
 from scenario.links import HOST, background
+from scenario.shortfall import CLIENT_TIME
 
 JAVA_APP = "kdrill.conformance.live.ScenarioClient"
 FOREVER_MS = 2**31 - 1
@@ -105,7 +107,8 @@ class JavaClient:
         self.local.stream.write(json.dumps(call).encode() + b"\n")
         self.local.stream.flush()
         reply = json.loads(self.local.stream.readline())
-        return Failure(**reply) if reply else None
+        CLIENT_TIME.seconds += reply["seconds"]
+        return Failure(**reply["failure"]) if reply["failure"] else None
 
     def open(self, config: dict[str, str]) -> None:
         if failure := self.ask(do="open", config=config):
@@ -175,7 +178,8 @@ class RdkafkaClient:
         ]
         packed = b"".join(ARGUMENT.pack(*it) for it in arguments)
         count = ctypes.c_size_t(len(arguments))
-        error = pointer_from("produceva", self.handle, packed, count)
+        with CLIENT_TIME.waiting() if record.blocks else nullcontext():
+            error = pointer_from("produceva", self.handle, packed, count)
         failure = failure_of_error(error)
         if failure is None:
             return None

@@ -7,10 +7,11 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from scenario import units, workload
+from scenario import shortfall, units, workload
 from scenario.clients import Failure, Record
 from scenario.kdrill import Table
 from scenario.links import background
+from scenario.shortfall import CLIENT_TIME
 
 if TYPE_CHECKING:
     from scenario.application import Application, Pending
@@ -60,6 +61,7 @@ class Load:
     def run(self, due: float) -> None:
         application = self.application
         awaited: list[Pending] = []
+        behind, reported = shortfall.Shortfall(application.request["pauses"]), 0.0
         while taken := self.next_record():
             record, is_resent = taken
             if not is_resent:
@@ -69,9 +71,16 @@ class Load:
             has_awaited = bool(awaited) and len(awaited) >= self.await_every
             while has_awaited and awaited:
                 application.wait_for(awaited.pop())
+
             now = application.now()
+            behind.sent(due, now, CLIENT_TIME.take())
+            if behind.seconds > reported + shortfall.REPORT_SECONDS:
+                reported = behind.seconds
+                application.emit(shortfall.EVENT, seconds=reported)
+
             is_late = has_awaited or now - due > NOISE_SECONDS
             if self.table.get("pacing", "closed") == "closed" and is_late:
+                behind.reschedule()
                 due = self.pace.after(now)
             elif not is_resent:
                 due = self.pace.after(due)
@@ -98,9 +107,8 @@ class Load:
         application, transactions = self.application, self.application.transactions
         policy = self.table.get("on-refused", "drop")
         while True:
-            with transactions.lock if transactions else nullcontext():
-                if transactions:
-                    transactions.advance()
+            began, waited = application.now(), CLIENT_TIME.seconds
+            with transactions.sending() if transactions else nullcontext():
                 result = application.send(record, self.on_failed)
                 if transactions:
                     transactions.count(result if isinstance(result, Failure) else None)
@@ -120,6 +128,8 @@ class Load:
                     )
                 return None
             self.pause_before_retry(policy)
+            # The client had no space, so a faster attempt would have gained nothing.
+            CLIENT_TIME.seconds = waited + application.now() - began
 
     def pause_before_retry(self, policy: str | Table) -> None:
         if isinstance(policy, dict):

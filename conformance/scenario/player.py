@@ -16,7 +16,7 @@ from harness import node
 from harness.cluster import ClusterFailed
 from harness.process import LineProgram
 
-from scenario import kdrill, security, support, units
+from scenario import kdrill, security, shortfall, support, units
 from scenario.brokers import Brokers
 from scenario.kdrill import Table
 from scenario.plan import Plan, Producer, login_name
@@ -185,6 +185,16 @@ class Applications(ABC):
         start = [*verb, producer.name]
         return [it for it in self.plan.commands if it.words[: len(start)] == start]
 
+    def pauses(self, producer: Producer, start: float) -> list[tuple[float, float]]:
+        """The periods in which the process that starts at `start` is stopped."""
+        resumes = [it.at for it in self.commands_for(producer, "producer", "resume")]
+        ends = [*resumes, self.plan.duration]
+        return [
+            (pause.at, min((at for at in ends if at >= pause.at), default=pause.at))
+            for pause in self.commands_for(producer, "producer", "pause")
+            if pause.at > start
+        ]
+
     def launch(self, producer: Producer, start: float) -> None:
         settings, warm_up = self.connection(producer)
         rates = self.commands_for(producer, "rate")
@@ -193,6 +203,7 @@ class Applications(ABC):
             "start": start,
             "table": producer.table,
             "rates": [(it.at, 0, units.amount(it.words[2])) for it in rates],
+            "pauses": self.pauses(producer, start),
             "jar": producer.release and str(node.client_jar(producer.release)),
             "config": support.local_settings(producer.table) | settings,
             "warm_up": {"topic": WARM_UP_TOPIC, "bootstrap": warm_up},
@@ -238,6 +249,7 @@ class Applications(ABC):
         for event in self.run.events:
             if event["kind"] == "application-crashed":
                 raise ClusterFailed(f"{event['producer']}: {event['text']}")
+        shortfall.check(self.run.events, self.plan.duration)
         return self.run
 
 

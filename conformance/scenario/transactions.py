@@ -2,12 +2,15 @@
 
 import threading
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from enum import Enum, auto
 from typing import TYPE_CHECKING
 
 from scenario import units
 from scenario.clients import Failure
 from scenario.kdrill import Table
+from scenario.shortfall import CLIENT_TIME
 
 if TYPE_CHECKING:
     from scenario.application import Application
@@ -40,6 +43,17 @@ class Transactions:
         # Threads that have records left to send.
         self.busy_threads = 0
 
+    @contextmanager
+    def sending(self) -> Iterator[None]:
+        """Waits for an open transaction, and keeps other threads from ending it."""
+        with CLIENT_TIME.waiting():
+            self.lock.acquire()
+        try:
+            self.advance()
+            yield
+        finally:
+            self.lock.release()
+
     def count(self, refusal: Failure | None) -> None:
         """Counts one send. librdkafka's full queue is no error of the transaction."""
         if refusal is None:
@@ -54,7 +68,7 @@ class Transactions:
 
     def advance(self) -> None:
         """Makes calls until a transaction takes records, or the last one has ended."""
-        with self.lock:
+        with CLIENT_TIME.waiting(), self.lock:
             while True:
                 if self.phase is Phase.NEW:
                     self.enter(Phase.READY, "init_transactions")

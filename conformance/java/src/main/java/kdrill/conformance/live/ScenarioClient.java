@@ -30,7 +30,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * One {@code KafkaProducer} for the application in {@code scenario/application.py}.
  *
  * <p>Prints its port. Each connection is an application thread that sends one call per line and
- * gets one reply. Delivery callbacks go to standard output. Ends when standard input closes.
+ * gets one reply, with the call's failure and duration. Delivery callbacks go to standard output.
+ * Ends when standard input closes.
  */
 public final class ScenarioClient {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -60,12 +61,16 @@ public final class ScenarioClient {
             new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
         for (String line = calls.readLine(); line != null; line = calls.readLine()) {
             Exception failure = null;
+            JsonNode call = MAPPER.readTree(line);
+            long began = System.nanoTime();
             try {
-                call(MAPPER.readTree(line));
+                call(call);
             } catch (Exception thrown) {
                 failure = thrown;
             }
-            String reply = MAPPER.writeValueAsString(describe(failure)) + "\n";
+            double seconds = (System.nanoTime() - began) / 1e9;
+            Object result = Json.object("failure", describe(failure), "seconds", seconds);
+            String reply = MAPPER.writeValueAsString(result) + "\n";
             socket.getOutputStream().write(reply.getBytes(StandardCharsets.UTF_8));
         }
     }
