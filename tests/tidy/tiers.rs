@@ -3,7 +3,10 @@
 use super::{files, lines, report, root};
 
 /// Files whose ignored tests have another caller: `.ci/run`, and `conformance/run sequences`.
-const CALLED_DIRECTLY: [&str; 2] = ["tests/it/monitoring/prometheus.rs", "tests/conformance/sequences.rs"];
+const CALLED_DIRECTLY: [&str; 2] = [
+    "tests/it/monitoring/prometheus.rs",
+    "tests/conformance/sequences.rs",
+];
 
 /// `.ci/extended` selects the ignored tests whose path has `slow::`.
 #[test]

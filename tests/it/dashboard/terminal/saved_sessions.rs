@@ -9,7 +9,7 @@ use crate::support::tier::Tier;
 
 /// Unlike the plain byte, this form cannot merge with the next key.
 const ESC: &str = "\x1b[27u";
-/// Several frames, so that a screen which has not changed for this long is whole.
+/// Several frames, so that a screen which has not changed for this long stands still.
 const QUIET: Duration = Duration::from_millis(200);
 
 /// A person at a dashboard of 120×36 cells.
@@ -22,6 +22,8 @@ struct User {
     /// Whether the comparison at the end of the run was slow enough for Esc to interrupt it. A demo
     /// completes it, so only the digest is compared from then on.
     may_lack_comparison: bool,
+    /// Whether the output so far ends with a whole frame. A busy machine can stop kdrill within one.
+    is_frame_whole: bool,
 }
 
 impl User {
@@ -36,6 +38,7 @@ impl User {
             sandbox,
             stills: Vec::new(),
             may_lack_comparison: false,
+            is_frame_whole: false,
         };
         user.wait_for(" quit");
         user
@@ -54,11 +57,20 @@ impl User {
         self.terminal.screen().contents()
     }
 
+    /// A frame ends by hiding the cursor, or by showing it and then moving it.
+    fn process(&mut self, bytes: &[u8]) {
+        self.terminal.process(bytes);
+        let text = String::from_utf8_lossy(bytes);
+        let after_show = text.rsplit_once(SHOW_CURSOR).map(|(_, rest)| rest);
+        self.is_frame_whole = text.ends_with(HIDE_CURSOR)
+            || after_show.is_some_and(|rest| rest.matches('\x1b').count() <= 1);
+    }
+
     fn wait_for(&mut self, text: &str) {
         while !self.screen().contains(text) {
             let bytes = self.pty.output.recv_timeout(PATIENCE);
             let bytes = bytes.unwrap_or_else(|_| panic!("no {text:?} in\n{}", self.screen()));
-            self.terminal.process(&bytes);
+            self.process(&bytes);
         }
     }
 
@@ -73,14 +85,18 @@ impl User {
                     || header.contains(", paused")
                     || header.contains("  ended");
 
-                if is_still && !screen.contains("Esc stops") && !self.may_lack_comparison {
+                if is_still
+                    && self.is_frame_whole
+                    && !screen.contains("Esc stops")
+                    && !self.may_lack_comparison
+                {
                     self.stills.push(words(&screen));
                 }
                 return;
             };
             self.may_lack_comparison |=
                 String::from_utf8_lossy(&bytes).contains("the unchanged lesson");
-            self.terminal.process(&bytes);
+            self.process(&bytes);
         }
     }
 
