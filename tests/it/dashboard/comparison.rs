@@ -11,7 +11,7 @@ use crate::support::stage::Stage;
 
 /// The scenario at `at` seconds, or at its end.
 fn stage(name: &str, at: Option<f64>) -> Stage {
-    let mut stage = Stage::narrated(name, (120, 36));
+    let stage = Stage::narrated(name, (120, 36));
     match at {
         Some(at) => stage.at(at),
         None => stage.press(&[End]),
@@ -157,7 +157,7 @@ fn both_runs_have_one_scale_for_their_load() {
 fn a_reload_compares_with_the_previous_file_and_not_with_a_dropped_what_if() {
     let sandbox = crate::support::sandbox::Sandbox::empty();
     sandbox.write("own.toml", "extends = 'acks-1-loss'");
-    let mut first = Stage::opened(sandbox.open("own.toml", &[]), (120, 36)).at(30.0);
+    let first = Stage::opened(sandbox.open("own.toml", &[]), (120, 36)).at(30.0);
     let digest = first.run.session.digest();
     let mut stage = what_if(first, "acks=all");
     sandbox.write("own.toml", "extends = 'acks-1-loss'\nset = ['acks=all']");

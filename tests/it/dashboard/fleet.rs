@@ -207,7 +207,7 @@ fn wide_tool_output_keeps_its_columns_and_scrolls_sideways() {
 #[test]
 fn a_chart_completes_its_metric_and_includes_the_past() {
     let path = "producer.fare-2.record-send-total";
-    let mut stage = after(CUT, 3.0);
+    let stage = after(CUT, 3.0);
     let digest = stage.run.session.digest();
     let stage = stage
         .type_in(":chart prod")

@@ -232,7 +232,7 @@ fn a_tool_times_out_when_no_broker_is_reachable() {
 #[test]
 fn the_debrief_is_the_same_however_far_a_seek_goes_past_the_verdict() {
     let after = |line| {
-        let mut stage = Stage::rehearsal(MEDIUM);
+        let stage = Stage::rehearsal(MEDIUM);
         stage
             .type_in(line)
             .press(&[ENTER])

@@ -141,7 +141,7 @@ impl Reader {
     fn follow(&mut self, block: &Block) {
         let printed = self.printed.take().filter(|_| block.adjacent);
         if let Some(name) = block.marked("dashboard ") {
-            let mut stage = Stage::narrated(name, (80, 24));
+            let stage = Stage::narrated(name, (80, 24));
             self.stage = Some(stage);
         } else if let Some(arguments) = block.marked("prompt ") {
             self.stage = None;

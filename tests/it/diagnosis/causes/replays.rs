@@ -331,7 +331,7 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
 #[test]
 fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
     let explained = || {
-        let mut stage = Stage::narrated("acks-1-loss", (80, 24));
+        let stage = Stage::narrated("acks-1-loss", (80, 24));
         stage.at(30.0).type_in("1w")
     };
     let without = explained()
