@@ -41,6 +41,7 @@ PROBES = [
     "throughput",
     "throughput_holdout",
     "send_buffers",
+    "slow_link",
     "threads",
     "addresses",
     "security",

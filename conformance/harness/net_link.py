@@ -28,7 +28,7 @@ TUN_F_CSUM, TUN_F_TSO4 = 0x1, 0x2
 
 
 class Link(ExitStack):
-    """No loss and no bandwidth limit. Call `configure` before sending anything."""
+    """A link without loss. Call `configure` before sending anything."""
 
     def __enter__(self) -> Self:
         self.forwarder: subprocess.Popen[bytes] | None = None
@@ -85,6 +85,16 @@ class Link(ExitStack):
         arguments = [round_trip_ms / 2000, *self.devices]
         command = [sys.executable, "-m", __name__, *map(str, arguments)]
         self.forwarder = spawn(command, pass_fds=self.devices)
+
+    @contextmanager
+    def limit(self, bytes_per_second: int) -> Iterator[None]:
+        """Limits what the current side sends. Packets queue on its interface, and none is dropped."""
+        bucket = f"tbf rate {bytes_per_second}bps burst {2 * MTU} limit 16mb"
+        subprocess.run(f"tc qdisc add dev wan root {bucket}".split(), check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["tc", "qdisc", "del", "dev", "wan", "root"], check=True)
 
     def stop_forwarder(self) -> None:
         if self.forwarder:

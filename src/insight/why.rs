@@ -20,6 +20,7 @@ mod evidence;
 mod explanation;
 mod groups;
 mod harm;
+mod harm_causes;
 mod history;
 mod mechanism;
 pub(crate) mod notes;

@@ -68,6 +68,17 @@ impl KafkaVersion {
         self.at_least(4, 2)
     }
 
+    /// Whether a wait for memory ends in `BufferExhaustedException` (2.6). Older clients throw a
+    /// plain `TimeoutException`.
+    pub(crate) fn throws_buffer_exhausted(self) -> bool {
+        self.at_least(2, 6)
+    }
+
+    /// Whether the message of a failed wait for memory gives the pool's sizes (3.1).
+    pub(crate) fn reports_pool_sizes(self) -> bool {
+        self.at_least(3, 1)
+    }
+
     /// Whether a denied `InitProducerId` can be repeated; before 3.6 it is fatal.
     pub(crate) fn survives_denied_producer_id(self) -> bool {
         self.at_least(3, 6)

@@ -50,6 +50,9 @@ pub const BATCH_HAD_INVALID_RECORDS: &str = "Failed to append record because it 
      batch which had one more more invalid records";
 /// `IllegalArgumentException` of a record without topic (`ProducerRecord`).
 pub const TOPIC_NULL: &str = "Topic cannot be null.";
+/// How the message of a failed wait for memory begins before 3.1 (`BufferPool.allocate`).
+pub(crate) const NO_MEMORY_BEFORE_3_1: &str =
+    "Failed to allocate memory within the configured max blocking time";
 
 /// `BufferExhaustedException` of a wait for memory (`BufferPool.allocate`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,15 +156,18 @@ pub fn larger_than_buffer_memory(size_bytes: u64) -> String {
     )
 }
 
+/// How the message of a request that ended with its connection begins.
+pub(crate) const DISCONNECTED: &str = "Disconnected from node";
+
 /// `NetworkException` of a request whose connection closed (`Sender.completeBatch`).
 pub fn disconnected(node: i32) -> String {
-    format!("Disconnected from node {node}")
+    format!("{DISCONNECTED} {node}")
 }
 
 /// `TimeoutException` of a request that `request.timeout.ms` ended, and with it its connection
 /// (`Sender.completeBatch`).
 pub fn disconnected_due_to_timeout(node: i32) -> String {
-    format!("Disconnected from node {node} due to timeout")
+    format!("{DISCONNECTED} {node} due to timeout")
 }
 
 /// `IllegalArgumentException` of a negative partition in a record (`ProducerRecord`).

@@ -1,4 +1,4 @@
-//! TCP windows and TLS and SASL handshake steps, derived from client and broker configurations.
+//! Socket buffers, and TLS and SASL handshake steps, derived from client and broker configurations.
 
 use super::config::catalog::{Component, Pairs};
 use super::listeners::port_of;
@@ -12,6 +12,10 @@ const EXPLICIT_BUFFER_MIN: u32 = 2_304;
 const SEND_OVERSHOOT: u32 = 64 << 10;
 /// Payload per round trip when Linux sizes a buffer itself. Calibrated with the `throughput` probe.
 const AUTOMATIC_WINDOW: u32 = 2_560_000;
+/// Payload that a send buffer holds on the slowest link if Linux sizes it. On faster links it also
+/// holds `AUTOMATIC_BUFFER_SECONDS` of traffic. Both are calibrated with the `slow-link` probe.
+const AUTOMATIC_BUFFER_MIN: u32 = 80 << 10;
+const AUTOMATIC_BUFFER_SECONDS: f64 = 0.12;
 
 /// How one end of a connection is configured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,6 +24,16 @@ pub(crate) struct Buffers {
     pub(crate) send_window: u32,
     /// Bytes that it lets its peer have in flight.
     pub(crate) receive_window: u32,
+    pub(crate) send_buffer: SendBuffer,
+}
+
+/// The payload that a socket takes from a writer, until TCP has acknowledged it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SendBuffer {
+    /// Bytes that fit on any link.
+    pub(crate) bytes_min: u32,
+    /// Bytes that fit on the fastest link.
+    bytes_max: u32,
 }
 
 /// A client's sockets and security protocol.
@@ -85,7 +99,31 @@ impl Buffers {
         Self {
             send_window: granted(send_bytes).map_or(AUTOMATIC_WINDOW, send_window),
             receive_window: granted(receive_bytes).map_or(AUTOMATIC_WINDOW, receive_window),
+            send_buffer: granted(send_bytes).map_or(SendBuffer::AUTOMATIC, SendBuffer::fixed),
         }
+    }
+}
+
+impl SendBuffer {
+    const AUTOMATIC: Self = Self {
+        bytes_min: AUTOMATIC_BUFFER_MIN,
+        bytes_max: AUTOMATIC_WINDOW,
+    };
+
+    /// Linux doubles the size. A blocked writer refills that from two thirds, so five sixths are in
+    /// use on average.
+    fn fixed(size: u32) -> Self {
+        let bytes = 2 * size * 5 / 6;
+        Self {
+            bytes_min: bytes,
+            bytes_max: bytes,
+        }
+    }
+
+    /// The seconds that a byte spends in the full buffer of a connection with this throughput.
+    pub(crate) fn seconds(self, seconds_per_byte: f64) -> f64 {
+        let grown = f64::from(self.bytes_min) * seconds_per_byte + AUTOMATIC_BUFFER_SECONDS;
+        grown.min(f64::from(self.bytes_max) * seconds_per_byte)
     }
 }
 

@@ -98,6 +98,8 @@ fn monitor(case: &str) -> String {
     }
 }
 
+/// The recording's virtual network has no socket buffers, so the producer gets the smallest send
+/// buffer whose window still covers a round trip: 7/3 × 3,000 bytes against 6 MB/s × 1 ms.
 fn simulate(case: &str, seconds: u64) -> Simulated {
     let brokers = if case.contains("one-broker") { 1 } else { 3 };
     let bandwidth = 6_000_000 / brokers;
@@ -126,6 +128,7 @@ fn simulate(case: &str, seconds: u64) -> Simulated {
         leaders = {leaders:?}
         [[producer]]
         name = "trips"
+        config.send.buffer.bytes = 3000
         config.buffer.memory = {}
         {monitor}
         [[producer.load]]

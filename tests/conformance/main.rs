@@ -49,6 +49,7 @@ mod security;
 mod sequences;
 mod sizes;
 mod sizes_compressed;
+mod slow_link;
 mod static_members;
 mod sticky;
 mod sticky_live;
@@ -70,7 +71,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// The comparison function of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 44] = [
+const COMPARED: [fn() -> Vec<Comparison>; 45] = [
     acks_matrix::compare,
     acls_tool::compare,
     addresses::compare,
@@ -105,6 +106,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 44] = [
     sequences::compare,
     sizes::compare,
     sizes_compressed::compare,
+    slow_link::compare,
     static_members::compare,
     sticky::compare,
     sticky_live::compare,

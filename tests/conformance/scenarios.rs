@@ -18,7 +18,7 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 10] = [
+const SETS: [(&str, &str); 11] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
@@ -29,6 +29,7 @@ const SETS: [(&str, &str); 10] = [
     ("moves", "completion of a reassignment, by release"),
     ("stalls", "latency by record in a stall"),
     ("batches", "when a batch is sent"),
+    ("buffers", "a full buffer pool or socket"),
 ];
 
 const GAP: &str = "longest gap between acknowledgements, s";

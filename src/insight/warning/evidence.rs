@@ -169,7 +169,7 @@ impl Evidence {
                 records,
                 ref exception,
                 ..
-            } if is_expiry(exception.class) => {
+            } if is_expiry(exception.class) && !exception.is_request_timeout() => {
                 self.count(producer, |counts| {
                     counts.records_expired += u64::from(records);
                 });

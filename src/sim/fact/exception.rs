@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
+use crate::kafka::message::{DISCONNECTED, NO_MEMORY_BEFORE_3_1};
 use crate::kafka::rdkafka_error::RdkafkaError;
 
 /// An exception as the application sees it.
@@ -40,6 +41,20 @@ impl Exception {
             text: text.into(),
             remedy: Remedy::None,
         })
+    }
+
+    /// Whether a record found no space in the client. For a Java client before 2.6, only the
+    /// message distinguishes this from other timeouts.
+    pub(crate) fn is_buffer_full(&self) -> bool {
+        self.class == ExceptionClass::BufferExhausted.into()
+            || self.class == RdkafkaError::QueueFull.into()
+            || self.text.starts_with(NO_MEMORY_BEFORE_3_1)
+    }
+
+    /// Whether `request.timeout.ms` ended a Java batch's last attempt. Only the message
+    /// distinguishes this from an expired batch.
+    pub(crate) fn is_request_timeout(&self) -> bool {
+        self.class == ExceptionClass::Timeout.into() && self.text.starts_with(DISCONNECTED)
     }
 
     /// The most specific name. One of [`SUBCLASSES`] follows from the message.

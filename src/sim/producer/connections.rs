@@ -3,7 +3,7 @@
 //! Source: `NetworkClient`, `ClusterConnectionStates`, `InFlightRequests`. Connecting takes a TCP
 //! round trip, then those of TLS, `ApiVersions` and SASL. Up to
 //! `max.in.flight.requests.per.connection` requests are then in flight, each sent only when the
-//! previous one is fully written.
+//! socket's send buffer has taken all of the previous one.
 
 use std::collections::VecDeque;
 
@@ -52,7 +52,7 @@ pub struct Connection {
     pub written: u64,
     /// In-flight requests, oldest first.
     pub in_flight: VecDeque<InFlight>,
-    /// When the last request is fully written.
+    /// When the send buffer has taken all of the last request.
     pub writable_at: SimTime,
     /// Bytes that the broker is known to have read.
     pub read: u64,
@@ -102,8 +102,10 @@ pub struct InFlight {
     pub correlation_id: u32,
     /// The offset in the connection's byte stream at which the request ends.
     pub stream_end: u64,
-    /// When it was sent.
+    /// When the client began to write the request. Java measures its latency from then.
     pub sent: SimTime,
+    /// When the send buffer took the last byte. librdkafka measures its latency from then.
+    pub(super) written: SimTime,
     /// Java: throttle time since it was sent, which does not count towards its timeout.
     pub throttled_ms: u64,
     /// librdkafka: when the request times out.
@@ -311,6 +313,11 @@ impl Connection {
     pub fn is_socket_full(&self) -> bool {
         let oldest = self.in_flight.front().map_or(0, |sent| sent.stream_end);
         self.written - self.read.max(oldest) > u64::from(self.capacity)
+    }
+
+    /// The request that the send buffer has not yet taken whole.
+    pub(super) fn being_written(&self, now: SimTime) -> Option<&InFlight> {
+        self.in_flight.back().filter(|it| now < it.written)
     }
 
     /// Whether anything that was sent can time out. With `acks=0` only a blocked write can.

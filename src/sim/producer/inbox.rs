@@ -43,9 +43,12 @@ impl Producer {
         with_client!(client, client => {
             let regular = client.connections().slot_of(broker);
             for slot in [Connections::bootstrap_slot(broker), regular] {
-                let writable_at = &mut client.connections_mut().get_mut(slot).writable_at;
-                if ctx.now < *writable_at {
-                    *writable_at = speedup.apply(*writable_at);
+                let connection = client.connections_mut().get_mut(slot);
+                if ctx.now < connection.writable_at {
+                    connection.writable_at = speedup.apply(connection.writable_at);
+                    if let Some(last) = connection.in_flight.back_mut() {
+                        last.written = speedup.apply(last.written);
+                    }
                     client.wake_for(slot, ctx.now);
                 }
             }

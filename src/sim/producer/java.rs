@@ -130,7 +130,7 @@ impl Dialect for Client {
 
     fn count_refusals(&mut self, now: SimTime, exception: &Exception, calls: u64) {
         if exception.class.is_java(ExceptionClass::Kafka) {
-            let is_exhausted = exception.class.is_java(ExceptionClass::BufferExhausted);
+            let is_exhausted = exception.is_buffer_full();
             self.metrics
                 .sends_failed(calls, is_exhausted, now.as_millis());
         }

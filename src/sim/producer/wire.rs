@@ -15,6 +15,9 @@ use crate::sim::view::ConnectionState;
 
 /// `net.ipv4.tcp_syn_retries`.
 const SYN_RETRIES: u8 = 6;
+/// A client fills its socket at 1 Gbit/s, or at the rate of a faster link. If writes took no time,
+/// librdkafka would build its requests in another order than the recorded one.
+const WRITE_TIME_PER_BYTE: SimSpan = SimSpan::from_nanos(8);
 
 impl Connections {
     /// The identifier of a slot's current connection, which network messages carry.
@@ -50,6 +53,11 @@ impl Connections {
         connection.capacity = capacity;
         connection.handshake = Handshake::default();
         connection.syn = (address, 0);
+
+        if slot == self.slot_of(broker) {
+            let link = ctx.network.client(self.me, broker);
+            ctx.network.overtake_backlog(link, ctx.now);
+        }
         self.send_syn(ctx, slot);
     }
 
@@ -116,8 +124,8 @@ impl Connections {
             .push(transit.arrives, self.rank, Event::Deliver(message));
     }
 
-    /// Writes a request from `start` on, and returns when its last byte leaves. `deadline` is
-    /// librdkafka's timeout for it.
+    /// Writes a request from `start` on, and returns when the socket has taken its last byte.
+    /// `deadline` is librdkafka's timeout for it.
     pub fn write(
         &mut self,
         ctx: &mut Context<'_>,
@@ -127,28 +135,33 @@ impl Connections {
     ) -> SimTime {
         let request = ctx.requests.get_mut(id);
         let listener = ctx.network.transport(request.broker).listener;
-        let window = self
-            .transport
-            .buffers
-            .send_window
-            .min(listener.receive_window);
-        let stream = (
-            ctx.network.producer_socket(request.channel),
-            Direction::Forward,
-        );
-        let transit = ctx
-            .network
-            .transmit_within(Some(window), stream, start, bytes);
+        let buffers = self.transport.buffers;
+        let window = buffers.send_window.min(listener.receive_window);
+        let socket = ctx.network.producer_socket(request.channel);
+        let connection = self.get(request.channel.slot);
+        let unread = connection.written - connection.read + u64::from(bytes);
+
+        let network = &mut ctx.network;
+        let (transit, space_at) = if unread <= u64::from(buffers.send_buffer.bytes_min) {
+            let stream = (socket, Direction::Forward);
+            let transit = network.transmit_within(Some(window), stream, start, bytes);
+            (transit, start)
+        } else {
+            network.write(socket, buffers.send_buffer, window, start, bytes)
+        };
+        let copied = start + WRITE_TIME_PER_BYTE.times(bytes.into());
+        let written = copied.max(space_at).min(transit.written);
         ctx.queue.push(
             transit.arrives,
             self.rank,
             Event::Deliver(Message::Request(id)),
         );
+
         self.correlation_id = self.correlation_id.wrapping_add(1);
         let correlation_id = self.correlation_id;
         let connection = self.get_mut(request.channel.slot);
         connection.written += u64::from(bytes);
-        connection.writable_at = transit.written;
+        connection.writable_at = written;
         connection.used_ms = ctx.now.as_millis();
         request.bytes = bytes;
         request.sent = ctx.now;
@@ -159,10 +172,11 @@ impl Connections {
             correlation_id,
             stream_end: connection.written,
             sent: ctx.now,
+            written,
             throttled_ms: 0,
             deadline,
         });
-        transit.written
+        written
     }
 
     /// Allocates an empty request for a connection.

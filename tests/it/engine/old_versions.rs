@@ -116,3 +116,32 @@ fn the_minimum_segment_size_rose_in_4_0_for_brokers_and_in_4_1_for_topics() {
         assert!(rejection(&text).contains("at least 1048576"));
     }
 }
+
+/// A cut fills the buffer. `tests/fixtures/played/buffers` compares the messages with real clients.
+#[test]
+fn a_full_buffer_has_one_cause_and_its_released_metrics_in_every_version() {
+    let sandbox = Sandbox::of("played/buffers");
+    for version in ["2.5", "2.6", "3.9", "4.0"] {
+        let run = format!("run no-memory-2.5.toml --set \"producer.app.version='{version}'\"");
+        sandbox
+            .run(&format!("{run} --headless --replay-budget 0"), 0)
+            .has("The cause is `link cut app *`")
+            .has("← buffer.memory of app is full");
+
+        let csv = format!("{run} --format csv --metric producer.app.buffer*-total");
+        let csv = sandbox.run(&csv, 0).out;
+        let last = |name: &str| {
+            let row = csv.lines().rfind(|it| it.contains(name))?;
+            row.split(',').nth(4)?.parse::<f64>().ok()
+        };
+        // From 4.85 s to the end at 12 s, three calls wait for their 2 s.
+        assert_eq!(last("buffer-exhausted-total"), Some(3.0), "{version}");
+        assert_eq!(
+            last("bufferpool-wait-time-ns-total"),
+            Some(6e9),
+            "{version}"
+        );
+        let old_name = (version != "4.0").then_some(6e9);
+        assert_eq!(last("bufferpool-wait-time-total"), old_name, "{version}");
+    }
+}

@@ -82,3 +82,23 @@ fn background_flows_recover_with_the_disk() {
         expect = [{ metric = 'topic.u.0.LogEndOffset', above = 9000 }]",
     ));
 }
+
+/// A request of 10 kB needs 10 s on the link, so each connection times out with its requests unsent.
+/// They are still in their sockets when the limit ends, and then reach the broker at once.
+#[test]
+fn the_backlog_of_a_closed_connection_speeds_up_too() {
+    assert_kept(&run_text(
+        "scenario = { title = 't', duration = '10s' }
+        cluster.brokers = 1
+        topic = [{ name = 't', partitions = 1 }]
+        timeline = [{ at = '0s', do = 'link limit app 1 1000B/s --for 8s' }]
+        expect = [
+          { metric = 'producer.app.kdrill-records-failed', between = [2, 2] },
+          { metric = 'topic.t.0.LogEndOffset', between = [2, 2] },
+        ]
+        [[producer]]
+        name = 'app'
+        config = { acks = 1, retries = 0, request.timeout.ms = 3000 }
+        load = [{ topic = 't', rate = 100, records = 2, value.bytes = 10000 }]",
+    ));
+}

@@ -49,6 +49,14 @@ table! {
         "iotime-total" Nanoseconds
             "The name of `io-time-ns-total` in clients before 4.0."
             => value(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
+        "bufferpool-wait-time-total" Nanoseconds
+            "The name of `bufferpool-wait-time-ns-total` in clients before 4.0."
+            => value(|run, &it| {
+                if run.simulation.client_settings(it).java()?.version.at_least(4, 0) {
+                    return None;
+                }
+                run.simulation.producer_metric(it, ProducerMetric::BufferpoolWaitTimeNsTotal)
+            });
     }
 }
 

@@ -18,6 +18,7 @@ use crate::sim::producer::java::accumulator::{AppendResult, Urgency};
 use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::buffer_pool::Allocation;
 use crate::sim::producer::java::client::Client;
+use crate::sim::producer::java::errors;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -136,7 +137,8 @@ impl Client {
         }
         self.metrics.buffer_exhausted(now_ms);
         self.metrics.send_failed(now_ms);
-        let text = message::BufferExhausted {
+
+        let pool = message::BufferExhausted {
             size_bytes: waiter.map_or(0, |waiter| waiter.size),
             max_block_ms: self.remaining_ms(call),
             total_bytes: self.pool.total_bytes(),
@@ -144,10 +146,9 @@ impl Client {
             available_bytes: self.pool.available_bytes()
                 - waiter.map_or(0, |waiter| waiter.accumulated),
             poolable_bytes: self.pool.poolable_bytes(),
-        }
-        .text();
+        };
         self.serve_waiters(ctx.now);
-        Exception::shared(ExceptionClass::BufferExhausted, text)
+        errors::no_memory(&pool, self.settings.version)
     }
 
     #[cold]

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
+use crate::kafka::message::{BufferExhausted, NO_MEMORY_BEFORE_3_1};
 use crate::kafka::transaction_message::OLD_EPOCH_BEFORE_2_7;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::fact::Exception;
@@ -16,6 +17,21 @@ pub(super) fn exception_of(error: ErrorCode, client: KafkaVersion) -> Arc<Except
         }
         _ => Exception::shared(error.exception(), error.default_message()),
     }
+}
+
+/// What `BufferPool.allocate` throws when `max.block.ms` is over.
+pub(super) fn no_memory(pool: &BufferExhausted, client: KafkaVersion) -> Arc<Exception> {
+    let class = if client.throws_buffer_exhausted() {
+        ExceptionClass::BufferExhausted
+    } else {
+        ExceptionClass::Timeout
+    };
+    let text = if client.reports_pool_sizes() {
+        pool.text()
+    } else {
+        format!("{NO_MEMORY_BEFORE_3_1} {} ms.", pool.max_block_ms)
+    };
+    Exception::shared(class, text)
 }
 
 /// Whether a failed batch or `send()` ends an idempotent or transactional client

@@ -57,7 +57,7 @@ impl Client {
         self.metrics.connection_opened(now_ms);
     }
 
-    /// Puts a request on the wire.
+    /// Writes a request to the socket.
     pub(super) fn transmit(
         &mut self,
         ctx: &mut Context<'_>,

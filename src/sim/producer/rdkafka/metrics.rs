@@ -53,18 +53,24 @@ impl Rdkafka {
         let statistics = self.statistics.brokers.get(broker.index())?;
         let slot: Slot = self.connections.slot_of(broker);
         let outbufs = &self.threads[broker.index()].outbufs;
-        let in_flight = &self.connections.get(slot).in_flight;
+        let connection = self.connections.get(slot);
+        // A request stays in the output buffers until the socket has all of it.
+        let partial = connection.being_written(now).map(|it| it.request);
+        let partial_count = usize::from(partial.is_some());
         let messages = |id: RequestId| -> u64 {
             let parts = &requests.get(id).parts;
             parts.iter().map(|part| u64::from(part.records)).sum()
         };
-        let unsent = || outbufs.iter().map(|out| messages(out.request)).sum::<u64>();
+        let unsent = || {
+            let queued = outbufs.iter().map(|out| out.request);
+            queued.chain(partial).map(messages).sum::<u64>()
+        };
         let idle = |last: Option<SimTime>| last.map_or(-1.0, |at| micros(now.since(at)) as f64);
         Some(match metric {
             M::Stateage => micros(now.since(statistics.state_since)) as f64,
-            M::OutbufCnt => outbufs.len() as f64,
+            M::OutbufCnt => (outbufs.len() + partial_count) as f64,
             M::OutbufMsgCnt => unsent() as f64,
-            M::WaitrespCnt => in_flight.len() as f64,
+            M::WaitrespCnt => (connection.in_flight.len() - partial_count) as f64,
             M::WaitrespMsgCnt => (self.batches.messages_for(broker) - unsent()) as f64,
             M::Tx => statistics.tx.0 as f64,
             M::Txbytes => statistics.tx.1 as f64,

@@ -39,7 +39,7 @@ impl Rdkafka {
             ctx.requests.release(id);
             return;
         };
-        statistics.read(RESPONSE_BYTES, (ctx.now, ctx.now.since(sent.sent)));
+        statistics.read(RESPONSE_BYTES, (ctx.now, ctx.now.since(sent.written)));
         if throttle_ms > 0 {
             statistics.throttle.add(u64::from(throttle_ms));
         }

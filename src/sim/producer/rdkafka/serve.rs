@@ -391,7 +391,7 @@ impl Rdkafka {
         }
     }
 
-    /// Puts a request on the wire.
+    /// Writes a request to the socket.
     pub(super) fn transmit(&mut self, ctx: &mut Context<'_>, slot: Slot, out: Outgoing) {
         let (compressed, took) = self.thread(slot).compressing;
         let start = ctx.now.max(compressed).max(out.queued);

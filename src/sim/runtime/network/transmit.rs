@@ -4,16 +4,19 @@
 use super::link::{RETRANSMISSION, resent};
 use super::stream::{Path, Stream, wire_time};
 use super::{Direction, Lane, LinkIndex, Network, Socket};
+use crate::kafka::transport::SendBuffer;
 use crate::sim::config::LinkConfig;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::Utilization;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};
 use crate::sim::runtime::speedup::Speedup;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// After this many consecutive losses, a message gets through.
 const LOSSES_MAX: u32 = 8;
+/// Ethernet's largest IP packet.
+const PACKET_BYTES: u32 = 1_500;
 
 /// One direction of a link, in one cache line.
 #[derive(Clone, Debug)]
@@ -32,6 +35,8 @@ struct ColdState {
     /// The lanes after the regular one.
     streams: [Stream; 2],
     window_closed: Utilization,
+    /// When the last byte leaves that a newer connection has overtaken.
+    overtaken_until: SimTime,
     draws: Option<rng::Stream>,
 }
 
@@ -150,6 +155,11 @@ impl Network {
         if config.bandwidth.is_some() {
             written = now.max(state.wire_free) + wire_time(bytes, config.bandwidth);
             state.wire_free = written;
+            if socket.lane == Lane::Bootstrap && direction == Direction::Forward {
+                // The backlog is in the regular connection's socket, so only one packet is ahead.
+                let ahead = wire_time(bytes.saturating_add(PACKET_BYTES), config.bandwidth);
+                written = written.min(now + ahead);
+            }
         }
         if self.has_limited_hosts
             && let host = &mut self.hosts[link.hosts[direction as usize] as usize]
@@ -198,6 +208,43 @@ impl Network {
         Transit { written, arrives }
     }
 
+    /// Sends a client's request through its send buffer. Also returns when the buffer has space
+    /// for the last byte, which is when TCP acknowledges the byte one buffer's length ahead of it.
+    pub(crate) fn write(
+        &mut self,
+        socket: Socket,
+        buffer: SendBuffer,
+        window: u32,
+        now: SimTime,
+        bytes: u32,
+    ) -> (Transit, SimTime) {
+        let stream = self.stream(socket, Direction::Forward);
+        let started = stream.map_or(now, |it| it.written.max(now));
+        let transit = self.transmit_within(Some(window), (socket, Direction::Forward), now, bytes);
+
+        // The request's own pace includes its share of the host's bandwidth. Within one window, it
+        // does not show the limit of a window per round trip.
+        let round_trip = self.latency(socket.link).times(2).as_seconds();
+        let own_pace = transit.written.since(started).as_seconds() / f64::from(bytes);
+        let seconds_per_byte = own_pace.max(round_trip / f64::from(window));
+
+        let unsent_seconds = (buffer.seconds(seconds_per_byte) - round_trip).max(0.0);
+        let unsent = SimSpan::from_nanos((unsent_seconds * NANOS_PER_SECOND as f64) as u64);
+        (transit, transit.written - unsent)
+    }
+
+    /// Lets a client's new regular connection start after one packet. The backlog of the closed one
+    /// waits in that connection's socket, and keeps its times.
+    pub(crate) fn overtake_backlog(&mut self, link: LinkIndex, now: SimTime) {
+        let start = now + wire_time(PACKET_BYTES, self.link_config(link).bandwidth);
+        let state = &mut self.direction_states[link.0 as usize * 2 + Direction::Forward as usize];
+        if start < state.wire_free {
+            let cold = state.cold.get_or_insert_default();
+            cold.overtaken_until = cold.overtaken_until.max(state.wire_free);
+            state.wire_free = start;
+        }
+    }
+
     /// Sends the rest of one direction's queue sooner, if the link is now faster than `before`. The
     /// caller applies the result to the messages in flight.
     pub(crate) fn speed_up(
@@ -211,7 +258,13 @@ impl Network {
         let sender = &self.hosts[link.hosts[direction as usize] as usize];
         let rate = link.now.bandwidth.into_iter().chain(sender.bandwidth).min();
         let state = &mut self.direction_states[index.0 as usize * 2 + direction as usize];
-        let speedup = Speedup::new(now, Some(now..state.wire_free), before.bandwidth, rate)?;
+        let overtaken_until = state.cold.as_ref().map_or(now, |it| it.overtaken_until);
+        let busy = now..state.wire_free.max(overtaken_until);
+        let speedup = Speedup::new(now, Some(busy), before.bandwidth, rate)?;
+
+        if let Some(cold) = &mut state.cold {
+            cold.overtaken_until = speedup.apply(overtaken_until);
+        }
         state.wire_free = speedup.apply(state.wire_free);
         let others = state.cold.iter_mut().flat_map(|it| &mut it.streams);
         for stream in others.chain([&mut state.regular]) {
@@ -274,12 +327,16 @@ impl Network {
 
     /// How long it takes until everything that was sent on a connection has arrived.
     pub(crate) fn backlog(&self, socket: Socket, direction: Direction, now: SimTime) -> SimSpan {
+        let stream = self.stream(socket, direction);
+        stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
+    }
+
+    fn stream(&self, socket: Socket, direction: Direction) -> Option<&Stream> {
         let state = &self.direction_states[socket.link.0 as usize * 2 + direction as usize];
-        let stream = match socket.lane {
+        match socket.lane {
             Lane::Regular => Some(&state.regular),
             lane => state.cold.as_ref().map(|it| &it.streams[lane as usize - 1]),
-        };
-        stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
+        }
     }
 
     /// A link's latency, bandwidth and loss, with its faults.

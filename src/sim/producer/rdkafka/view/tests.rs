@@ -59,7 +59,8 @@ impl Rdkafka {
         for broker in (0..3).map(BrokerIndex) {
             let connection = self.connections.get(self.connections.slot_of(broker));
             let sent = connection.in_flight.iter();
-            let parts = sent.flat_map(|it| &requests.get(it.request).parts);
+            let written = sent.filter(|it| it.written <= stopwatch.now);
+            let parts = written.flat_map(|it| &requests.get(it.request).parts);
             let awaited: u32 = parts.map(|it| it.records).sum();
             let read = self.broker_metric(requests, (broker, WaitrespMsgCnt), stopwatch.now);
             assert_eq!(read, Some(awaited.into()));

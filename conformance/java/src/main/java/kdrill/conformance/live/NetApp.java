@@ -16,6 +16,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -31,7 +32,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *   <li>`load`: sends for `seconds`, at `rate` or as fast as possible. With `records` it stops
  *       after that many and flushes. Values are the lines of the file `values`, or have
  *       `value_bytes`. Each callback sleeps `callback_ms`. Replies once at the start, and at the
- *       end with samples of (seconds, sent, acknowledged). A consumer reads instead.
+ *       end with samples of (seconds, sent, acknowledged) and of (seconds, requests in flight).
+ *       A consumer reads instead.
  * </ul>
  */
 public final class NetApp {
@@ -116,7 +118,15 @@ public final class NetApp {
 
         long started = System.nanoTime();
         List<Object> samples = new CopyOnWriteArrayList<>();
-        Runnable sample = () -> samples.add(List.of(since(started), sent.get(), acked.get()));
+        List<Object> inFlight = new CopyOnWriteArrayList<>();
+        Metric requests = producer.metrics().values().stream()
+            .filter(metric -> metric.metricName().name().equals("requests-in-flight"))
+            .findFirst()
+            .orElseThrow();
+        Runnable sample = () -> {
+            samples.add(List.of(since(started), sent.get(), acked.get()));
+            inFlight.add(List.of(since(started), requests.metricValue()));
+        };
         Thread sampler = new Thread(() -> {
             while (!Thread.interrupted()) {
                 sample.run();
@@ -138,7 +148,7 @@ public final class NetApp {
         sampler.interrupt();
         sampler.join();
         sample.run();
-        return Map.of("samples", samples, "failed", failed.get());
+        return Map.of("samples", samples, "in_flight", inFlight, "failed", failed.get());
     }
 
     /** Stays connected afterwards, so that the socket can still be inspected. */
