@@ -6,8 +6,10 @@ The `holdout` cases were added after the model was fitted to the others.
 
 import statistics
 import time
+from contextlib import closing
 from typing import Any
 
+from confluent_kafka import Consumer, TopicPartition  # type: ignore[import-not-found]
 from harness import net_client, net_link
 from harness.golden import timed
 from harness.net_broker import Broker
@@ -52,11 +54,11 @@ def timing_out(in_flight: int) -> Json:
 
 
 CASES = {
+    "java-16k-5-timeout": timing_out(5),
     "java-16k-5": saturated(JAVA, 100_000, 16 * KIB, 5),
     "java-16k-1": saturated(JAVA, 100_000, 16 * KIB, 1),
     "java-128k-5": saturated(JAVA, 500_000, 128 * KIB, 5),
     "java-32k-5-send-32k": saturated(JAVA, 200_000, 32 * KIB, 5, send=32 * KIB),
-    "java-16k-5-timeout": timing_out(5),
     "java-16k-1-timeout": timing_out(1),
     "librdkafka-16k-5": saturated(RDKAFKA, 100_000, 16 * KIB, 5),
     "librdkafka-16k-1": saturated(RDKAFKA, 100_000, 16 * KIB, 1),
@@ -117,6 +119,8 @@ def measure(link: net_link.Link, broker: Broker, topic: str, settings: Json) -> 
         socket = busiest_socket()
         result = app.receive()
         metrics = app.ask({"do": "metrics"})["metrics"]
+        with link.at("broker"):
+            stored = log_end(broker, topic)
 
     in_flight, latency_ms = (
         java_requests(result, metrics) if client == JAVA else rdkafka_requests(metrics)
@@ -128,8 +132,15 @@ def measure(link: net_link.Link, broker: Broker, topic: str, settings: Json) -> 
         "sent": sent,
         "acknowledged": acknowledged,
         "failed": result["failed"],
+        "stored": stored,
         "tcp_send_buffer": socket["sndbuf"],
     }
+
+
+def log_end(broker: Broker, topic: str) -> int:
+    config = {"bootstrap.servers": broker.direct_bootstrap, "group.id": "unused"}
+    with closing(Consumer(config)) as consumer:
+        return int(consumer.get_watermark_offsets(TopicPartition(topic, 0), 10)[1])
 
 
 def java_requests(result: Json, metrics: Json) -> tuple[float, float]:

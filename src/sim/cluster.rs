@@ -120,7 +120,7 @@ impl Cluster {
     pub fn on_message(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, message: Message) {
         // The kernel accepts connections even while the process is paused.
         let is_connection_attempt = matches!(message, Message::Call(id)
-            if ctx.calls.get(id).is_some_and(|call| matches!(call.request, ConsumerRequest::Connect)));
+            if ctx.calls.get(id).is_some_and(|it| matches!(it.request, ConsumerRequest::Connect)));
         if !is_connection_attempt && self.brokers[broker.index()].stalls(message) {
             return;
         }

@@ -314,7 +314,7 @@ impl Consumer {
                 self.disconnect(ctx, sent.broker, sent.lane);
             }
             (RequestKind::Metadata, ConsumerResponse::Metadata(image)) => {
-                self.on_metadata(ctx, &image)
+                self.on_metadata(ctx, &image);
             }
             (RequestKind::Metadata, _) => self.on_metadata_failed(ctx),
             (RequestKind::Fetch, _) => {

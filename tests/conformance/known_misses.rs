@@ -271,6 +271,15 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
+        "The player's proxy has already received the requests of a closed connection, and forwards \
+         them all. On the limited interface of the slow-link probe, only the next one arrives, as in \
+         the model.",
+        &[
+            ("scenarios/slow-link-java", "failed but stored"),
+            ("scenarios/slow-link-java", "log end of orders"),
+        ],
+    ),
+    (
         "A few records are in flight at a fault, and their number differs by a factor of about three. \
          The cause is not known.",
         &[

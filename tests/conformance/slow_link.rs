@@ -13,6 +13,7 @@ const SECONDS: u64 = 20;
 
 const ACKNOWLEDGED: &str = "producer.p.kdrill-records-acked";
 const FAILED: &str = "producer.p.kdrill-records-failed";
+const STORED: &str = "topic.t.0.LogEndOffset";
 const JAVA_IN_FLIGHT: &str = "producer.p.requests-in-flight";
 const JAVA_LATENCY_MS: &str = "producer.p.request-latency-avg";
 const RDKAFKA_IN_FLIGHT: &str = "producer.p.node.1.waitresp_cnt";
@@ -34,7 +35,7 @@ pub fn compare() -> Vec<Comparison> {
 
 fn case(path: String, real: &Value) -> Comparison {
     let is_java = real["client"] == "java";
-    let mut metrics = vec![ACKNOWLEDGED, FAILED];
+    let mut metrics = vec![ACKNOWLEDGED, FAILED, STORED];
     if is_java {
         metrics.extend([JAVA_IN_FLIGHT, JAVA_LATENCY_MS]);
     } else {
@@ -61,6 +62,7 @@ fn case(path: String, real: &Value) -> Comparison {
         ("request latency, ms", "request_latency_ms", latency_ms),
         ("acknowledged", "acknowledged", last(ACKNOWLEDGED)),
         ("failed", "failed", last(FAILED)),
+        ("log end", "stored", last(STORED)),
     ] {
         comparison = comparison.number(name, number(&real[key]["median"]), simulated, TOLERANCE);
     }

@@ -30,7 +30,10 @@ impl Context<'_> {
                 .iter()
                 .filter(|it| it.in_flight > 0)
                 .max_by_key(|it| it.in_flight);
-            return Cause::Effect(match busiest.map(|it| it.node) {
+            let mut brokers = self.config().broker_indices();
+            let saturated = brokers.find(|&it| self.simulation.is_link_saturated(producer, it));
+            let node = saturated.map(Node::Broker).or(busiest.map(|it| it.node));
+            return Cause::Effect(match node {
                 Some(Node::Broker(it)) => {
                     self.connection_limit(producer, it, Obstacle::InFlightLimit)
                 }

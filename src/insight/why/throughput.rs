@@ -100,10 +100,18 @@ impl<'a> Context<'a> {
         broker: BrokerIndex,
         obstacle: Obstacle,
     ) -> Effect {
-        let view = self.simulation.producer(producer);
-        if obstacle != Obstacle::InFlightLimit || self.draining(producer).is_some() {
+        if self.draining(producer).is_some() {
             return Effect::Load(producer);
         }
+        // On a very slow link, a second may pass without an acknowledgement to measure it by.
+        if self.simulation.is_link_saturated(producer, broker) {
+            return Effect::LinkSaturated(producer, broker);
+        }
+        if obstacle != Obstacle::InFlightLimit {
+            return Effect::Load(producer);
+        }
+
+        let view = self.simulation.producer(producer);
         let client = self.simulation.client_settings(producer);
         let in_flight = connection(&view, broker).map_or(0, |it| it.in_flight);
         let busy = view

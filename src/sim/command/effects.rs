@@ -216,7 +216,7 @@ impl Effects {
                 self.set(Property::Quota(entity.clone(), PRODUCER_BYTE_RATE), value);
             }
             Command::SetTopic { topic, ref changes } => {
-                self.set_keys(PropertyOwner::Topic(topic), changes)
+                self.set_keys(PropertyOwner::Topic(topic), changes);
             }
             Command::SetBroker {
                 broker,

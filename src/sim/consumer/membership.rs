@@ -416,7 +416,7 @@ impl Consumer {
                 self.on_assigned(ctx, partitions);
             }
             (RequestKind::Heartbeat, ConsumerResponse::Nothing) => {
-                self.metrics.heartbeat(took, ctx.now)
+                self.metrics.heartbeat(took, ctx.now);
             }
             (RequestKind::Join | RequestKind::Sync, ConsumerResponse::Error(error)) => {
                 self.membership.stage = MemberStage::Unjoined;

@@ -5,6 +5,7 @@ use super::connections::Connections;
 use super::dialect::{Dialect, Library, with_client};
 use crate::sim::fact::Disconnect;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::producer::wire::ClosedBy;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Message;
@@ -113,7 +114,12 @@ fn read<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: M
         Message::Accepted(_) => client.on_accepted(ctx, slot),
         Message::Refused(_) => client.disconnect(ctx, slot, Disconnect::Refused),
         Message::SynTimeout(_) => client.connections_mut().send_syn(ctx, slot),
-        Message::Reset(_) => client.disconnect(ctx, slot, Disconnect::Reset),
+        Message::Reset(_) => {
+            client
+                .connections()
+                .discard_unsent(ctx, slot, ClosedBy::Peer);
+            client.disconnect(ctx, slot, Disconnect::Reset);
+        }
         _ => {}
     }
     client.run_threads(ctx);

@@ -26,7 +26,7 @@ impl ScrapeSchedule {
         self.next
     }
 
-    /// Schedules the first scrape after `now`, or at `now` for a new process (`EarliestScrape::Now`).
+    /// Schedules the first scrape after `now`, or at `now` for a new process.
     pub(super) fn go_on(&mut self, now: SimTime, from: EarliestScrape) {
         let Some(monitor) = self.monitor.filter(|monitor| monitor.from <= now) else {
             return;

@@ -1,6 +1,7 @@
 //! Socket operations shared by the Java and librdkafka producers: connecting, handshakes, writing
 //! requests to the simulated network, and closing.
 
+use crate::compact::Sort;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::producer::connections::{Connections, InFlight, Slot};
@@ -9,7 +10,7 @@ use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::Direction;
+use crate::sim::runtime::network::{Direction, Lane};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -18,6 +19,13 @@ const SYN_RETRIES: u8 = 6;
 /// A client fills its socket at 1 Gbit/s, or at the rate of a faster link. If writes took no time,
 /// librdkafka would build its requests in another order than the recorded one.
 const WRITE_TIME_PER_BYTE: SimSpan = SimSpan::from_nanos(8);
+
+/// Which end of a connection closed it.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ClosedBy {
+    Client,
+    Peer,
+}
 
 impl Connections {
     /// The identifier of a slot's current connection, which network messages carry.
@@ -53,11 +61,6 @@ impl Connections {
         connection.capacity = capacity;
         connection.handshake = Handshake::default();
         connection.syn = (address, 0);
-
-        if slot == self.slot_of(broker) {
-            let link = ctx.network.client(self.me, broker);
-            ctx.network.overtake_backlog(link, ctx.now);
-        }
         self.send_syn(ctx, slot);
     }
 
@@ -112,7 +115,72 @@ impl Connections {
 
     /// Tells the broker that the client has closed its end.
     pub fn close(&self, ctx: &mut Context<'_>, slot: Slot) {
+        self.discard_unsent(ctx, slot, ClosedBy::Client);
         self.emit(ctx, slot, Message::Closed(self.channel(slot)));
+    }
+
+    /// Discards the requests in an ending connection's send buffer that will never arrive.
+    ///
+    /// The kernel goes on sending after `close()`, until the broker's next response makes it reset
+    /// the connection. A request that the client has not finished writing stays incomplete.
+    #[cold]
+    pub(super) fn discard_unsent(&self, ctx: &mut Context<'_>, slot: Slot, by: ClosedBy) {
+        let channel = self.channel(slot);
+        let socket = ctx.network.producer_socket(channel);
+        let latency = ctx.network.latency(socket.link);
+        if socket.lane != Lane::Regular || ctx.network.unsent(socket, ctx.now) <= latency.times(2) {
+            return;
+        }
+
+        // Each request that has not left, with the time at which its last byte would.
+        let mut unsent = Vec::new();
+        ctx.queue.filter_map(|arrives, event| {
+            if let Event::Deliver(Message::Request(id)) = event
+                && ctx.requests.get(id).channel == channel
+                && ctx.now < arrives - latency
+            {
+                unsent.push((arrives - latency, id));
+            }
+            Some(arrives)
+        });
+        unsent.stable_sort_by_key(|&(_, id)| ctx.requests.get(id).stream_end);
+
+        let connection = self.get(slot);
+        let mut reset_at = match by {
+            ClosedBy::Client => SimTime::NEVER,
+            ClosedBy::Peer => ctx.now,
+        };
+        let mut end = ctx.now;
+        let mut discarded = Vec::new();
+        for (leaves, id) in unsent {
+            let request = ctx.requests.get(id);
+            // With `acks=0`, the client has already reported the request as written.
+            let is_incomplete = ctx.now < connection.writable_at
+                && request.stream_end == connection.written
+                && !request.is_unanswered();
+            if is_incomplete || reset_at < leaves {
+                discarded.push(id);
+                continue;
+            }
+            end = leaves;
+            if !request.is_unanswered() {
+                reset_at = reset_at.min(leaves + latency.times(2));
+            }
+        }
+        if discarded.is_empty() {
+            return;
+        }
+
+        ctx.queue.filter_map(|arrives, event| match event {
+            Event::Deliver(Message::Request(id)) if discarded.contains(&id) => None,
+            _ => Some(arrives),
+        });
+        let mut bytes = 0_u32;
+        for id in discarded {
+            bytes = bytes.saturating_add(ctx.requests.get(id).bytes);
+            ctx.requests.release(id);
+        }
+        ctx.network.truncate(socket.link, ctx.now, end, bytes);
     }
 
     fn emit(&self, ctx: &mut Context<'_>, slot: Slot, message: Message) {
@@ -141,7 +209,7 @@ impl Connections {
         let connection = self.get(request.channel.slot);
         let unread = connection.written - connection.read + u64::from(bytes);
 
-        let network = &mut ctx.network;
+        let network = &mut *ctx.network;
         let (transit, space_at) = if unread <= u64::from(buffers.send_buffer.bytes_min) {
             let stream = (socket, Direction::Forward);
             let transit = network.transmit_within(Some(window), stream, start, bytes);

@@ -137,11 +137,18 @@ impl<E: Copy> EventQueue<E> {
     /// Gives each event the time that `new_time` returns, which must not be in the past. Events
     /// keep their rank and number. Those of [`EventQueue::push_latest`] may be left out.
     pub fn reschedule(&mut self, mut new_time: impl FnMut(SimTime, E) -> SimTime) {
+        self.filter_map(|at, event| Some(new_time(at, event)));
+    }
+
+    /// Like [`EventQueue::reschedule`], and removes each event that gets no time.
+    pub(crate) fn filter_map(&mut self, mut new_time: impl FnMut(SimTime, E) -> Option<SimTime>) {
         let mut entries = std::mem::take(&mut self.heap).into_vec();
         entries.extend(std::iter::from_fn(|| self.sorted.pop_front()));
         entries.extend(self.wheel.take_all());
         for mut entry in entries {
-            let at = new_time(entry.at(), entry.event);
+            let Some(at) = new_time(entry.at(), entry.event) else {
+                continue;
+            };
             entry.key = u128::from(at.as_nanos()) << u64::BITS | u128::from(entry.key as u64);
             self.insert(entry);
         }

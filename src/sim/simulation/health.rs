@@ -157,6 +157,12 @@ impl Simulation {
         self.network.bandwidth(*self.network.between(a, b).first()?)
     }
 
+    /// Whether a producer's requests to a broker wait for the bandwidth of their link.
+    pub(crate) fn is_link_saturated(&self, producer: ProducerIndex, broker: BrokerIndex) -> bool {
+        let link = self.network.client(producer, broker);
+        self.network.is_saturated(link, self.now)
+    }
+
     /// The shortest idle timeout of a middlebox on a host's links.
     pub(crate) fn idle_timeout(&self, host: Peer) -> Option<SimSpan> {
         self.network.idle_timeout(host)

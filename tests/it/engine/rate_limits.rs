@@ -1,8 +1,9 @@
-//! Tests that work which is queued at a disk or link speeds up when its limit rises or ends.
+//! Tests work that is queued at a slow disk or link, and that it speeds up when the limit rises.
 
 use kdrill::session::Memory;
 use kdrill::sim::time::SimSpan;
 
+use crate::support::sandbox::Sandbox;
 use crate::support::{assert_kept, open_text, run_text};
 
 fn scenario(client: &str, handlers: u32, timeline: &str) -> String {
@@ -83,22 +84,59 @@ fn background_flows_recover_with_the_disk() {
     ));
 }
 
-/// A request of 10 kB needs 10 s on the link, so each connection times out with its requests unsent.
-/// They are still in their sockets when the limit ends, and then reach the broker at once.
-#[test]
-fn the_backlog_of_a_closed_connection_speeds_up_too() {
-    assert_kept(&run_text(
-        "scenario = { title = 't', duration = '10s' }
-        cluster.brokers = 1
-        topic = [{ name = 't', partitions = 1 }]
-        timeline = [{ at = '0s', do = 'link limit app 1 1000B/s --for 8s' }]
-        expect = [
-          { metric = 'producer.app.kdrill-records-failed', between = [2, 2] },
-          { metric = 'topic.t.0.LogEndOffset', between = [2, 2] },
-        ]
+/// One producer sends 100 kB/s in records of 1 kB for 30 s, over a link with these keys.
+fn on_link(link: &str, producer: &str) -> String {
+    format!(
+        "scenario = {{ title = 't', duration = '30s' }}
+        cluster = {{ brokers = 1, link = {{ {link} }} }}
+        topic = [{{ name = 't', partitions = 1 }}]
         [[producer]]
         name = 'app'
-        config = { acks = 1, retries = 0, request.timeout.ms = 3000 }
-        load = [{ topic = 't', rate = 100, records = 2, value.bytes = 10000 }]",
-    ));
+        load = [{{ topic = 't', rate = 100, value.bytes = 1000 }}]
+        {producer}"
+    )
+}
+
+const SLOW: &str = "bandwidth = '10kB/s'";
+const NO_RETRIES: &str = "config = { acks = 1, retries = 0, request.timeout.ms = 3000 }";
+const EXPIRING: &str =
+    "config = { acks = 1, request.timeout.ms = 3000, delivery.timeout.ms = 9000 }";
+const RDKAFKA_EXPIRING: &str = "client = 'librdkafka'\nconfig.message.timeout.ms = 5000";
+
+/// 30 s at 10 kB/s carry fewer than 300 records, however many connections time out.
+#[test]
+fn reconnecting_adds_no_bandwidth() {
+    for producer in [NO_RETRIES, EXPIRING, RDKAFKA_EXPIRING] {
+        let text = on_link(SLOW, producer)
+            + "\n[[expect]]\nmetric = 'topic.t.0.LogEndOffset'\nbetween = [1, 300]\n\
+               [[expect]]\nmetric = 'producer.app.kdrill-records-failed'\nabove = 0";
+        let whole = run_text(&text);
+        assert_kept(&whole);
+
+        let mut sliced = open_text(&text, Memory::Snapshots);
+        while !sliced.is_over() {
+            let _ = sliced.advance_to(sliced.now() + SimSpan::from_micros(7_777), u64::MAX);
+        }
+        assert_eq!(sliced.digest(), whole.digest(), "{text}");
+    }
+}
+
+#[test]
+fn failures_name_the_limit_of_the_client_and_a_link_only_if_it_is_saturated() {
+    // Five requests of 16 kB in 2 s are 40 kB/s, so the round trip is the limit.
+    let far = "bandwidth = '1MB/s', rtt = '2s'";
+    let sandbox = Sandbox::empty();
+    for (link, producer, limit) in [
+        (SLOW, NO_RETRIES, "(retries=0)"),
+        (SLOW, EXPIRING, "(delivery.timeout.ms=9000)"),
+        (SLOW, RDKAFKA_EXPIRING, "(message.timeout.ms=5000)"),
+        (far, EXPIRING, "(delivery.timeout.ms=9000)"),
+    ] {
+        sandbox.write("link.toml", on_link(link, producer));
+        let run = "run link.toml --headless --replay-budget 0";
+        let report = sandbox.run(run, 0).out;
+        let (answer, _) = report.split_once("  Fix ").expect(&report);
+        assert!(answer.contains(limit), "{answer}");
+        assert_eq!(answer.contains("saturated"), link == SLOW, "{answer}");
+    }
 }

@@ -1,5 +1,5 @@
-//! Tests of the suite's verdicts and aims, on constructed observations. `tests/it/serve/suite.rs` runs it
-//! with a client.
+//! Tests of the suite's verdicts and aims, on constructed observations. `tests/it/serve/suite.rs`
+//! runs it with a client.
 
 mod letters;
 mod workers;

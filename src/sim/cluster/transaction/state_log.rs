@@ -374,7 +374,7 @@ impl Cluster {
                 | Continuation::Ended(request)
                 | Continuation::Fenced(Some(request))
                 | Continuation::Added(AddRequester::Client(request)) => {
-                    ctx.requests.release(request)
+                    ctx.requests.release(request);
                 }
                 Continuation::Terminated(tries) => retry_termination(ctx, id_index, tries),
                 Continuation::Fenced(None)

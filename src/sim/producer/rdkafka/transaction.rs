@@ -2,7 +2,7 @@
 //! API call in progress.
 //!
 //! `state` has the states and errors, `calls` the application's calls, `ending` commit and abort,
-//! `requests` requests, `responses` responses, `coordinator` the coordinator's connection, and `purge` the
+//! `requests` and `responses` the protocol, `coordinator` its connection, and `purge` the
 //! messages of a failed transaction. It uses transaction version 1: the client registers every
 //! partition with the coordinator before it sends to it.
 //!

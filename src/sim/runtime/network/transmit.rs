@@ -17,6 +17,10 @@ use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 const LOSSES_MAX: u32 = 8;
 /// Ethernet's largest IP packet.
 const PACKET_BYTES: u32 = 1_500;
+/// The shortest backlog that shows a saturated link.
+const BACKLOG_MIN: SimSpan = SimSpan::from_millis(100);
+/// How long a client may take to reconnect and fill its link again.
+const RECONNECT_TIME: SimSpan = SimSpan::from_seconds(2);
 
 /// One direction of a link, in one cache line.
 #[derive(Clone, Debug)]
@@ -35,8 +39,8 @@ struct ColdState {
     /// The lanes after the regular one.
     streams: [Stream; 2],
     window_closed: Utilization,
-    /// When the last byte leaves that a newer connection has overtaken.
-    overtaken_until: SimTime,
+    /// Until when a closed connection's backlog shows that the link is saturated.
+    saturated_until: SimTime,
     draws: Option<rng::Stream>,
 }
 
@@ -100,6 +104,13 @@ impl DirectionState {
         regular: Stream::NEW,
         cold: None,
     };
+
+    /// Whether more than a round trip of data waits for the bandwidth, and not for the TCP window.
+    fn is_backlogged(&self, now: SimTime, config: LinkConfig) -> bool {
+        let round_trip = config.latency.times(2);
+        self.wire_free.since(now) > BACKLOG_MIN.max(round_trip)
+            && self.regular.written <= self.wire_free + round_trip
+    }
 
     /// The extra latency of a message from jitter and loss.
     #[inline(never)]
@@ -218,8 +229,7 @@ impl Network {
         now: SimTime,
         bytes: u32,
     ) -> (Transit, SimTime) {
-        let stream = self.stream(socket, Direction::Forward);
-        let started = stream.map_or(now, |it| it.written.max(now));
+        let started = now + self.unsent(socket, now);
         let transit = self.transmit_within(Some(window), (socket, Direction::Forward), now, bytes);
 
         // The request's own pace includes its share of the host's bandwidth. Within one window, it
@@ -233,16 +243,36 @@ impl Network {
         (transit, transit.written - unsent)
     }
 
-    /// Lets a client's new regular connection start after one packet. The backlog of the closed one
-    /// waits in that connection's socket, and keeps its times.
-    pub(crate) fn overtake_backlog(&mut self, link: LinkIndex, now: SimTime) {
-        let start = now + wire_time(PACKET_BYTES, self.link_config(link).bandwidth);
-        let state = &mut self.direction_states[link.0 as usize * 2 + Direction::Forward as usize];
-        if start < state.wire_free {
-            let cold = state.cold.get_or_insert_default();
-            cold.overtaken_until = cold.overtaken_until.max(state.wire_free);
-            state.wire_free = start;
+    /// Ends a client's regular connection early: its last byte leaves at `end`, and the `discarded`
+    /// bytes behind it no longer need the link or the client's interface.
+    pub(crate) fn truncate(
+        &mut self,
+        index: LinkIndex,
+        now: SimTime,
+        end: SimTime,
+        discarded: u32,
+    ) {
+        let link = &self.links[index.0 as usize];
+        let host = &mut self.hosts[link.hosts[Direction::Forward as usize] as usize];
+        let egress = &mut host.queues[Side::Egress as usize];
+        egress.free_at = egress.free_at - wire_time(discarded, host.bandwidth);
+
+        let state = &mut self.direction_states[index.0 as usize * 2 + Direction::Forward as usize];
+        if state.is_backlogged(now, link.now) {
+            state.cold.get_or_insert_default().saturated_until = end + RECONNECT_TIME;
         }
+        state.wire_free = state.wire_free.min(end);
+        state.regular.written = end;
+        state.regular.last_arrival = end + link.now.latency;
+    }
+
+    /// Whether a client's requests wait for the link's bandwidth, or did until their connection
+    /// closed a moment ago.
+    pub(crate) fn is_saturated(&self, link: LinkIndex, now: SimTime) -> bool {
+        let state = &self.direction_states[link.0 as usize * 2 + Direction::Forward as usize];
+        let cold = state.cold.as_ref();
+        state.is_backlogged(now, self.link_config(link))
+            || cold.is_some_and(|it| now < it.saturated_until)
     }
 
     /// Sends the rest of one direction's queue sooner, if the link is now faster than `before`. The
@@ -258,12 +288,9 @@ impl Network {
         let sender = &self.hosts[link.hosts[direction as usize] as usize];
         let rate = link.now.bandwidth.into_iter().chain(sender.bandwidth).min();
         let state = &mut self.direction_states[index.0 as usize * 2 + direction as usize];
-        let overtaken_until = state.cold.as_ref().map_or(now, |it| it.overtaken_until);
-        let busy = now..state.wire_free.max(overtaken_until);
-        let speedup = Speedup::new(now, Some(busy), before.bandwidth, rate)?;
-
+        let speedup = Speedup::new(now, Some(now..state.wire_free), before.bandwidth, rate)?;
         if let Some(cold) = &mut state.cold {
-            cold.overtaken_until = speedup.apply(overtaken_until);
+            cold.saturated_until = now;
         }
         state.wire_free = speedup.apply(state.wire_free);
         let others = state.cold.iter_mut().flat_map(|it| &mut it.streams);
@@ -329,6 +356,12 @@ impl Network {
     pub(crate) fn backlog(&self, socket: Socket, direction: Direction, now: SimTime) -> SimSpan {
         let stream = self.stream(socket, direction);
         stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
+    }
+
+    /// How long it takes until a client's socket has sent all that it was given.
+    pub(crate) fn unsent(&self, socket: Socket, now: SimTime) -> SimSpan {
+        let stream = self.stream(socket, Direction::Forward);
+        stream.map_or(SimSpan::ZERO, |it| it.written.since(now))
     }
 
     fn stream(&self, socket: Socket, direction: Direction) -> Option<&Stream> {

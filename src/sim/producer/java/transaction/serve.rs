@@ -149,9 +149,8 @@ impl Client {
     /// waits for it is then dropped, and any other queued request makes the error fatal
     /// (`TransactionManager.authenticationFailed`).
     fn fails_authentication(&self, manager: &mut TransactionManager) -> bool {
-        let Some(RequestProgress::AwaitingNode(_, slot, _) | RequestProgress::AwaitingAny(_, slot)) =
-            &manager.current
-        else {
+        use RequestProgress::{AwaitingAny, AwaitingNode};
+        let Some(AwaitingNode(_, slot, _) | AwaitingAny(_, slot)) = &manager.current else {
             return false;
         };
         // A re-authentication begins once the request is sent, so its failure is a disconnect.
