@@ -76,6 +76,7 @@ impl User {
 
     /// Presses keys, and watches for a moment.
     fn press(&mut self, keys: &str) {
+        let before = self.is_frame_whole.then(|| self.screen());
         self.pty.press(keys.as_bytes());
         for _ in 0..12 {
             let Ok(bytes) = self.pty.output.recv_timeout(QUIET) else {
@@ -84,9 +85,11 @@ impl User {
                 let is_still = header.contains("  paused")
                     || header.contains(", paused")
                     || header.contains("  ended");
+                // On a busy machine, silence can also mean that kdrill has not read the keys yet.
+                let is_new_frame = self.is_frame_whole && before.is_some_and(|it| it != screen);
 
                 if is_still
-                    && self.is_frame_whole
+                    && is_new_frame
                     && !screen.contains("Esc stops")
                     && !self.may_lack_comparison
                 {
