@@ -118,7 +118,7 @@ pub enum Ending {
     /// The run is still going.
     Ahead,
     /// The run has ended.
-    BlockReported,
+    Emitted,
 }
 
 /// The result of advancing a simulation.
@@ -371,7 +371,7 @@ impl Simulation {
     fn finish(&mut self) -> Advance {
         let is_over = self.now >= self.end();
         if is_over && self.ending == Ending::Ahead {
-            self.ending = Ending::BlockReported;
+            self.ending = Ending::Emitted;
             self.outbox.fact(self.now, Rank::CONTROLLER, Fact::Ended);
         }
         let progress = if is_over {

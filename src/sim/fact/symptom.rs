@@ -96,7 +96,7 @@ impl Symptoms {
         let earlier = self.0.get(&key);
         let repeated = earlier
             .filter(|seen| symptom.client.is_some() && now.since(seen.reported) < REPEAT_INTERVAL);
-        let has_changed = repeated.is_none();
+        let is_new = repeated.is_none();
         let seen = Seen {
             symptom: symptom.clone(),
             last: now,
@@ -105,7 +105,7 @@ impl Symptoms {
             reported: repeated.map_or(now, |seen| seen.reported),
         };
         self.0.insert(key, seen);
-        has_changed
+        is_new
     }
 
     /// Marks a symptom as resolved, if `is_over` accepts its detail.

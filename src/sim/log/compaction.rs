@@ -127,10 +127,10 @@ impl Compaction {
         let horizon = now + SimSpan::from_millis(settings.delete_retention_ms);
         let dirty = dirty.iter().flat_map(|batch| {
             let bytes = u64::from(batch.bytes) / u64::from(batch.records.max(1));
-            (0..u64::from(batch.records)).map(move |location| CleanRecord {
-                offset: batch.base_offset + location,
+            (0..u64::from(batch.records)).map(move |record_index| CleanRecord {
+                offset: batch.base_offset + record_index,
                 producer: batch.producer,
-                ordinal: batch.first_ordinal + location,
+                ordinal: batch.first_ordinal + record_index,
                 bytes,
                 delete_horizon: None,
             })

@@ -45,7 +45,7 @@ fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     let mut out = Output::default();
     let mut batches = 0_u64;
     let mut seconds = 0.0;
-    let mut pending_record = 0_u64;
+    let mut in_progress = 0_u64;
     let mut samples = 0_u64;
     let mut at = SimTime::from_seconds(1);
     while at < simulation.end() {
@@ -60,7 +60,7 @@ fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
                 seconds += batch.appended.since(batch.arrived).as_seconds();
             }
         }
-        pending_record += u64::from(simulation.broker(BrokerIndex(0)).requests);
+        in_progress += u64::from(simulation.broker(BrokerIndex(0)).requests);
         samples += 1;
         at += SimSpan::from_nanos(7_300_000);
     }
@@ -69,7 +69,7 @@ fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     assert!((sojourn_ms - 3.0).abs() < 0.15, "{sojourn_ms} ms");
     // Little's law: the number present is the arrival rate times the time in the system.
     let arrival_rate = (PRODUCERS * RATE) as f64;
-    let present = pending_record as f64 / samples as f64;
+    let present = in_progress as f64 / samples as f64;
     let expected = arrival_rate * sojourn_ms / 1000.0;
     assert!(
         (present - expected).abs() / expected < 0.05,

@@ -33,7 +33,7 @@ pub(super) enum Phase {
     /// A thread is in one of these calls.
     Calling(AwaitedOperation),
     /// librdkafka asks for this call to be retried.
-    Again(AwaitedOperation),
+    Retry(AwaitedOperation),
     /// The next record begins a transaction.
     Ready,
     /// A transaction is open.
@@ -105,7 +105,7 @@ impl Application {
         };
         match of_loads.phase {
             Phase::New => self.call_of_loads(ctx, client, thread_index, &Call::InitTransactions),
-            Phase::Again(operation) => {
+            Phase::Retry(operation) => {
                 let call = call_of(operation);
                 self.call_of_loads(ctx, client, thread_index, &call);
             }
@@ -213,10 +213,10 @@ impl Application {
         match (outcome, operation) {
             (Ok(()), _) => self.enter_phase(ctx, Phase::Ready),
             (Err(thrown), operation) if thrown.remedy == Remedy::Retry => {
-                self.enter_phase(ctx, Phase::Again(operation));
+                self.enter_phase(ctx, Phase::Retry(operation));
             }
             (Err(thrown), AwaitedOperation::Abort) if thrown.remedy == Remedy::Abort => {
-                self.enter_phase(ctx, Phase::Again(AwaitedOperation::Abort));
+                self.enter_phase(ctx, Phase::Retry(AwaitedOperation::Abort));
             }
             (Err(_), AwaitedOperation::Commit) => self.enter_open(ctx, Open::Spoiled),
             (Err(_), _) => self.broken(ctx),

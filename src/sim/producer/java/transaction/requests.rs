@@ -26,7 +26,7 @@ pub struct TxnRequest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Attempt {
     First,
-    Again,
+    Retry,
 }
 
 /// The originator of a request.
@@ -131,7 +131,7 @@ impl TransactionManager {
 
     /// Queues a retry, which waits for the backoff.
     pub(super) fn reenqueue(&mut self, mut request: TxnRequest) {
-        request.attempt = Attempt::Again;
+        request.attempt = Attempt::Retry;
         self.enqueue(request);
     }
 
