@@ -31,7 +31,7 @@ impl Context<'_> {
                 .filter(|it| it.in_flight > 0)
                 .max_by_key(|it| it.in_flight);
             let mut brokers = self.config().broker_indices();
-            let saturated = brokers.find(|&it| self.simulation.is_link_saturated(producer, it));
+            let saturated = brokers.find(|&it| self.simulation.has_link_backlog(producer, it));
             let node = saturated.map(Node::Broker).or(busiest.map(|it| it.node));
             return Cause::Effect(match node {
                 Some(Node::Broker(it)) => {

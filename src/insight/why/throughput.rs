@@ -3,6 +3,7 @@
 
 use super::history::Applied;
 use super::{Cause, Context, Effect, Link, Mechanism, RequestLimit};
+use crate::insight::condition::SATURATED;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
@@ -19,8 +20,6 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, PartitionView, ProducerView, ThreadState};
 use crate::text::number;
 
-/// The share of a link's bandwidth from which the link is the bottleneck.
-const SATURATED: f64 = 0.85;
 /// Consumers read a backlog if more than 1/N of all records is unread.
 const BACKLOG_PARTS: u64 = 4;
 /// The buffer fill from which open batches are worth a mention.
@@ -103,8 +102,7 @@ impl<'a> Context<'a> {
         if self.draining(producer).is_some() {
             return Effect::Load(producer);
         }
-        // On a very slow link, a second may pass without an acknowledgement to measure it by.
-        if self.simulation.is_link_saturated(producer, broker) {
+        if self.is_link_saturated(producer, broker, obstacle) {
             return Effect::LinkSaturated(producer, broker);
         }
         if obstacle != Obstacle::InFlightLimit {
@@ -114,32 +112,35 @@ impl<'a> Context<'a> {
         let view = self.simulation.producer(producer);
         let client = self.simulation.client_settings(producer);
         let in_flight = connection(&view, broker).map_or(0, |it| it.in_flight);
-        let busy = view
-            .connections
-            .iter()
-            .filter(|it| it.in_flight > 0)
-            .count();
-        let acked = self
-            .insight
-            .series(Metric::own(producer, OwnFigure::AckRate))
-            .and_then(Series::last);
-        let carried = acked.unwrap_or(0.0)
-            * self
-                .insight
-                .demand(self.simulation, producer, None)
-                .mean_bytes();
-        let bandwidth = self
-            .simulation
-            .link_bandwidth(Peer::Producer(producer), Peer::Broker(broker));
-        if bandwidth.is_some_and(|it| SATURATED * it as f64 <= carried / busy.max(1) as f64) {
-            Effect::LinkSaturated(producer, broker)
-        } else if client.max_in_flight() <= in_flight
-            || (in_flight > 0 && has_one_batch_in_flight(client))
+        if client.max_in_flight() <= in_flight || (in_flight > 0 && has_one_batch_in_flight(client))
         {
             Effect::RoundTrips(producer, broker)
         } else {
             Effect::Load(producer)
         }
+    }
+
+    /// Whether the link's bandwidth limits a connection. A slow link shows this by its backlog. On
+    /// a fast one, the in-flight limit keeps the backlog short, and the acknowledged bytes show it.
+    fn is_link_saturated(
+        self,
+        producer: ProducerIndex,
+        broker: BrokerIndex,
+        obstacle: Obstacle,
+    ) -> bool {
+        let simulation = self.simulation;
+        let connections = simulation.producer(producer).connections;
+        let busy = connections.iter().filter(|it| it.in_flight > 0).count();
+        let acked = self
+            .insight
+            .series(Metric::own(producer, OwnFigure::AckRate));
+        let mean_bytes = self.insight.demand(simulation, producer, None).mean_bytes();
+        let carried = acked.and_then(Series::last).unwrap_or(0.0) * mean_bytes / busy.max(1) as f64;
+
+        let bandwidth = simulation.link_bandwidth(Peer::Producer(producer), Peer::Broker(broker));
+        let is_full = bandwidth.is_some_and(|it| SATURATED * it as f64 <= carried);
+        simulation.has_link_backlog(producer, broker)
+            || (is_full && obstacle == Obstacle::InFlightLimit)
     }
 
     pub(super) fn link_saturated(

@@ -166,6 +166,11 @@ impl Utilization {
         }
     }
 
+    /// Takes back work that has not started.
+    pub(crate) fn cancel(&mut self, now: SimTime, work: SimSpan) {
+        self.busy_until = self.busy_until - work.min(self.busy_until.since(now.max(self.at)));
+    }
+
     pub(crate) fn share(self, now: SimTime) -> f64 {
         let decay = |span: SimSpan| libm::exp(-span.as_seconds() / SMOOTHING_SECONDS);
         let busy = self.busy_until.min(now).since(self.at);

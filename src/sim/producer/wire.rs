@@ -134,18 +134,21 @@ impl Connections {
 
         // Each request that has not left, with the time at which its last byte would.
         let mut unsent = Vec::new();
-        ctx.queue.filter_map(|arrives, event| {
+        for (arrives, event) in ctx.queue.iter() {
             if let Event::Deliver(Message::Request(id)) = event
                 && ctx.requests.get(id).channel == channel
                 && ctx.now < arrives - latency
             {
                 unsent.push((arrives - latency, id));
             }
-            Some(arrives)
-        });
+        }
         unsent.stable_sort_by_key(|&(_, id)| ctx.requests.get(id).stream_end);
 
+        // librdkafka starts to compress its next batch before the last write ends.
         let connection = self.get(slot);
+        let write_ends = connection.in_flight.iter().map(|it| it.written);
+        let is_writing = ctx.now < write_ends.fold(connection.writable_at, SimTime::max);
+
         let mut reset_at = match by {
             ClosedBy::Client => SimTime::NEVER,
             ClosedBy::Peer => ctx.now,
@@ -155,9 +158,8 @@ impl Connections {
         for (leaves, id) in unsent {
             let request = ctx.requests.get(id);
             // With `acks=0`, the client has already reported the request as written.
-            let is_incomplete = ctx.now < connection.writable_at
-                && request.stream_end == connection.written
-                && !request.is_unanswered();
+            let is_incomplete =
+                is_writing && request.stream_end == connection.written && !request.is_unanswered();
             if is_incomplete || reset_at < leaves {
                 discarded.push(id);
                 continue;
@@ -171,9 +173,9 @@ impl Connections {
             return;
         }
 
-        ctx.queue.filter_map(|arrives, event| match event {
-            Event::Deliver(Message::Request(id)) if discarded.contains(&id) => None,
-            _ => Some(arrives),
+        ctx.queue.remove(|event| match event {
+            Event::Deliver(Message::Request(id)) => discarded.contains(&id),
+            _ => false,
         });
         let mut bytes = 0_u32;
         for id in discarded {

@@ -137,19 +137,29 @@ impl<E: Copy> EventQueue<E> {
     /// Gives each event the time that `new_time` returns, which must not be in the past. Events
     /// keep their rank and number. Those of [`EventQueue::push_latest`] may be left out.
     pub fn reschedule(&mut self, mut new_time: impl FnMut(SimTime, E) -> SimTime) {
-        self.filter_map(|at, event| Some(new_time(at, event)));
-    }
-
-    /// Like [`EventQueue::reschedule`], and removes each event that gets no time.
-    pub(crate) fn filter_map(&mut self, mut new_time: impl FnMut(SimTime, E) -> Option<SimTime>) {
         let mut entries = std::mem::take(&mut self.heap).into_vec();
         entries.extend(std::iter::from_fn(|| self.sorted.pop_front()));
         entries.extend(self.wheel.take_all());
         for mut entry in entries {
-            let Some(at) = new_time(entry.at(), entry.event) else {
-                continue;
-            };
+            let at = new_time(entry.at(), entry.event);
             entry.key = u128::from(at.as_nanos()) << u64::BITS | u128::from(entry.key as u64);
+            self.insert(entry);
+        }
+    }
+
+    /// The events in no particular order. Those of [`EventQueue::push_latest`] may be left out.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (SimTime, E)> {
+        let near = self.sorted.iter().chain(self.wheel.iter());
+        near.chain(&self.heap).map(|it| (it.at(), it.event))
+    }
+
+    /// Removes the matching events among those of [`EventQueue::iter`].
+    pub(crate) fn remove(&mut self, matches: impl Fn(E) -> bool) {
+        self.heap.retain(|it| !matches(it.event));
+
+        let mut near: Vec<_> = std::iter::from_fn(|| self.sorted.pop_front()).collect();
+        near.extend(self.wheel.take_all());
+        for entry in near.into_iter().filter(|it| !matches(it.event)) {
             self.insert(entry);
         }
     }

@@ -158,7 +158,7 @@ impl Simulation {
     }
 
     /// Whether a producer's requests to a broker wait for the bandwidth of their link.
-    pub(crate) fn is_link_saturated(&self, producer: ProducerIndex, broker: BrokerIndex) -> bool {
+    pub(crate) fn has_link_backlog(&self, producer: ProducerIndex, broker: BrokerIndex) -> bool {
         let link = self.network.client(producer, broker);
         self.network.is_saturated(link, self.now)
     }

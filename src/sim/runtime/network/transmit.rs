@@ -112,6 +112,15 @@ impl DirectionState {
             && self.regular.written <= self.wire_free + round_trip
     }
 
+    /// Whether a message waits for one packet only, because it fits in a packet itself and the
+    /// link's backlog is in another connection's socket.
+    fn overtakes(&self, socket: Socket, now: SimTime, bytes: u32) -> bool {
+        let has_backlog = socket.lane == Lane::Regular
+            && socket.generation <= self.regular.generation
+            && now < self.regular.written;
+        bytes <= PACKET_BYTES && !has_backlog
+    }
+
     /// The extra latency of a message from jitter and loss.
     #[inline(never)]
     fn delay(
@@ -164,10 +173,10 @@ impl Network {
         let state = &mut self.direction_states[socket.link.0 as usize * 2 + direction as usize];
         let mut written = now;
         if config.bandwidth.is_some() {
+            let is_busy = now < state.wire_free;
             written = now.max(state.wire_free) + wire_time(bytes, config.bandwidth);
             state.wire_free = written;
-            if socket.lane == Lane::Bootstrap && direction == Direction::Forward {
-                // The backlog is in the regular connection's socket, so only one packet is ahead.
+            if is_busy && direction == Direction::Forward && state.overtakes(socket, now, bytes) {
                 let ahead = wire_time(bytes.saturating_add(PACKET_BYTES), config.bandwidth);
                 written = written.min(now + ahead);
             }
@@ -255,7 +264,9 @@ impl Network {
         let link = &self.links[index.0 as usize];
         let host = &mut self.hosts[link.hosts[Direction::Forward as usize] as usize];
         let egress = &mut host.queues[Side::Egress as usize];
-        egress.free_at = egress.free_at - wire_time(discarded, host.bandwidth);
+        let saved = wire_time(discarded, host.bandwidth);
+        egress.free_at = egress.free_at - saved;
+        egress.busy.cancel(now, saved);
 
         let state = &mut self.direction_states[index.0 as usize * 2 + Direction::Forward as usize];
         if state.is_backlogged(now, link.now) {

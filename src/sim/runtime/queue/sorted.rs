@@ -35,6 +35,10 @@ impl<E: Copy> Sorted<E> {
         self.slots.get(self.first + index)
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Entry<E>> {
+        self.slots[self.first..].iter()
+    }
+
     #[inline]
     pub(super) fn pop_front(&mut self) -> Option<Entry<E>> {
         let entry = *self.get(0)?;

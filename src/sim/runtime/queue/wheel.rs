@@ -78,6 +78,10 @@ impl<E: Copy> Wheel<E> {
         (self.lists.len() - 1) as u16
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Entry<E>> {
+        self.lists.iter().flatten()
+    }
+
     /// Removes all events, without turning.
     pub(super) fn take_all(&mut self) -> impl Iterator<Item = Entry<E>> + use<E> {
         let empty = Self {
