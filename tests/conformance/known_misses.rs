@@ -280,13 +280,9 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "After a timeout on a saturated link, the simulated client's new connection waits for the last \
-         request of the closed one. Real connections share the link, so the next timeout comes sooner.",
-        &[
-            ("slow-link/java-16k-5-timeout", "failed"),
-            ("scenarios/slow-link-java", "app: failed"),
-            ("scenarios/slow-link-java", "app: p99 latency by record, ms"),
-        ],
+        "After a timeout on a saturated link, the first Produce request of the simulated client's new \
+         connection waits for the last request of the closed one. Real connections share the link.",
+        &[("slow-link/java-16k-5-timeout", "request latency, ms")],
     ),
     (
         "A few records are in flight at a fault, and their number differs by a factor of about three. \

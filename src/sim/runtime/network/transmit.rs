@@ -112,13 +112,14 @@ impl DirectionState {
             && self.regular.written <= self.wire_free + round_trip
     }
 
-    /// Whether a message waits for one packet only, because it fits in a packet itself and the
-    /// link's backlog is in another connection's socket.
+    /// Whether a message waits for one packet only, because the link's backlog is in another
+    /// connection's socket. Records wait for it, so that the link keeps to its bandwidth.
     fn overtakes(&self, socket: Socket, now: SimTime, bytes: u32) -> bool {
         let has_backlog = socket.lane == Lane::Regular
             && socket.generation <= self.regular.generation
             && now < self.regular.written;
-        bytes <= PACKET_BYTES && !has_backlog
+        socket.lane == Lane::Bootstrap
+            || (bytes <= PACKET_BYTES && !has_backlog && self.wire_free.since(now) > BACKLOG_MIN)
     }
 
     /// The extra latency of a message from jitter and loss.
