@@ -16,22 +16,24 @@
 //! 2. `events`, `ledger`, `record_trace`
 //! 3. `finding`, `outcome`, and then `metrics`
 //! 4. `delay`, `exposition`, `obstacle`, `real_clients`, `transaction_history`
-//! 5. `monitor`, `pipeline`, `skew`
-//! 6. `expect`, `overview`, `warning`
-//! 7. `why`
+//! 5. `monitor`, `pipeline`, `skew`, `trend`
+//! 6. `expect`, `overview`, `warning`, and then `hazard`
+//! 7. `why`, and then `ending`
 //! 8. `comparison`, `compat`, `queries`
-//! 9. `triage`
+//! 9. `triage`, and then `run_summary`
 //!
-//! Only `why`, `comparison`, `compat`, `queries` and `triage` use the whole [`Insight`].
+//! Only the last three rows use the whole [`Insight`].
 
 pub(crate) mod caveat;
 pub(crate) mod comparison;
 mod compat;
 pub(crate) mod condition;
 pub(crate) mod delay;
+pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
+pub(crate) mod hazard;
 pub mod interval;
 pub mod ledger;
 pub(crate) mod measure;
@@ -48,11 +50,13 @@ mod queries;
 pub(crate) mod real_clients;
 pub(crate) mod record_trace;
 pub(crate) mod repeats;
+pub(crate) mod run_summary;
 pub mod skew;
 pub(crate) mod statement;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod transaction_history;
+pub(crate) mod trend;
 pub(crate) mod triage;
 pub mod warning;
 pub mod why;
@@ -108,6 +112,7 @@ use overview::Overview;
 use real_clients::Contents;
 use record_trace::batch_history::Diary;
 use transaction_history::TransactionHistory;
+use trend::recorder::Curves;
 use warning::{Checkup, Evidence, Warnings};
 
 /// The state of all analyses of a run.
@@ -134,6 +139,7 @@ pub struct Insight {
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
+    pub(crate) curves: Curves,
     pub(crate) commands: caveat::CommandEvidence,
     /// The measures of the scenario's lesson.
     pub(crate) gauges: Vec<Gauge>,
@@ -176,6 +182,7 @@ impl Insight {
             warnings: Warnings::default(),
             evidence: Evidence::new(producers),
             judge,
+            curves: Curves::new(config),
             commands: caveat::CommandEvidence::default(),
             gauges: Vec::new(),
             errors: vec![BTreeMap::new(); producers],
@@ -286,6 +293,13 @@ impl Insight {
             self.sampler.sample_watched(&reading);
         } else {
             self.sampler.sample(&reading);
+            let last_command = self.history.last_time();
+            let latencies = &self.latency.by_record;
+            self.curves
+                .sample_producers(&reading, &self.ledger, latencies, last_command);
+            self.curves.sample_groups(&reading, &self.views);
+            self.curves
+                .sample_cluster(simulation, &self.views, last_command);
             self.transaction_history.sample(
                 now,
                 simulation
@@ -428,6 +442,7 @@ impl Insight {
             + self.views.heap_bytes()
             + self.ledger.bytes_copied()
             + self.latency.bytes()
+            + self.curves.bytes()
             + self.transaction_history.bytes_copied()
             + self.log.entries().len() * size_of::<events::log::Entry>()
     }

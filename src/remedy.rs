@@ -366,6 +366,10 @@ remedies! {
         advice: "Limit each partition's size with `retention.bytes`.",
         price: "Older records are deleted sooner, whether or not they were read.",
     }
+    PlanRetention: Setting {
+        advice: "Decide how long records must be kept. Then lower `retention.ms`, set \
+            `retention.bytes` or add disk space.",
+    }
     LargerDisk: Hardware {
         advice: "Free or add disk space, and start a broker that has halted.",
         price: "The disk fills again unless retention keeps up.",

@@ -24,6 +24,7 @@ mod result;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod serve;
 pub(crate) mod served;
+pub(crate) mod summary;
 mod text;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod trace;
@@ -33,8 +34,10 @@ mod warnings;
 #[cfg_attr(docsrs, doc(hidden))]
 pub use crate::os::output;
 
+use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
 use crate::session::replay::Budget;
+use crate::session::replay::findings::Findings;
 use backfill::Backfill;
 
 pub(crate) use details::Details;
@@ -95,12 +98,17 @@ pub fn render_session(session: &Session, format: Format) -> String {
         backfill.end(session);
         return backfill.text();
     }
-    let (outcome, details) = collect(session, format, Budget::default());
+    let (outcome, details) = collect(session, &session.run_summary(), format, Budget::default());
     render_detailed(&[outcome], &[details], format, Order::AnswerFirst)
 }
 
 /// Collects what `format` shows of a finished session, replaying it within `budget`.
-pub(crate) fn collect(session: &Session, format: Format, budget: Budget) -> (Outcome, Details) {
+pub(crate) fn collect(
+    session: &Session,
+    summary: &RunSummary,
+    format: Format,
+    budget: Budget,
+) -> (Outcome, Details) {
     let report = match format {
         Format::Csv => Report::with_series(session),
         Format::Text => Report::without_producer_metrics(session),
@@ -111,7 +119,11 @@ pub(crate) fn collect(session: &Session, format: Format, budget: Budget) -> (Out
     } else {
         budget
     };
-    (Outcome::Ran(Box::new(report)), Details::of(session, budget))
+    let findings = Findings::test(session, &summary.triage, budget);
+    (
+        Outcome::Ran(Box::new(report)),
+        Details::with(session, summary, findings),
+    )
 }
 
 /// Renders the outcomes of all scenarios of an invocation as one document. A [`Report`] has no

@@ -18,6 +18,7 @@ use crate::os::interrupt;
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
 use crate::report::Report;
+use crate::report::summary::SummaryTable;
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides, Source, secrets};
 use crate::session::assumptions::Assumptions;
@@ -93,16 +94,17 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let _settling = supervise(&pair.a.scenario().name, Some(interrupted.clone()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
     pair.finish();
+    let summaries = [&pair.a, &pair.b].map(|it| SummaryTable::of(it, &it.run_summary()));
     interrupt::check()?;
     let comparison = compare(&pair, request);
     let changes = changes(&pair.a.summary(), &pair.b.summary());
     let caveats = [&pair.a, &pair.b].map(Session::caveats);
     let [a, b] = [&pair.a, &pair.b];
     let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
-    let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of(it, is_sizing)));
+    let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
     let text = match request.format {
-        Format::Text => text::render(&comparison, &changes, &caveats, &assumptions),
-        Format::Json => comparison.json_with(&changes, &caveats, &assumptions),
+        Format::Text => text::render(&comparison, &summaries, &changes, &caveats, &assumptions),
+        Format::Json => comparison.json_with(&summaries, &changes, &caveats, &assumptions),
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),

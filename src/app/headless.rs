@@ -17,6 +17,7 @@ pub use super::rehearse::attempts;
 pub use super::rehearse::picker as wheel;
 pub use crate::scenario::select;
 
+use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,6 +27,7 @@ use super::{refuse, rendered, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::insight::judge;
 use crate::report::backfill::Backfill;
+use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
 use crate::report::{Details, Format, Order, Outcome, Report, collect, render_detailed};
 use crate::scenario::{Overrides, Problems};
@@ -33,6 +35,7 @@ use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::escaped;
 
 use crate::os::{interrupt, open_output};
 
@@ -202,7 +205,8 @@ fn one(
     if let Some(folder) = &options.logs {
         outputs.begin_logs(folder, &session, &inputs)?;
     }
-    let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
+
+    let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     finish(&mut session, request, outputs, interrupted)?;
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
     let budget = if is_printed {
@@ -210,9 +214,27 @@ fn one(
     } else {
         Budget::NONE
     };
-    let collected = collect(&session, request.format, budget);
+    let summary = session.run_summary();
+    interrupt::check()?;
+    drop(progress);
+
+    // Only a problem is replayed, so the rest of any other report follows at once.
+    let has_replays = budget != Budget::NONE && summary.triage.problems().next().is_some();
+    let mut stdout = std::io::stdout();
+    if has_replays
+        && request.format == Format::Text
+        && request.output.is_none()
+        && stdout.is_terminal()
+    {
+        let table = SummaryTable::of(&session, &summary).text(options.style);
+        let _repeated_in_report = writeln!(stdout, "{}\n{table}", escaped(&name));
+    }
+
+    let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
+    let (outcome, mut details) = collect(&session, &summary, request.format, budget);
+    details.style = options.style;
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
-    Ok(collected)
+    Ok((outcome, details))
 }
 
 /// Checks `--trace-entity` and tracks each `--metric`. The error names what this run lacks.

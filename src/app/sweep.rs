@@ -4,6 +4,7 @@
 //! function of the plan and the results alone. Jobs, interruptions and shards cannot change it.
 
 mod cell;
+mod figures;
 mod map;
 mod plan;
 mod range;

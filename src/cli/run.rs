@@ -78,7 +78,10 @@ pub(super) struct Run {
 impl Run {
     /// Uses the dashboard on a terminal, unless an option asks for a report.
     pub(super) fn run(self) -> Result<ExitCode, Exit> {
-        let Self { mut args, options } = self;
+        let Self {
+            mut args,
+            mut options,
+        } = self;
         args.set.extend(options.monitor.overrides());
         args.set.extend(options.cluster.overrides());
         if args.scenarios.is_empty() && !options.monitor.rules.is_empty() {
@@ -108,6 +111,7 @@ impl Run {
                  `kdrill list` shows the library",
             ));
         }
+        options.style = args.screen.report_style(args.output.is_none());
         headless::execute(&request(args), &options).map(Into::into)
     }
 }

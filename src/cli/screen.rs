@@ -1,12 +1,14 @@
 //! The command-line options for the dashboard and its appearance, and their merging with the
 //! configuration file.
 
+use std::io::IsTerminal;
 use std::path::PathBuf;
 
 use clap::Args;
 
 use crate::app::refuse;
 use crate::os::{Exit, home};
+use crate::report::summary::Style;
 use crate::tui::state::preset::Preset;
 use crate::tui::state::settings::{Settings, Switch, file};
 use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
@@ -63,6 +65,21 @@ impl ScreenArgs {
     /// Whether to print lines instead of drawing panes.
     pub(super) fn is_plain(&self) -> bool {
         self.plain || Environment::of_process().is_dumb()
+    }
+
+    /// A report follows the terminal's settings only if it is printed there.
+    pub(super) fn report_style(&self, is_printed: bool) -> Style {
+        let is_shown = is_printed && std::io::stdout().is_terminal();
+        match is_shown.then(|| self.settings()) {
+            Some(Ok(settings)) => Style {
+                is_ascii: self.is_plain() || settings.charset == Some(Charset::Ascii),
+                has_colour: !self.is_plain() && settings.colors != Some(Colors::None),
+            },
+            _ => Style {
+                is_ascii: self.looks.ascii,
+                has_colour: false,
+            },
+        }
     }
 
     /// Settings for this terminal and this user.

@@ -28,6 +28,7 @@ pub(crate) struct Caveat {
 pub(crate) enum CaveatKind {
     CommandRefused,
     CommandAfterTraffic,
+    CommandOnIdleBrokers,
     ExpectationLeftOut,
     FaultRefitted,
     LatencyByBatch,
@@ -50,7 +51,9 @@ impl Caveat {
     pub(crate) const fn is_about_command(&self) -> bool {
         matches!(
             self.kind,
-            CaveatKind::CommandRefused | CaveatKind::CommandAfterTraffic
+            CaveatKind::CommandRefused
+                | CaveatKind::CommandAfterTraffic
+                | CaveatKind::CommandOnIdleBrokers
         )
     }
 }

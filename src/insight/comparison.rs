@@ -3,7 +3,7 @@
 //! A [`Summary`] holds each [`Measure`] for the whole run and for each producer, topic or group.
 //! Subjects are matched by name, so the runs can be of different scenarios.
 
-mod summary;
+pub(super) mod summary;
 
 use serde::Serialize;
 

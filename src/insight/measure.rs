@@ -20,6 +20,10 @@ enum Unit {
     Count,
     Bytes,
     Ratio,
+    Share,
+    PerSecond,
+    /// Seconds after the end of the run. No value means never.
+    Forecast,
     Seconds,
     /// Seconds since the start. No value means that it has not happened.
     Time,
@@ -54,7 +58,7 @@ macro_rules! measures {
                 [$(Unit::$unit),*][self as usize]
             }
 
-            pub(super) const fn is_more_better(self) -> Option<bool> {
+            pub(crate) const fn is_more_better(self) -> Option<bool> {
                 [$($better),*][self as usize]
             }
 
@@ -101,7 +105,7 @@ measures! {
     /// Records of a topic's fullest partition over the mean.
     Skew "max_over_mean" "max/mean" Ratio LESS 0.05;
     Lag "lag" "lag" Count LESS 100.0;
-    /// The largest lag so far, of the groups whose lag is sampled.
+    /// The largest lag so far.
     PeakLag "lag_peak" "peak lag" Count LESS 100.0;
     /// The longest time that a transaction was open, or has been so far.
     OpenTime "transaction_longest_seconds" "longest transaction" Seconds LESS 1.0;
@@ -120,6 +124,45 @@ measures! {
     Requests "produce_requests" "requests" Count NEUTRAL 1.0;
     /// Bytes appended by leaders and followers.
     Written "bytes_written" "written" Bytes NEUTRAL 1.0;
+
+    // Only the summary of a finished run has the rest.
+    /// Records that were due or passed to `send()`, without the pending ones that settle.
+    Offered "records_offered" "offered" Count NEUTRAL 1.0;
+    /// The share of those that was acknowledged, and is not lost, at risk or aborted.
+    Delivered "delivered_share" "delivered" Share MORE 0.0;
+    /// The same for the worst of several services.
+    LeastDelivered "delivered_share_min" "worst service" Share MORE 0.0;
+    /// The unsent records that count as offered, and those that an application skipped by choice.
+    NeverSent "records_never_sent" "never sent" Count LESS 1.0;
+    Skipped "records_skipped" "skipped for its own waits" Count LESS 1.0;
+    /// Pending records that were not seen to settle.
+    Unsettled "records_unsettled" "still pending" Count LESS 1.0;
+    /// Acknowledged records that are not known to be lost, but may be.
+    AtRisk "records_at_risk" "possibly lost" Count LESS 1.0;
+    /// The ledger does not count these as lost.
+    Deleted "records_deleted" "deleted with a topic" Count LESS 1.0;
+    /// The acknowledged records of the loads at `rate = "max"`.
+    Throughput "records_per_second" "records/s" PerSecond MORE 0.0;
+    Median "latency_p50_seconds" "p50" Seconds LESS 0.002;
+    PeakFill "buffer_peak_share" "peak fill" Share LESS 0.0;
+    /// Thread time spent waiting for buffer space or, after start-up, for metadata.
+    SendBlocked "send_blocked_seconds" "blocked" Seconds LESS 0.001;
+    BatchSize "batch_bytes_mean" "batch" Bytes NEUTRAL 1.0;
+    RequestRate "requests_per_second" "requests/s" PerSecond NEUTRAL 0.0;
+    /// The size of batches over their size before compression.
+    Compression "compression_ratio" "compression ratio" Ratio LESS 0.01;
+    MovedKeys "moved_keys_share" "keys that move" Share LESS 0.0;
+    CrossRack "cross_rack_share" "cross-rack" Share LESS 0.0;
+    /// The longest time that an open transaction held a last stable offset.
+    ReadersBlocked "readers_blocked_seconds" "readers blocked" Seconds LESS 0.1;
+    /// Offsets that groups passed over without reading them.
+    OffsetsSkipped "offsets_skipped" "offsets skipped" Count LESS 1.0;
+    /// The growth of a rising lag.
+    LagGrowth "lag_growth_per_second" "lag growth/s" PerSecond LESS 0.0;
+    SmallestIsr "isr_min" "smallest ISR" Count MORE 1.0;
+    UnderReplicated "partitions_under_replicated" "under-replicated" Count LESS 1.0;
+    DiskUsed "disk_used_share" "fullest disk" Share LESS 0.0;
+    DiskFull "disk_full_in_seconds" "full in" Forecast MORE 1.0;
 }
 
 impl Measure {
@@ -131,14 +174,31 @@ impl Measure {
         self <= Self::SplitKeys || self == Self::Unsent
     }
 
+    pub(crate) fn is_count(self) -> bool {
+        self.unit() == Unit::Count
+    }
+
+    /// A value of a finished run. Short times keep the digits by which settings differ.
+    pub(crate) fn figure(self, value: Option<f64>) -> String {
+        match (value, self.unit()) {
+            (Some(..=0.0), Unit::Seconds) => "0 s".to_owned(),
+            (Some(value @ ..0.009_95), Unit::Seconds) => format!("{:.1} ms", 1e3 * value),
+            (Some(value @ 0.999_5..100.0), Unit::Seconds) => format!("{value:.1} s"),
+            _ => self.show(value, true),
+        }
+    }
+
     pub(super) fn show(self, value: Option<f64>, is_final: bool) -> String {
         match (value, self.unit()) {
-            (None, Unit::Time) if is_final => "never".to_owned(),
+            (None, Unit::Time | Unit::Forecast) if is_final => "never".to_owned(),
             (None, Unit::Time) => "not yet".to_owned(),
             (None, _) => "-".to_owned(),
             (Some(value), Unit::Count) => number::signed_count(value),
             (Some(value), Unit::Bytes) => number::bytes_f64(value),
             (Some(value), Unit::Ratio) => number::ratio(value),
+            (Some(value), Unit::Share) => number::share(value),
+            (Some(value), Unit::PerSecond) => number::per_second(value),
+            (Some(value), Unit::Forecast) => number::forecast(value),
             (Some(value), Unit::Seconds) => number::seconds(value),
             (Some(value), Unit::Time) => format!("{value:.1} s"),
         }
@@ -147,10 +207,15 @@ impl Measure {
     /// The value of the whole run, given those of two of its parts.
     pub(super) fn combine(self, one: f64, other: f64) -> f64 {
         match self {
-            Self::BufferFull => one.min(other),
-            Self::Skew | Self::PeakLag | Self::OpenTime | Self::BacklogWait | Self::Latency => {
-                one.max(other)
-            }
+            Self::BufferFull | Self::LeastDelivered => one.min(other),
+            Self::Skew
+            | Self::PeakLag
+            | Self::OpenTime
+            | Self::BacklogWait
+            | Self::Latency
+            | Self::PeakFill
+            | Self::MovedKeys
+            | Self::DiskUsed => one.max(other),
             _ => one + other,
         }
     }

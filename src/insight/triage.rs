@@ -15,6 +15,7 @@ use std::cmp::Reverse;
 use strum::VariantArray;
 
 use super::comparison::Measure;
+use super::hazard::Hazard;
 use super::warning::{Subject, WarningKind};
 use super::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
 use super::{Insight, names};
@@ -131,9 +132,12 @@ impl Triage {
             .chain(Symptom::STALLS)
             .chain([Symptom::Expectations])
             .chain(WarningKind::VARIANTS.iter().copied().map(Symptom::Warning))
+            .chain(Hazard::VARIANTS.iter().copied().map(Symptom::Ending))
             .filter(|&it| amounts.of(it) > 0)
             .collect();
-        symptoms.stable_sort_by_key(|it| it.class());
+        // The trend of a lag describes it better than the warning.
+        symptoms
+            .stable_sort_by_key(|&it| (it.class(), it == Symptom::Warning(WarningKind::LagGrows)));
         let mut triage = Self {
             amounts,
             findings: Vec::new(),

@@ -70,6 +70,19 @@ pub enum Subject {
     Run,
 }
 
+impl Subject {
+    /// Its kind and its name, such as ``group `billing` ``. It is not escaped.
+    pub(crate) fn label(self, config: &Config) -> String {
+        match self {
+            Self::Producer(it) => format!("producer `{}`", names::producer(config, it)),
+            Self::Broker(it) => format!("broker {}", names::broker(config, it)),
+            Self::Topic(it) => format!("topic `{}`", names::topic(config, it)),
+            Self::Group(it) => format!("group `{}`", names::group(config, it)),
+            Self::Run => "the run".to_owned(),
+        }
+    }
+}
+
 /// Whether a warning holds now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {

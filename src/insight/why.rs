@@ -31,6 +31,7 @@ mod producer;
 mod request_limit;
 pub(crate) mod row;
 mod symptoms;
+mod threats;
 mod throughput;
 mod warnings;
 
@@ -55,6 +56,7 @@ use history::Applied;
 pub(super) use history::History;
 pub(crate) use mechanism::Mechanism;
 pub(crate) use request_limit::RequestLimit;
+pub(crate) use threats::threat_cause;
 pub(crate) use throughput::own_waiting;
 
 /// The maximum number of effects in a chain.

@@ -26,6 +26,8 @@ const LINKS_MAX: usize = 4;
 pub(super) struct Answer {
     question: String,
     result: String,
+    /// The same with the figures that text leaves to the summary.
+    full_result: String,
     /// Whole rows.
     assumptions: String,
     lesson: String,
@@ -67,7 +69,11 @@ impl Answer {
             None => {
                 let mut main = others.remove(0);
                 // Otherwise the result leaves no doubt about what is explained.
-                if !others.is_empty() || details.services.len() > 1 {
+                let names_victim = findings
+                    .leading()
+                    .next()
+                    .is_some_and(|it| matches!(it.finding.symptom, Symptom::Ending(_)));
+                if !names_victim && (!others.is_empty() || details.services.len() > 1) {
                     main.why.insert(0, format!("{}.", main.headline));
                 }
                 main
@@ -76,7 +82,8 @@ impl Answer {
         let one_line = |text: &str| escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "));
         Self {
             question: one_line(&details.question),
-            result: result::text(report, details, true),
+            result: result::text(report, details),
+            full_result: result::with_figures(report, details, true),
             assumptions: details.assumptions.text(),
             lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
             main,
@@ -96,7 +103,7 @@ impl Answer {
         });
         json!({
             "question": part(&self.question),
-            "result": self.result,
+            "result": self.full_result,
             "lesson": part(&self.lesson),
             "why": part(&self.main.why.join(" ")),
             "replay": part(&self.main.replay),
@@ -144,7 +151,10 @@ impl Section {
         let replays = details.replays(problem);
         Self {
             symptom: replays.share(None),
-            headline: replays.share(problem.victims.as_deref()),
+            headline: match replays.share(problem.victims.as_deref()) {
+                text if matches!(problem.finding.symptom, Symptom::Ending(_)) => capitalized(&text),
+                text => text,
+            },
             why: why(problem, details),
             replay: replays
                 .evidence()

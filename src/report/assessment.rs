@@ -35,7 +35,7 @@ pub(crate) struct Proposal {
 impl Assessment {
     /// Replays the run within the default budget, as `kdrill run` does.
     pub(crate) fn of(session: &Session) -> Self {
-        let details = Details::with(session, session.tested_findings());
+        let details = Details::with(session, &session.run_summary(), session.tested_findings());
         let report = Report::without_producer_metrics(session);
         let answer = Answer::of(&report, &details);
         let mut trials = Vec::new();
@@ -64,7 +64,7 @@ impl Assessment {
         }
         let main = details.findings.leading().next();
         Self {
-            result: super::result::text(&report, &details, false),
+            result: super::result::with_figures(&report, &details, false),
             cause: unbound(&answer.main.why.join(" ")),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {

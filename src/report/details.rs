@@ -8,9 +8,11 @@ use super::focus::FocusSummary;
 use super::latency;
 use super::replays::Replays;
 use super::served::RealClients;
+use super::summary::{Style, SummaryTable};
 use super::warnings::{self, WarningDetails};
 use crate::insight::caveat::Caveat;
-use crate::insight::delay::{self, ServiceLatency};
+use crate::insight::delay::ServiceLatency;
+use crate::insight::run_summary::RunSummary;
 use crate::insight::triage::Symptom;
 use crate::insight::why::{self, Mechanism};
 use crate::insight::{Judgement, names};
@@ -41,12 +43,8 @@ pub(crate) struct Details {
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Acknowledged records whose transaction was aborted.
     pub(super) records_aborted: u64,
-    /// Acknowledged records that are not known to be lost, but may be.
-    pub(super) records_at_risk: u64,
-    /// The ledger does not count the records of a deleted topic as lost.
-    pub(super) records_deleted: u64,
-    /// Offsets that consumer groups passed over without reading them.
-    pub(super) offsets_skipped: u64,
+    pub(super) summary: SummaryTable,
+    pub(crate) style: Style,
     /// Those with late records first.
     pub(super) services: Vec<ServiceLatency>,
     /// By the name of each simulated producer.
@@ -57,26 +55,6 @@ pub(crate) struct Details {
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
     pub(super) real_clients: Option<RealClients>,
-}
-
-fn records_at_risk(session: &Session) -> u64 {
-    let simulation = session.simulation();
-    let ledger = session.insight().ledger();
-    simulation
-        .partitions()
-        .map(|it| ledger.at_risk(simulation, it, |_| true))
-        .sum()
-}
-
-fn offsets_skipped(session: &Session) -> u64 {
-    let simulation = session.simulation();
-    let mut offsets = 0;
-    for group in session.insight().groups() {
-        for view in &group.partitions {
-            offsets += simulation.skipped(group.index, view.partition).total();
-        }
-    }
-    offsets
 }
 
 /// For the first such producer that has no rate limit, or misses over 1% of its rate.
@@ -106,10 +84,15 @@ impl Details {
 
     /// Collects the details, replaying the run within `budget`.
     pub(crate) fn of(session: &Session, budget: Budget) -> Self {
-        Self::with(session, Findings::of(session, budget))
+        let summary = session.run_summary();
+        Self::with(
+            session,
+            &summary,
+            Findings::test(session, &summary.triage, budget),
+        )
     }
 
-    pub(super) fn with(session: &Session, findings: Findings) -> Self {
+    pub(super) fn with(session: &Session, summary: &RunSummary, findings: Findings) -> Self {
         let config = session.simulation().config();
         let insight = session.insight();
 
@@ -139,12 +122,12 @@ impl Details {
                 .map(|it| Diagnosis::new(it, &findings, config))
                 .collect(),
             records_aborted: insight.aborted().total(),
-            offsets_skipped: offsets_skipped(session),
-            services: delay::by_service(simulation, &insight.latency().by_record),
+            summary: SummaryTable::of(session, summary),
+            style: Style::default(),
+            services: summary.services.clone(),
             warnings: WarningDetails::of(session, &findings),
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
-            records_at_risk: records_at_risk(session),
             assumptions: Assumptions::of(session, false),
             caveats: session
                 .caveats()
@@ -152,7 +135,6 @@ impl Details {
                 .chain(session.lesson_caveat())
                 .collect(),
             own_waiting: own_waiting(session),
-            records_deleted: simulation.records_deleted(),
             is_known: true,
             is_skipped: false,
             conclusion: session
@@ -185,6 +167,7 @@ impl Details {
 
     /// Adds the details to the JSON object of a report.
     pub(super) fn extend(&self, report: &mut Value) {
+        report["summary"] = self.summary.json();
         report["diagnosis"] = json!(self.diagnosis);
         let problems = self
             .findings

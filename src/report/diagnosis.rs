@@ -224,6 +224,16 @@ fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
         });
         return stalls.collect();
     }
+    if matches!(finding.symptom, Symptom::Ending(_)) && finding.role == Role::Problem {
+        let headline = |it| Step {
+            seconds: None,
+            text: details.replays(it).share(None),
+        };
+        return problem
+            .with_sibling()
+            .map(|it| group(headline(it), &it.explained))
+            .collect();
+    }
     let mut chains: Vec<_> = details.diagnosis.iter().collect();
     chains.retain(|it| it.symptom == finding.symptom);
     chains.stable_sort_by_key(|it| Reverse(it.records));

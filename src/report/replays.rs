@@ -7,6 +7,7 @@ use super::text::line;
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
 use crate::insight::events::message::count;
+use crate::insight::hazard::Hazard;
 use crate::insight::triage::Symptom;
 use crate::insight::warning::WarningKind;
 use crate::session::faults::Fault;
@@ -90,6 +91,19 @@ impl Replays<'_> {
             Symptom::Warning(kind) => {
                 return format!("{} holds for {}", kind.name(), self.value(amount));
             }
+            Symptom::Ending(Hazard::MovedKeys) => return format!("{amount}% of the keys move"),
+            Symptom::Ending(Hazard::FillingDisk) => (
+                "disk",
+                ["is filling up", "are filling up"].map(str::to_owned),
+            ),
+            Symptom::Ending(_) if amount == 0 => return format!("there is no {}", self.name()),
+            Symptom::Ending(_) => {
+                return format!(
+                    "the run ends with a {} of {}",
+                    self.name(),
+                    count(amount, "record")
+                );
+            }
             Symptom::Expectations => ("expectation", ["fails", "fail"].map(str::to_owned)),
             Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => (
                 "record",
@@ -119,6 +133,7 @@ impl Replays<'_> {
             Symptom::Stuck => "stuck",
             Symptom::Late => Measure::Late.label(),
             Symptom::Backlogged => Measure::Backlogged.label(),
+            Symptom::Ending(hazard) => hazard.into(),
             Symptom::Expectations => "expectations",
             Symptom::Warning(kind) => kind.name(),
         }
@@ -133,6 +148,7 @@ impl Replays<'_> {
             Symptom::Warning(kind) if kind != WarningKind::OffsetsSkipped => {
                 format!("{} s", number::count(amount))
             }
+            Symptom::Ending(Hazard::MovedKeys) => format!("{amount}%"),
             _ => number::count(amount),
         }
     }
@@ -303,8 +319,8 @@ impl Replays<'_> {
         let [before, after] = [self.problem.finding.amount, amount].map(|it| self.value(it));
         let mut effects = vec![format!("{} {before} → {after}", self.name())];
         // The seconds of a warning say less than the measure behind it.
-        let is_timed =
-            matches!(symptom, Symptom::Warning(kind) if kind != WarningKind::SkewedPartitions);
+        let is_timed = matches!(symptom, Symptom::Warning(_) | Symptom::Ending(_))
+            && symptom != Symptom::Warning(WarningKind::SkewedPartitions);
         let gains = || {
             trial
                 .changes

@@ -1,6 +1,7 @@
 //! The `Result` of a report's opening: what happened to the records, and to the expectations.
 
 use super::details::Details;
+use super::replays::capitalized;
 use super::{Report, latency};
 use crate::insight::caveat::CaveatKind;
 use crate::insight::comparison::Measure;
@@ -8,13 +9,50 @@ use crate::insight::events::message::count;
 use crate::insight::monitor::and_more;
 use crate::insight::triage::{Class, Finding, Symptom};
 use crate::session::replay::findings::Findings;
+use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::text::strings::{escaped, listed};
 
 /// The most warnings that are named.
 const WARNINGS_MAX: usize = 3;
 
-pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) -> String {
+/// The result below a summary, which has the figures.
+pub(super) fn text(report: &Report, details: &Details) -> String {
+    let main = details
+        .findings
+        .leading()
+        .find_map(|it| match it.finding.symptom {
+            Symptom::Expectations => None,
+            Symptom::Warning(kind) => {
+                let [first, last] =
+                    [it.finding.main().first, it.finding.main().last].map(SimTime::as_seconds);
+                Some(format!(
+                    "from {first:.0} s to {last:.0} s, {}",
+                    kind.definition().summary
+                ))
+            }
+            _ => Some(details.replays(it).share(None)),
+        });
+
+    let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
+    sentences.extend(main.as_deref().map(capitalized));
+    sentences.extend(main_error(&details.findings));
+    sentences.extend(conclusions(report, details));
+    if sentences.is_empty() {
+        let reason = if !details.summary.is_clear() {
+            "Not every row of the summary is clear"
+        } else if report.ended {
+            "The scenario has no expectations"
+        } else {
+            "There is no problem so far"
+        };
+        sentences.push(reason.to_owned());
+    }
+    sentences.join(". ") + "."
+}
+
+/// The result for JSON and the end card, which is complete without a summary.
+pub(super) fn with_figures(report: &Report, details: &Details, has_circumstances: bool) -> String {
     let harms = harms(details);
     let warned = details
         .findings
@@ -25,8 +63,6 @@ pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) 
             _ => None,
         });
     let mut warnings: Vec<_> = warned.collect();
-    let is_troubled = details.findings.leading().next().is_some();
-    let own_waiting = details.own_waiting.as_deref().filter(|_| !is_troubled);
     let mut sentences = vec![records(report, details, &harms)];
     if harms.is_empty() && !warnings.is_empty() {
         let more = format!("{} more", warnings.len().saturating_sub(WARNINGS_MAX));
@@ -35,38 +71,59 @@ pub(super) fn text(report: &Report, details: &Details, has_circumstances: bool) 
         }
         sentences.push(format!("Warned of {}", listed(&warnings, "and")));
     }
-    let total = report.expectations.len() as u64;
     match unmet(report) {
         Some(unmet) => sentences.insert(0, unmet),
-        None if total > 0 => sentences.push(format!("{} held", count(total, "expectation"))),
-        None => {}
+        None => sentences.extend(held(report)),
     }
 
     sentences.extend(circumstances(details).filter(|_| has_circumstances));
     sentences.extend(latency::sentences(&details.services));
-    sentences.extend(own_waiting.map(escaped));
+    let hazards = details
+        .findings
+        .leading()
+        .filter(|it| matches!(it.finding.symptom, Symptom::Ending(_)));
+    sentences.extend(hazards.map(|it| capitalized(&details.replays(it).share(None))));
+    sentences.extend(conclusions(report, details));
+    sentences.join(". ") + "."
+}
+
+/// The sentences on what the run leaves open, or else that it needs no change.
+fn conclusions(report: &Report, details: &Details) -> Vec<String> {
+    let is_troubled = details.findings.leading().next().is_some();
+    let mut sentences = Vec::new();
+    if !is_troubled {
+        sentences.extend(details.own_waiting.as_deref().map(escaped));
+    }
+    sentences.extend(details.summary.conclusions());
     sentences.extend(untested(details));
-    if !is_troubled && harms.is_empty() && is_conclusive(report, details) {
+    if !is_troubled && harms(details).is_empty() && is_conclusive(report, details) {
         sentences.push("No change is needed".to_owned());
     }
-    sentences.join(". ") + "."
+    sentences
+}
+
+fn held(report: &Report) -> Option<String> {
+    let total = report.expectations.len() as u64;
+    (total > 0).then(|| format!("{} held", count(total, "expectation")))
 }
 
 /// What happened to the records.
 fn records(report: &Report, details: &Details, harms: &[String]) -> String {
     let is_troubled = details.findings.leading().next().is_some();
+    let at_risk = details.summary.count(Measure::AtRisk);
     let unsent = details.unsent().total();
     let mut records = vec![format!(
         "{} acknowledged",
         count(report.totals.records_acked, "record")
     )];
     // Brokers cannot see the records that a real client drops.
-    if harms.is_empty() && details.real_clients.is_none() && details.records_at_risk == 0 {
+    if harms.is_empty() && details.real_clients.is_none() && at_risk == 0 {
         let is_delayed = details
             .services
             .iter()
             .any(|it| it.late.records + it.backlog.records > 0);
         let clause = if is_delayed
+            || !details.summary.is_clear()
             || details
                 .findings
                 .leading()
@@ -79,11 +136,8 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
         records.push(clause.to_owned());
     }
     records.extend(harms.iter().cloned());
-    if details.records_at_risk > 0 {
-        records.push(format!(
-            "{} possibly lost",
-            number::count(details.records_at_risk)
-        ));
+    if at_risk > 0 {
+        records.push(format!("{} possibly lost", number::count(at_risk)));
     }
     if unsent > 0 && (is_troubled || unsent * 100 > report.totals.records_sent) {
         records.push(format!("{} never sent", number::count(unsent)));
@@ -104,7 +158,7 @@ fn is_conclusive(report: &Report, details: &Details) -> bool {
         && unmet(report).is_none()
         && untested(details).next().is_none()
         && details.real_clients.is_none()
-        && details.records_at_risk == 0
+        && details.summary.is_clear()
         && details.findings.intended().is_none()
         && details.conclusion.is_none()
 }
@@ -153,26 +207,25 @@ fn circumstances(details: &Details) -> impl Iterator<Item = String> {
         .buffer_full
         .filter(|_| findings.leading().next().is_some())
         .map(|it| format!("A producer's buffer was first full at {it:.1} s"));
-    let error = findings
-        .problems
-        .iter()
-        .find_map(|it| main_error(&it.finding, findings));
-    let is_lagging = findings.peak_lag > 0
+    let peak_lag = details.summary.count(Measure::PeakLag);
+    let is_lagging = peak_lag > 0
         && findings
             .problems
             .iter()
             .any(|it| it.finding.symptom.measure() == Some(Measure::PeakLag));
-    let lag = is_lagging.then(|| {
-        format!(
-            "Consumer lag peaked at {}",
-            count(findings.peak_lag, "record")
-        )
-    });
-    full.into_iter().chain(error).chain(lag)
+    let lag = is_lagging.then(|| format!("Consumer lag peaked at {}", count(peak_lag, "record")));
+    full.into_iter().chain(main_error(findings)).chain(lag)
+}
+
+fn main_error(findings: &Findings) -> Option<String> {
+    findings
+        .problems
+        .iter()
+        .find_map(|it| error_of(&it.finding, findings))
 }
 
 /// The error of a finding's main part, and when it first occurred.
-fn main_error(finding: &Finding, findings: &Findings) -> Option<String> {
+fn error_of(finding: &Finding, findings: &Findings) -> Option<String> {
     let all = findings.diagnoses.iter().map(|it| &it.harm);
     let own = all.filter(|it| {
         Symptom::Records(it.harm.measure()) == finding.symptom
@@ -211,17 +264,11 @@ fn harms(details: &Details) -> Vec<String> {
             _ => {}
         }
     }
-    if details.records_deleted > 0 {
-        harms.push(format!(
-            "{} deleted with a topic",
-            number::count(details.records_deleted)
-        ));
+    if let deleted @ 1.. = details.summary.count(Measure::Deleted) {
+        harms.push(format!("{} deleted with a topic", number::count(deleted)));
     }
-    if details.offsets_skipped > 0 {
-        harms.push(format!(
-            "{} skipped by consumers",
-            count(details.offsets_skipped, "offset")
-        ));
+    if let skipped @ 1.. = details.summary.count(Measure::OffsetsSkipped) {
+        harms.push(format!("{} skipped by consumers", count(skipped, "offset")));
     }
     harms
 }

@@ -1,4 +1,4 @@
-//! The human-readable text format of a run's report: 80 columns, no colour.
+//! The human-readable text format of a run's report: 80 columns, with colour only in the summary.
 
 use std::fmt::Write as _;
 
@@ -54,7 +54,6 @@ pub(super) fn render(outcomes: &[Outcome], details: &[Details], order: Order) ->
                 }
                 sections(&mut text, report, details);
                 if order == Order::AnswerLast {
-                    text.push('\n');
                     answer(&mut text, report, details);
                 }
             }
@@ -93,6 +92,7 @@ fn heading(text: &mut String, report: &Report) {
 
 fn answer(text: &mut String, report: &Report, details: &Details) {
     if details.is_known {
+        text.extend(["\n", &details.summary.text(details.style), "\n"]);
         Answer::of(report, details).write(text);
     }
     if let Some(focus) = &details.focus {

@@ -1,10 +1,15 @@
-//! What a result takes for granted: values that an import has guessed, and hardware without limits.
+//! What a result takes for granted: values that an import has guessed, hardware without limits, and
+//! the simplifications that decide a comparison.
 
 use serde::{Deserialize, Serialize};
 
 use super::Session;
 use crate::compact::push_new;
 use crate::insight::why::Demand;
+use crate::insight::why::own_waiting;
+use crate::kafka::settings::CompressionType;
+use crate::sim::time::SimSpan;
+use crate::sim::workload::payload;
 use crate::text::strings::{escaped, listed};
 
 /// From this load on each broker, modest hardware may be the limit. With three replicas, these
@@ -21,6 +26,35 @@ pub(crate) struct Assumptions {
     /// Empty unless the result depends on them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unlimited: Vec<Resource>,
+    /// Only a comparison has them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    simplifications: Vec<Simplification>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Simplification {
+    IncompressibleValues,
+    CompressionLevelTime,
+    DefaultRequestTime,
+    DefaultRoundTrip,
+}
+
+impl Simplification {
+    const fn text(self) -> &'static str {
+        match self {
+            Self::IncompressibleValues => {
+                "Values are treated as incompressible; give them `compresses-to` or a `sample`."
+            }
+            Self::CompressionLevelTime => {
+                "The time that a compression level takes is not simulated."
+            }
+            Self::DefaultRequestTime => {
+                "A broker handles a request in 0.1 ms, the default `cluster.request-time`."
+            }
+            Self::DefaultRoundTrip => "A round trip takes 1 ms, the default `cluster.link.rtt`.",
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -62,7 +96,50 @@ impl Assumptions {
         Self {
             guesses: session.loaded().guesses.clone(),
             unlimited,
+            simplifications: Vec::new(),
         }
+    }
+
+    /// [`Assumptions::of`] for a run that is compared with others.
+    pub(crate) fn of_compared(session: &Session, is_sizing: bool) -> Self {
+        let simulation = &session.simulation;
+        let config = simulation.config();
+        let mut all = Self::of(session, is_sizing);
+        let mut add = |simplification, applies| {
+            if applies {
+                push_new(&mut all.simplifications, simplification);
+            }
+        };
+
+        for index in simulation.exact_producers() {
+            let producer = &config.producers[index.index()];
+            let codec = simulation.client_settings(index).codec().compression.codec;
+            if codec != CompressionType::None || !producer.curves.is_empty() {
+                let is_level =
+                    |key: &str| key.starts_with("compression.") && key.ends_with("level");
+                add(
+                    Simplification::IncompressibleValues,
+                    !producer.loads.iter().all(payload::is_known),
+                );
+                add(
+                    Simplification::CompressionLevelTime,
+                    producer.given.iter().any(|(key, _)| is_level(key)),
+                );
+            }
+            // These two limit the rate of a load that waits for its responses.
+            if simulation.is_unpaced(index) || own_waiting(index, simulation).is_some() {
+                let mut brokers = config.brokers.iter();
+                add(
+                    Simplification::DefaultRequestTime,
+                    brokers.all(|it| it.request_time == SimSpan::from_micros(100)),
+                );
+                add(
+                    Simplification::DefaultRoundTrip,
+                    config.links.is_empty() && config.link.latency == SimSpan::from_micros(500),
+                );
+            }
+        }
+        all
     }
 
     /// What any of several runs assumes, in any order of them.
@@ -74,6 +151,9 @@ impl Assumptions {
             }
             for &resource in &run.unlimited {
                 push_new(&mut all.unlimited, resource);
+            }
+            for &simplification in &run.simplifications {
+                push_new(&mut all.simplifications, simplification);
             }
         }
         all
@@ -99,9 +179,14 @@ impl Assumptions {
             Resource::NetworkInterfaces => "network interfaces",
             Resource::Cpus => "CPUs",
         });
+        let mut assumed = Vec::new();
         if !self.unlimited.is_empty() {
             let names = listed(&names.collect::<Vec<_>>(), "and");
-            rows.push(("Assumed", format!("Unlimited throughput of {names}.")));
+            assumed.push(format!("Unlimited throughput of {names}."));
+        }
+        assumed.extend(self.simplifications.iter().map(|it| it.text().to_owned()));
+        if !assumed.is_empty() {
+            rows.push(("Assumed", assumed.join(" ")));
         }
         rows
     }

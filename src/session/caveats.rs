@@ -4,13 +4,17 @@ use super::Session;
 use super::faults::Fault;
 use crate::command::render_action;
 use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::insight::triage::Triage;
 use crate::scenario::document::short_time;
 use crate::secrets::masked;
 use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
+use crate::sim::config::Peer;
+use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 
 impl Session {
-    /// The commands that were refused or came after all traffic, and then all other caveats.
+    /// The commands that were refused or tested nothing, and then all other caveats.
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
         // The verdict of `serve` has its own account of the faults.
         if self.is_live() {
@@ -18,6 +22,7 @@ impl Session {
         }
         let mut caveats: Vec<_> = self.refused_commands().collect();
         caveats.extend(self.late_commands());
+        caveats.extend(self.idle_commands());
         caveats.extend(self.insight.judge().caveats());
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
@@ -102,6 +107,73 @@ impl Session {
             Caveat::new(CaveatKind::CommandAfterTraffic, &summary, &detail)
         });
         caveats.collect()
+    }
+
+    /// The faults of a finished run that hit only brokers that serve nothing.
+    fn idle_commands(&self) -> Vec<Caveat> {
+        let config = self.simulation.config();
+        let idle: Vec<_> = config
+            .broker_indices()
+            .filter(|&it| self.is_idle(it))
+            .map(Peer::Broker)
+            .collect();
+        if !self.is_finished || idle.is_empty() {
+            return Vec::new();
+        }
+
+        let misses = |step: &Step| match *step {
+            Step::Command(
+                Command::Broker(broker, _) | Command::SwallowResponses { broker, .. },
+            )
+            | Step::Restart(broker)
+            | Step::ResizeDisk(broker, _)
+            | Step::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
+            _ => step.endpoints().iter().any(|it| idle.contains(it)),
+        };
+        // A client can still wait for such a broker's metadata.
+        let triage = std::cell::LazyCell::new(|| Triage::of(&self.simulation, &self.insight, None));
+        let has_harmed = |fault: &Fault| {
+            let parts = triage.findings.iter().flat_map(|it| &it.parts);
+            parts
+                .filter_map(|it| it.cause.command())
+                .any(|(at, _)| fault.acts_at(at))
+        };
+        let late = self.late_faults();
+        let refusals = &self.insight.commands.refusals;
+        let mut faults = self.applied_faults();
+        faults.retain(|fault| {
+            fault.steps().iter().all(misses)
+                && !late.contains(fault)
+                && refusals.iter().all(|it| it.at != fault.at)
+                && !has_harmed(fault)
+        });
+
+        let detail = "it hit only brokers without a replica of a topic in use. Check the topics' \
+                      `partitions` and `replication-factor`, which are 1 by default";
+        let caveats = faults.iter().map(|fault| {
+            let summary = format!(
+                "`{}` at {} tested nothing",
+                fault.line,
+                short_time(fault.at)
+            );
+            Caveat::new(CaveatKind::CommandOnIdleBrokers, &summary, detail)
+        });
+        caveats.collect()
+    }
+
+    /// Whether a broker has had no replica that clients use, and is no coordinator or controller.
+    fn is_idle(&self, broker: BrokerIndex) -> bool {
+        let simulation = &self.simulation;
+        let keeps_transactions = || {
+            let clients = simulation.transactional_clients().into_iter();
+            let mut partitions = clients.map(|it| simulation.state_partition(&it.transactional_id));
+            partitions
+                .any(|known| known.is_none_or(|it| simulation.replicas_of(broker).contains(&it)))
+        };
+        self.insight.curves.smallest_isr.is_some()
+            && !self.insight.curves.brokers[broker.index()].has_served
+            && !simulation.config().controllers.contains(&broker)
+            && !keeps_transactions()
     }
 
     /// Whether no record waits to be sent, committed or read, and none was abandoned or lost.

@@ -17,6 +17,7 @@ mod transactions;
 use super::Session;
 use super::faults::{Fault, addressed};
 use crate::compact::{Sort, push_new};
+use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Class, Finding, Symptom, Triage};
 use crate::insight::warning::Warning;
 use crate::insight::why::Mechanism;
@@ -225,6 +226,14 @@ impl Session {
 
     /// The fixes for a finding, by [`Approach`]. `causes` are the faults behind it.
     pub(super) fn proposals(&self, finding: &Finding, causes: &[&Fault]) -> Vec<Fix> {
+        // Only the user knows for how long records must be kept.
+        if finding.symptom == Symptom::Ending(Hazard::FillingDisk) {
+            return vec![Fix {
+                remedies: vec![Remedy::PlanRetention],
+                ..Fix::default()
+            }];
+        }
+
         let mut part = finding.main().clone();
         addressed(finding).for_each(|it| part.absorb(it));
         let class = finding.symptom.class();
@@ -375,6 +384,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         | Remedy::FenceInstances
         | Remedy::AbortHanging
         | Remedy::FewerConsumers
+        | Remedy::PlanRetention
         | Remedy::LongerRequests => |draft| draft.advise(),
         // These leave out a fault, so they apply only where one is the cause.
         Remedy::RollBack

@@ -4,6 +4,7 @@
 use crate::command::prompt;
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::insight::comparison::Summary;
+use crate::insight::run_summary::RunSummary;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::review::{Outcome, Review};
@@ -182,6 +183,10 @@ impl Session {
     /// The values by which this run is compared with another.
     pub(crate) fn summary(&self) -> Summary {
         Summary::of(&self.simulation, &self.insight)
+    }
+
+    pub(crate) fn run_summary(&self) -> RunSummary {
+        RunSummary::of(&self.simulation, &self.insight)
     }
 
     fn outcome(&self, name: &'static str) -> Option<(Outcome, Summary)> {

@@ -557,6 +557,7 @@ impl Counts {
         self.acked += other.acked;
         self.failed += other.failed;
         self.cross_rack_bytes += other.cross_rack_bytes;
+        self.batches.add(other.batches);
     }
 }
 

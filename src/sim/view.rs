@@ -4,6 +4,7 @@
 //! Taking one never changes the run: each is built through `&self`, and has the values that a
 //! real client or broker would show at the current time.
 
+pub(crate) mod batches;
 pub(crate) mod log;
 pub(crate) mod queues;
 pub(crate) mod quorum;

@@ -124,6 +124,35 @@ pub(crate) fn seconds(seconds: f64) -> String {
     }
 }
 
+/// A share as a percentage that is `0%` or `100%` only if it is exactly that.
+pub(crate) fn share(share: f64) -> String {
+    match share {
+        ..=0.0 => "0%".to_owned(),
+        ..0.001 => "<0.1%".to_owned(),
+        ..1.0 => percent(share.min(0.999)),
+        _ => "100%".to_owned(),
+    }
+}
+
+/// A rate without its unit, with decimals if it is low: `2,710`, `7.5`, `0.02`.
+pub(crate) fn per_second(rate: f64) -> String {
+    match rate {
+        0.005..0.995 => format!("{rate:.2}"),
+        0.995..9.95 => format!("{rate:.1}"),
+        _ => signed_count(rate),
+    }
+}
+
+/// An estimate of a time that can be far ahead: `170 s`, `25 min`, `7 h`, `12 days`.
+pub(crate) fn forecast(seconds: f64) -> String {
+    match seconds {
+        ..600.0 => format!("{seconds:.0} s"),
+        ..18_000.0 => format!("{:.0} min", seconds / 60.0),
+        ..345_600.0 => format!("{:.0} h", seconds / 3_600.0),
+        _ => format!("{} days", signed_count(seconds / 86_400.0)),
+    }
+}
+
 /// `HH:MM:SS` in UTC, from milliseconds since 1970.
 pub(crate) fn time_of_day(epoch_ms: i64) -> String {
     let seconds = epoch_ms / 1000 % 86_400;

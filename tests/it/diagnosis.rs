@@ -6,6 +6,7 @@ pub mod expectations;
 mod explain;
 mod latency;
 mod skew;
+mod summary;
 mod symptoms;
 mod verdicts;
 mod warnings;

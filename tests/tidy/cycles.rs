@@ -214,7 +214,15 @@ fn the_parts_of_insight_have_no_cycle() {
     report(&cycles(&graph));
     assert_eq!(
         readers,
-        ["comparison", "compat", "queries", "triage", "why"],
+        [
+            "comparison",
+            "compat",
+            "ending",
+            "queries",
+            "run_summary",
+            "triage",
+            "why"
+        ],
         "see src/insight.rs"
     );
 }

@@ -5,6 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::report::summary::SummaryTable;
 use crate::session::assumptions::Assumptions;
 use crate::session::pair::Parting;
 
@@ -60,14 +61,17 @@ impl Comparison {
         format!("{:#}\n", self.value())
     }
 
-    /// [`Comparison::json`] with the changes from A to B, and the caveats of each.
+    /// [`Comparison::json`] with the changes from A to B, and the summary and caveats of each.
     pub(super) fn json_with(
         &self,
+        summaries: &[SummaryTable; 2],
         changes: &[Change],
         caveats: &[Vec<Caveat>; 2],
         assumptions: &Assumptions,
     ) -> String {
         let mut value = self.value();
+        value["a"]["summary"] = summaries[0].json();
+        value["b"]["summary"] = summaries[1].json();
         value["changes"] = json!(changes);
         for (name, field) in assumptions.fields() {
             value[name] = field;

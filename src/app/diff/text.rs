@@ -1,10 +1,13 @@
 //! Renders the report of `kdrill diff` as text: 80 columns, largest differences first.
 
 use serde_json::Value;
+use strum::VariantArray;
 
 use crate::compact::Sort;
 use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::insight::run_summary::RowKind;
+use crate::report::summary::{Style, SummaryTable};
 use crate::session::assumptions::Assumptions;
 use crate::text::number::signed_count;
 use crate::text::strings::{append, escaped};
@@ -37,6 +40,7 @@ struct Row {
 
 pub(super) fn render(
     comparison: &Comparison,
+    summaries: &[SummaryTable; 2],
     changes: &[Change],
     caveats: &[Vec<Caveat>; 2],
     assumptions: &Assumptions,
@@ -46,6 +50,7 @@ pub(super) fn render(
         head(&mut text, letter, side);
     }
     text += &assumptions.text();
+    summary(&mut text, summaries);
     if !changes.is_empty() {
         text.push_str("\nChanges from A to B\n");
     }
@@ -73,7 +78,9 @@ pub(super) fn render(
     let figures = &comparison.figures;
     table(&mut text, "Records", rows(&figures["totals"]), LINES_MAX);
     for (name, of_producer) in entries(&figures["producers"]) {
+        // A counter has no useful mean, and neither has a rate whose window is still filling.
         let mut of_metrics: Vec<Row> = entries(&of_producer["metrics"])
+            .filter(|(metric, _)| metric.ends_with("avg") || metric.ends_with("-max"))
             .filter_map(|(metric, stats)| mean(metric, stats))
             .collect();
         of_metrics.stable_sort_by(|one, other| weight(other).total_cmp(&weight(one)));
@@ -104,6 +111,40 @@ pub(super) fn render(
     text
 }
 
+/// Appends the figures of both summaries, whether or not they differ.
+fn summary(text: &mut String, summaries: &[SummaryTable; 2]) {
+    append(
+        text,
+        format_args!("\n{:40}{:>VALUE$}  {:>VALUE$}\n", "Summary", "A", "B"),
+    );
+    for &kind in RowKind::VARIANTS {
+        let rows = summaries
+            .each_ref()
+            .map(|table| table.rows.iter().find(|it| it.kind == kind));
+        let figures = || rows.iter().flatten().flat_map(|it| &it.figures);
+        let measures = kind
+            .measures()
+            .iter()
+            .filter(|&it| figures().any(|(measure, _)| measure == it));
+        let counts = kind
+            .counts()
+            .iter()
+            .filter(|&it| figures().any(|(measure, value)| measure == it && *value > Some(0.0)));
+
+        let mut name: &str = kind.into();
+        let mut marks = rows.map(|row| Some(row?.mark?.symbol(Style::default())));
+        for &measure in measures.chain(counts) {
+            let [a, b] =
+                rows.map(|row| row.map_or("-".to_owned(), |it| measure.figure(it.value(measure))));
+            let [mark_a, mark_b] = std::mem::take(&mut marks).map(|it| it.unwrap_or(' '));
+            let name = std::mem::take(&mut name);
+            let label = measure.label();
+            let line = format!("  {name:13}{label:25}{a:>VALUE$} {mark_a}{b:>VALUE$} {mark_b}");
+            text.extend([line.trim_end(), "\n"]);
+        }
+    }
+}
+
 fn head(text: &mut String, letter: &str, side: &Side) {
     let report = &side.report;
     let line = format!(
@@ -129,7 +170,7 @@ fn parting(text: &mut String, comparison: &Comparison) {
         return;
     }
     let at = parting.at.as_seconds();
-    append(text, format_args!("\nThe runs diverge at {at:.9} s"));
+    append(text, format_args!("\nThe runs diverge at {at:.3} s"));
     if parting.a.is_empty() && parting.b.is_empty() {
         text.push_str(": batch flow differs.\n");
         return;

@@ -12,6 +12,7 @@ use crate::app::rehearse::ClusterOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
+use crate::report::summary::Style;
 use crate::session::replay::Budget;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
@@ -69,6 +70,8 @@ pub struct RunOptions {
     /// 0 or unlimited. By default, a run of up to 12M events is tested. Implies --headless.
     #[arg(long, value_name = "EVENTS")]
     pub(crate) replay_budget: Option<Budget>,
+    #[arg(skip)]
+    pub(crate) style: Style,
 }
 
 /// Parses a socket address. A port alone, or `localhost:PORT`, means the loopback interface.

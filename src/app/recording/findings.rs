@@ -129,7 +129,8 @@ impl DryRun {
 fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
     let simulation = session.simulation();
     let insight = session.insight();
-    let records = count(Amounts::new(simulation, insight).of(symptom), "record");
+    let amounts = Amounts::new(simulation, insight);
+    let records = count(amounts.of(symptom), "record");
     let text = match (symptom, victim) {
         (Symptom::Records(Measure::Lost), _) => format!("{records} acknowledged, and then lost"),
         (Symptom::Records(measure), _) => format!("{records} {} so far", measure.label()),
@@ -137,6 +138,15 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
             format!("the application cannot keep its rate, with {records} unsent so far")
         }
         (Symptom::Stuck, _) => format!("{records} stuck without an acknowledgement"),
+        (Symptom::Ending(hazard), _) if symptom.measure().is_none() => {
+            let threat = amounts
+                .ending
+                .threats(hazard)
+                .find(|it| it.subject == victim);
+            threat
+                .map_or(hazard.into(), |it| it.text.as_str())
+                .to_owned()
+        }
         (Symptom::Warning(kind), _) => {
             let mut warnings = insight.warnings().all().iter();
             let index = warnings.position(|it| it.kind() == Some(kind) && it.subject == victim);

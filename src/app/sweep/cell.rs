@@ -13,7 +13,7 @@ const STRETCHES_MAX: usize = 6;
 
 pub(super) struct Cell<'a> {
     plan: &'a Plan,
-    results: &'a Results,
+    pub(super) results: &'a Results,
     /// With `--find`, the point at the value that represents the cell.
     pub(super) point: Point,
     pub(super) summary: Summary,

@@ -6,6 +6,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::cell::{self, Cell};
+use super::figures::{self, FIGURES};
 use super::plan::{Plan, Run};
 use super::report::Report;
 use super::runner::Runner;
@@ -22,13 +23,23 @@ use crate::tui::state::settings::Settings;
 const PICTURE_TILES_MAX: usize = 5_000;
 const PICTURE_COLUMNS_MAX: usize = 200;
 
-/// A layer's subject: the expectations, or a metric by its index.
-fn layers(plan: &Plan) -> Vec<Option<usize>> {
-    let expectations = plan.spec.has_expectations.then_some(None);
-    expectations
-        .into_iter()
-        .chain((0..plan.spec.metrics.len()).map(Some))
-        .collect()
+#[derive(Clone, Copy)]
+enum Shown {
+    Expectations,
+    /// An index into the plan's metrics.
+    Metric(usize),
+    /// An index into [`FIGURES`].
+    Figure(usize),
+}
+
+/// The summary's figures get layers if there is nothing else to show.
+fn layers(plan: &Plan) -> Vec<Shown> {
+    let mut layers = Vec::from_iter(plan.spec.has_expectations.then_some(Shown::Expectations));
+    layers.extend((0..plan.spec.metrics.len()).map(Shown::Metric));
+    if layers.is_empty() {
+        layers.extend((0..figures::COMMON).map(Shown::Figure));
+    }
+    layers
 }
 
 fn layout(plan: &Plan) -> Layout {
@@ -49,20 +60,28 @@ fn layout(plan: &Plan) -> Layout {
 
 fn layer(Report { plan, results }: Report<'_>, index: usize) -> Layer {
     let (name, scale) = match (layers(plan)[index], &plan.find) {
-        (Some(metric), _) => {
+        (Shown::Metric(metric), _) => {
             let extremes = results.extremes.get(&metric);
             let scale = extremes.map_or_else(Default::default, |it| [it.0, it.1].map(cell::amount));
             let heading = cell::metric_heading(&plan.spec.metrics[metric]);
             (format!("Median of {heading}"), Some(scale))
         }
-        (None, Some(find)) => {
+        (Shown::Figure(figure), _) => {
+            let measure = FIGURES[figure];
+            let ends = |&(min, max): &(f64, f64)| [min, max].map(|it| measure.figure(Some(it)));
+            (
+                measure.label().to_owned(),
+                Some(results.extremes.get(&figure).map(ends).unwrap_or_default()),
+            )
+        }
+        (Shown::Expectations, Some(find)) => {
             let ends = [0, find.range.last()].map(|at| find.range.value_at(at).label);
             (
                 format!("Boundary of {}", plan.heading(&find.path)),
                 Some(ends),
             )
         }
-        (None, None) => ("Seeds whose expectations held".to_owned(), None),
+        (Shown::Expectations, None) => ("Seeds whose expectations held".to_owned(), None),
     };
     Layer { name, scale }
 }
@@ -77,11 +96,22 @@ fn tile(report: Report<'_>, index: usize, layer: usize) -> Tile {
         _ if cell.summary.invalid.is_some() => (Heat::Invalid, "invalid".to_owned()),
         _ if runs == 0 => (Heat::Pending, String::new()),
         _ if runs < seeds => (Heat::Pending, format!("{runs}/{seeds}")),
-        (Some(metric), _) => metric_tile(report, &cell, metric),
-        (None, Some(SearchState::Everywhere)) => (Heat::Good, "always".to_owned()),
-        (None, Some(SearchState::Nowhere)) => (Heat::Bad, "never".to_owned()),
-        (None, Some(&SearchState::Boundary { holds, fails })) => boundary_tile(&cell, holds, fails),
-        (None, None) => {
+        (Shown::Metric(metric), _) => metric_tile(
+            report,
+            metric,
+            cell.summary.metrics[metric].map(|it| it.median),
+        ),
+        (Shown::Figure(figure), _) => {
+            let spread = cell.summary.figures[figure];
+            let (heat, _) = metric_tile(report, figure, figures::value(figure, spread));
+            (heat, figures::text(figure, spread))
+        }
+        (Shown::Expectations, Some(SearchState::Everywhere)) => (Heat::Good, "always".to_owned()),
+        (Shown::Expectations, Some(SearchState::Nowhere)) => (Heat::Bad, "never".to_owned()),
+        (Shown::Expectations, Some(&SearchState::Boundary { holds, fails })) => {
+            boundary_tile(&cell, holds, fails)
+        }
+        (Shown::Expectations, None) => {
             let heat = match cell.summary.held {
                 0 => Heat::Bad,
                 held if held == runs => Heat::Good,
@@ -96,17 +126,17 @@ fn tile(report: Report<'_>, index: usize, layer: usize) -> Tile {
     Tile { heat, text }
 }
 
-fn metric_tile(report: Report<'_>, cell: &Cell<'_>, metric: usize) -> (Heat, String) {
+fn metric_tile(report: Report<'_>, metric: usize, value: Option<f64>) -> (Heat, String) {
     let extremes = report.results.extremes.get(&metric);
-    let Some((spread, (min, max))) = cell.summary.metrics[metric].zip(extremes) else {
+    let Some((value, (min, max))) = value.zip(extremes) else {
         return (Heat::Invalid, "no value".to_owned());
     };
-    let text = match spread.median {
+    let text = match value {
         large @ 9_999.5.. => number::short(large),
         small => cell::amount(small),
     };
     let share = if min < max {
-        (spread.median - min) / (max - min)
+        (value - min) / (max - min)
     } else {
         0.0
     };
@@ -271,5 +301,16 @@ fn detail_lines(plan: &Plan, cell: &Cell<'_>) -> Vec<(String, String)> {
     lines.extend(
         metrics.map(|(metric, it)| (cell::metric_heading(metric) + ":", cell::spread(*it))),
     );
+    let shown = figures::shown(plan, cell.results).into_iter();
+    let shown: Vec<_> = shown
+        .map(|it| {
+            format!(
+                "{} {}",
+                FIGURES[it].label(),
+                figures::text(it, summary.figures[it])
+            )
+        })
+        .collect();
+    lines.extend(shown.chunks(4).map(|it| line("", it.join(", "))));
     lines
 }

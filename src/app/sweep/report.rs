@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use serde_json::{Value, json};
 
 use super::cell::{self, Cell};
+use super::figures::{self, FIGURES};
 use super::plan::Plan;
 use super::results::Results;
 use super::search::SearchState;
@@ -86,6 +87,13 @@ impl<'a> Report<'a> {
             ""
         };
         writeln!(out, "  {}{ranges}", self.size())?;
+        let shown = figures::shown(plan, self.results);
+        if spec.seeds > 1 && !shown.is_empty() {
+            writeln!(
+                out,
+                "  delivered is that of the worst seed; the other figures are medians"
+            )?;
+        }
         writeln!(out, "{}", self.results.assumptions().text())?;
         let mut headings: Vec<_> = plan.axes.iter().map(|it| plan.heading(&it.path)).collect();
         headings.push(match &plan.find {
@@ -93,9 +101,12 @@ impl<'a> Report<'a> {
             None => "held".to_owned(),
         });
         headings.extend(spec.metrics.iter().map(cell::metric_heading));
-        let rows = self.cells().map(|cell| text_row(&cell));
+        headings.extend(shown.iter().map(|&it| FIGURES[it].label().to_owned()));
+        let rows = self.cells().map(|cell| text_row(&cell, &shown));
         let columns = Columns::by_display_width(rows.chain([headings.clone()]));
-        let rows = self.cells().map(|it| (text_row(&it), it.note()));
+        let rows = self
+            .cells()
+            .map(|it| (text_row(&it, &shown), text_note(&it, &shown)));
         for (row, note) in std::iter::once((headings, String::new())).chain(rows) {
             let line = format!("{}  {note}", columns.line(&row, "  "));
             writeln!(out, "{}", line.trim_end())?;
@@ -115,14 +126,17 @@ impl<'a> Report<'a> {
             columns.extend(["median", "min", "max"].map(|it| format!("{path} {it}")));
         }
         columns.push("note".to_owned());
+        let shown = figures::shown(plan, self.results);
+        columns.extend(shown.iter().map(|&it| FIGURES[it].key().to_owned()));
         let mut writer = csv::Writer::from_writer(out);
-        for row in std::iter::once(columns).chain(self.cells().map(|it| self.csv_row(&it))) {
+        for row in std::iter::once(columns).chain(self.cells().map(|it| self.csv_row(&it, &shown)))
+        {
             writer.write_record(row.iter().map(|it| csv_cell(it)))?;
         }
         writer.flush()
     }
 
-    fn csv_row(self, cell: &Cell<'_>) -> Vec<String> {
+    fn csv_row(self, cell: &Cell<'_>, shown: &[usize]) -> Vec<String> {
         let number = |value: Option<f64>| value.map(|it| it.to_string()).unwrap_or_default();
         let values = self.plan.values(cell.point.cell);
         let mut row: Vec<_> = values.iter().map(|it| it.text.clone()).collect();
@@ -141,6 +155,11 @@ impl<'a> Report<'a> {
             row.extend(values.map(number));
         }
         row.push(cell.note());
+        row.extend(
+            shown
+                .iter()
+                .map(|&it| number(figures::value(it, summary.figures[it]))),
+        );
         row
     }
 
@@ -197,6 +216,11 @@ impl<'a> Report<'a> {
             .collect();
         let paths = plan.spec.metrics.iter().map(|(path, _)| path);
         let metrics: SortedMap<_, _> = paths.zip(&summary.metrics).collect();
+        let figures: SortedMap<_, _> = FIGURES
+            .iter()
+            .map(|it| it.key())
+            .zip(&summary.figures)
+            .collect();
         let failing = cell.summary_at(cell.failing_point().at);
         let failures = failing.failures.iter();
         let failures = failures.map(|(name, seeds)| json!({ "expectation": name, "seeds": seeds }));
@@ -209,6 +233,8 @@ impl<'a> Report<'a> {
             "failures": failures.collect::<Value>(),
             "invalid": failing.invalid,
             "metrics": metrics,
+            "summary": figures,
+        "problems": summary.problems,
         });
         if !summary.caveats.is_empty() {
             object["caveats"] = json!(summary.caveats);
@@ -229,11 +255,25 @@ impl<'a> Report<'a> {
     }
 }
 
-fn text_row(cell: &Cell<'_>) -> Vec<String> {
+fn text_row(cell: &Cell<'_>, shown: &[usize]) -> Vec<String> {
     let mut row = cell.labels();
     row.push(cell.result());
     row.extend(cell.summary.metrics.iter().copied().map(cell::spread));
+    row.extend(
+        shown
+            .iter()
+            .map(|&it| figures::text(it, cell.summary.figures[it])),
+    );
     row
+}
+
+/// The figures do not show every problem, so a cell without another note names those rows.
+fn text_note(cell: &Cell<'_>, shown: &[usize]) -> String {
+    let note = cell.note();
+    if !note.is_empty() || shown.is_empty() || cell.summary.problems.is_empty() {
+        return note;
+    }
+    format!("problem: {}", cell.summary.problems.join(", "))
 }
 
 /// The neighbouring values that hold and fail, as `--set` takes them.

@@ -1,12 +1,16 @@
 //! Stores the finished runs of `kdrill sweep`, and summarizes each point across its seeds. A run
-//! takes 4 bytes, and 8 per metric.
+//! takes 4 bytes, and 8 per metric and per figure of its summary.
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
+use super::figures::FIGURES;
 use super::plan::{Plan, Point, Run};
 use crate::app::batch::shard::Shard;
-use crate::compact::{Sort, SortedMap};
+use crate::compact::{Sort, SortedMap, push_new};
+use crate::insight::comparison::Measure;
 use crate::report::Measured;
 use crate::session::assumptions::Assumptions;
 use crate::text::strings::escaped;
@@ -30,6 +34,8 @@ pub(super) struct Verdict {
     pub(super) why: Vec<String>,
     /// The summaries of the run's caveats.
     pub(super) caveats: Vec<String>,
+    /// The rows of its summary that have a problem.
+    pub(super) problems: Vec<String>,
     /// Only the first seed of a point has them.
     pub(super) assumptions: Assumptions,
 }
@@ -47,15 +53,22 @@ pub(super) struct Record {
     why: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     caveats: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    problems: Vec<String>,
     #[serde(default, skip_serializing_if = "Assumptions::is_empty")]
     assumptions: Assumptions,
     /// As text, because `serde_json` may misread the last bit of a float.
     metrics: Vec<Option<Box<RawValue>>>,
+    /// The figures that have a value. Releases before 0.7.0 stored none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    summary: BTreeMap<String, Box<RawValue>>,
 }
 
 impl Record {
-    /// A metric without a value is NaN.
-    pub(super) fn new(plan: &Plan, (point, nth): Run, verdict: Verdict, metrics: &[f64]) -> Self {
+    /// `values` has the metrics and then the [`FIGURES`]. NaN stands for no value.
+    pub(super) fn new(plan: &Plan, (point, nth): Run, verdict: Verdict, values: &[f64]) -> Self {
+        let (metrics, figures) = values.split_at(plan.spec.metrics.len());
+        let figures = FIGURES.iter().zip(figures);
         let raw = |it: &f64| {
             it.is_finite()
                 .then(|| RawValue::from_string(it.to_string()).ok())?
@@ -67,12 +80,16 @@ impl Record {
             outcome: verdict.outcome,
             why: verdict.why,
             caveats: verdict.caveats,
+            problems: verdict.problems,
             assumptions: if nth == 0 {
                 verdict.assumptions
             } else {
                 Assumptions::default()
             },
             metrics: metrics.iter().map(raw).collect(),
+            summary: figures
+                .filter_map(|(measure, value)| Some((measure.key().to_owned(), raw(value)?)))
+                .collect(),
         }
     }
 
@@ -93,7 +110,7 @@ impl Record {
 struct Seeds {
     /// For each seed, 0 until it has run, and then its verdict's number, from 1.
     verdicts: Box<[u32]>,
-    /// For each seed, its metrics.
+    /// For each seed, its metrics and figures.
     values: Box<[f64]>,
 }
 
@@ -103,14 +120,19 @@ pub(super) struct Results {
     /// The distinct verdicts, stored once because most runs share theirs with many others.
     verdicts: Vec<Verdict>,
     numbers: SortedMap<Verdict, u32>,
-    /// The smallest and largest value of each metric in any run.
+    /// The smallest and largest value of each metric and figure in any run.
     pub(super) extremes: SortedMap<usize, (f64, f64)>,
     pub(super) runs: u64,
 }
 
 impl Results {
     /// Adds a run, unless it is repeated or not part of the shard.
-    pub(super) fn add(&mut self, plan: &Plan, shard: Shard, record: Record) -> Result<(), String> {
+    pub(super) fn add(
+        &mut self,
+        plan: &Plan,
+        shard: Shard,
+        mut record: Record,
+    ) -> Result<(), String> {
         let run = record.run(plan).filter(|it| plan.is_in(shard, *it));
         let (point, nth) =
             run.ok_or_else(|| format!("this run is not part of shard {shard} of the sweep"))?;
@@ -122,7 +144,15 @@ impl Results {
         };
         let values: Option<Vec<_>> = record.metrics.iter().map(number).collect();
         let values = values.filter(|it| it.len() == metrics);
-        let values = values.ok_or_else(|| format!("expected {metrics} numbers as metrics"))?;
+        let mut values = values.ok_or_else(|| format!("expected {metrics} numbers as metrics"))?;
+        for key in FIGURES.map(Measure::key) {
+            let figure = number(&record.summary.remove(key));
+            values.push(figure.ok_or_else(|| format!("expected a number as {key}"))?);
+        }
+        if let Some(key) = record.summary.keys().next() {
+            return Err(format!("unknown figure `{}`", escaped(key)));
+        }
+
         if self.has((point, nth)) {
             return Err(format!(
                 "cell {}, seed {} is repeated",
@@ -137,6 +167,7 @@ impl Results {
             outcome: record.outcome,
             why: record.why.into_iter().map(|it| escaped(&it)).collect(),
             assumptions: record.assumptions,
+            problems: record.problems.iter().map(|it| escaped(it)).collect(),
             caveats: record.caveats.iter().map(|it| escaped(it)).collect(),
         };
         let number = *self.numbers.entry(verdict).or_insert_with_key(|verdict| {
@@ -145,10 +176,10 @@ impl Results {
         });
         let stored = self.points.entry(point).or_insert_with(|| Seeds {
             verdicts: vec![0; seeds].into(),
-            values: vec![f64::NAN; seeds * metrics].into(),
+            values: vec![f64::NAN; seeds * values.len()].into(),
         });
         stored.verdicts[nth as usize] = number;
-        stored.values[nth as usize * metrics..][..metrics].copy_from_slice(&values);
+        stored.values[nth as usize * values.len()..][..values.len()].copy_from_slice(&values);
         for (metric, value) in values
             .into_iter()
             .enumerate()
@@ -206,7 +237,7 @@ impl Results {
 
     pub(super) fn summary(&self, plan: &Plan, point: Point) -> Summary {
         let mut summary = Summary::default();
-        let mut values = vec![Vec::new(); plan.spec.metrics.len()];
+        let mut values = vec![Vec::new(); plan.spec.metrics.len() + FIGURES.len()];
         for (nth, verdict, metrics) in self.finished(point) {
             let Verdict {
                 outcome,
@@ -215,9 +246,10 @@ impl Results {
                 ..
             } = verdict;
             for caveat in caveats {
-                if !summary.caveats.contains(caveat) {
-                    summary.caveats.push(caveat.clone());
-                }
+                push_new(&mut summary.caveats, caveat.clone());
+            }
+            for row in &verdict.problems {
+                push_new(&mut summary.problems, row.clone());
             }
             summary.runs += 1;
             match outcome {
@@ -242,6 +274,7 @@ impl Results {
             }
         }
         summary.metrics = values.into_iter().map(Spread::of).collect();
+        summary.figures = summary.metrics.split_off(plan.spec.metrics.len());
         summary
     }
 }
@@ -259,8 +292,11 @@ pub(super) struct Summary {
     pub(super) first_failure: Option<u32>,
     /// Those of any seed.
     pub(super) caveats: Vec<String>,
+    pub(super) problems: Vec<String>,
     /// `None` where no seed has a value.
     pub(super) metrics: Vec<Option<Spread>>,
+    /// The same for each of the [`FIGURES`].
+    pub(super) figures: Vec<Option<Spread>>,
 }
 
 impl Summary {

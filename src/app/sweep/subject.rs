@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::SweepOptions;
+use super::figures::{self, FIGURES};
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{Outcome, Record, Verdict};
@@ -15,6 +16,7 @@ use crate::insight::metrics::{MetricId, path, pattern};
 use crate::os::interrupt;
 use crate::os::{input, print_error};
 use crate::report::Measured;
+use crate::report::summary::SummaryTable;
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
 use crate::scenario::{Loaded, Overrides, Problem, Problems};
@@ -27,7 +29,7 @@ use crate::text::strings::escaped;
 const TRIED_CELLS_MAX: u64 = 64;
 
 /// The metrics of a moved scenario without `--metric`. Its expectations are only the host's.
-const HARM: [&str; 4] = [
+pub(super) const HARM: [&str; 4] = [
     "ledger.records-failed",
     "ledger.records-refused",
     "ledger.records-lost-acknowledged",
@@ -96,15 +98,10 @@ impl Subject {
             has_expectations: !valid.specs.is_empty(),
             ..subject.plan.spec.clone()
         };
-        if !spec.has_expectations && (spec.find.is_some() || spec.metrics.is_empty()) {
-            let or = if spec.find.is_some() {
-                ""
-            } else {
-                ", or give --metric"
-            };
-            return Err(format!(
-                "error: the scenario has no expectations\n\nadd an [[expect]] table{or}"
-            ));
+        if !spec.has_expectations && spec.find.is_some() {
+            return Err(
+                "error: the scenario has no expectations\n\nadd an [[expect]] table".to_owned(),
+            );
         }
         subject.plan.spec = spec;
         Ok(subject)
@@ -221,7 +218,15 @@ impl Subject {
                     let unit = it.definition().unit.symbol().to_owned();
                     (format!("{}{reduction}", it.path(&loaded.config)), unit)
                 };
-                let metrics = pattern::expand(written, &loaded.config);
+                let metrics = pattern::expand(written, &loaded.config).or_else(|problem| {
+                    match &loaded.config.producers[..] {
+                        [_only] => {
+                            pattern::expand(&format!("producer.*.{written}"), &loaded.config)
+                                .or(Err(problem))
+                        }
+                        _ => Err(problem),
+                    }
+                });
                 metrics.map(|it| it.into_iter().map(describe).collect::<Vec<_>>())
             };
             let elsewhere = || self.spread().flatten().find_map(|it| expand(&it).ok());
@@ -244,11 +249,12 @@ impl Subject {
     /// Performs one run; `None` if it was stopped.
     pub(super) fn run(&self, run: Run, stop: &Arc<AtomicBool>) -> Option<Record> {
         let invalid = |why: String| {
-            let metrics = vec![f64::NAN; self.plan.spec.metrics.len()];
+            let metrics = vec![f64::NAN; self.plan.spec.metrics.len() + FIGURES.len()];
             let verdict = Verdict {
                 outcome: Outcome::Invalid,
                 why: vec![why],
                 caveats: Vec::new(),
+                problems: Vec::new(),
                 assumptions: Assumptions::default(),
             };
             Some((verdict, metrics))
@@ -289,11 +295,15 @@ impl Subject {
             // Adding zero turns -0 into 0.
             Measured::new(value).get().map_or(f64::NAN, |it| it + 0.0)
         });
-        Some((verdict(&session, &self.plan), metrics.collect()))
+        let summary = session.run_summary();
+        let values = metrics.chain(figures::of(&summary)).collect();
+        interrupt::check().ok()?;
+        let problems = SummaryTable::of(&session, &summary).problems();
+        Some((verdict(&session, &self.plan, problems), values))
     }
 }
 
-fn verdict(session: &Session, plan: &Plan) -> Verdict {
+fn verdict(session: &Session, plan: &Plan, problems: Vec<String>) -> Verdict {
     let judgements = session.insight().judgements();
     let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
     let deciding = judgements.iter().filter(|it| it.outcome == overall);
@@ -314,7 +324,8 @@ fn verdict(session: &Session, plan: &Plan) -> Verdict {
         outcome,
         why,
         caveats,
-        assumptions: Assumptions::of(session, plan.is_sizing()),
+        problems,
+        assumptions: Assumptions::of_compared(session, plan.is_sizing()),
     }
 }
 

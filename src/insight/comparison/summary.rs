@@ -21,13 +21,14 @@ use crate::sim::time::{SimSpan, SimTime};
 const SKEW_RECORDS_MIN: u64 = 10;
 
 #[derive(Clone, Debug)]
-enum Subject {
+pub(in crate::insight) enum Subject {
     Cluster,
     Producer(ProducerIndex),
 
     Topic(TopicIndex),
     Group(GroupIndex),
-    TransactionalId(Arc<str>),
+    /// A transactional id or a service.
+    Named(Arc<str>),
 }
 
 /// The measures of a run so far. Partitions and groups are as of the last sample.
@@ -64,7 +65,7 @@ impl Summary {
     pub(crate) fn of_attempt(simulation: &Simulation, insight: &Insight) -> Self {
         let mut summary = Self::of(simulation, insight);
         let reading = insight.reading(simulation);
-        summary.values[Measure::Lag as usize].clear();
+        summary.clear(Measure::Lag);
         for group in insight.groups() {
             let lag = (Measure::Lag, total_unread(&reading, group));
             summary.count(&Subject::Group(group.index), &[lag]);
@@ -81,6 +82,28 @@ impl Summary {
         values
             .filter_map(|(_, value)| *value)
             .reduce(|one, other| measure.combine(one, other))
+    }
+
+    /// Whether the scenario has something for this measure to measure.
+    pub(crate) fn has(&self, measure: Measure) -> bool {
+        !self.values[measure as usize].is_empty()
+    }
+
+    /// The first subject with the worst value, if there are several subjects.
+    pub(crate) fn worst(&self, measure: Measure) -> Option<&str> {
+        let subjects = self.subjects(measure);
+        if subjects.len() < 2 {
+            return None;
+        }
+
+        let sign = if measure.is_more_better() == Some(true) {
+            1.0
+        } else {
+            -1.0
+        };
+        let values = subjects.filter_map(|(name, value)| Some((name, sign * value?)));
+        let (name, _) = values.min_by(|(_, one), (_, other)| one.total_cmp(other))?;
+        Some(name)
     }
 
     /// The subjects of both runs with their values; empty if each run has only one.
@@ -116,17 +139,26 @@ impl Summary {
 
                 Subject::Topic(topic) => names::topic(&self.config, *topic),
                 Subject::Group(group) => names::group(&self.config, *group),
-                Subject::TransactionalId(id) => id,
+                Subject::Named(name) => name,
             };
             (name, *value)
         })
     }
 
-    fn add(&mut self, subject: &Subject, measure: Measure, value: Option<f64>) {
+    pub(in crate::insight) fn clear(&mut self, measure: Measure) {
+        self.values[measure as usize].clear();
+    }
+
+    pub(in crate::insight) fn add(
+        &mut self,
+        subject: &Subject,
+        measure: Measure,
+        value: Option<f64>,
+    ) {
         self.values[measure as usize].push((subject.clone(), value));
     }
 
-    fn count(&mut self, subject: &Subject, counts: &[(Measure, u64)]) {
+    pub(in crate::insight) fn count(&mut self, subject: &Subject, counts: &[(Measure, u64)]) {
         for &(measure, count) in counts {
             self.add(subject, measure, Some(count as f64));
         }
@@ -229,13 +261,19 @@ impl Summary {
             self.add(subject, Measure::Lag, group.lag().map(|lag| lag as f64));
             let lag = insight.series(Metric::Group(group.index, GroupFigure::Lag));
             let samples = lag.map(Series::total).filter(|it| !it.is_empty());
-            self.add(subject, Measure::PeakLag, samples.map(|it| it.max));
+            let recorded =
+                || Some(insight.curves.groups.get(group.index.index())?.peak_lag? as f64);
+            self.add(
+                subject,
+                Measure::PeakLag,
+                samples.map(|it| it.max).or_else(recorded),
+            );
         }
     }
 
     fn add_transactions(&mut self, simulation: &Simulation, insight: &Insight) {
         for (id, stats) in insight.transactions.all() {
-            let subject = &Subject::TransactionalId(Arc::clone(id));
+            let subject = &Subject::Named(Arc::clone(id));
             let timeouts = simulation.transaction_timeouts(id);
             let counts = [
                 (Measure::Timeouts, timeouts),

@@ -45,7 +45,7 @@ pub(crate) use forbidden::Records;
 use liveness::Liveness;
 use metric::MetricState;
 use proof::Proof;
-pub(crate) use settlement::STUCK;
+pub(crate) use settlement::{STUCK, undelivered};
 pub(crate) use wording::quantity;
 
 /// The result of an expectation.

@@ -7,14 +7,17 @@ use super::size::{self, Size, Traffic};
 use super::symptom::Stalls;
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
+use crate::insight::hazard::Threat;
+use crate::insight::placing::placers;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
-use crate::insight::warning::{Standing, Subject, Total, WarningKind};
+use crate::insight::warning::{History, Standing, Subject, Total, Warning, WarningKind};
 use crate::insight::why::{self, Explanation, Link, Mechanism};
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
-use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::config::Peer;
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
 
@@ -94,6 +97,12 @@ pub(super) fn of(
                 .collect()
         }
         Symptom::Warning(kind) => of_warnings(kind, amounts, simulation, insight),
+        Symptom::Ending(hazard) => {
+            let threats = amounts.ending.threats(hazard);
+            threats
+                .map(|it| of_threat(it, simulation, insight))
+                .collect()
+        }
         Symptom::Expectations => vec![SymptomPart {
             amount: amounts.of(symptom),
             last: simulation.now(),
@@ -134,6 +143,51 @@ pub(super) fn of(
         return merged_by_root(parts);
     }
     parts
+}
+
+fn of_threat(threat: &Threat, simulation: &Simulation, insight: &Insight) -> SymptomPart {
+    SymptomPart {
+        amount: threat.amount,
+        victims: vec![threat.subject],
+        cause: why::threat_cause(threat, simulation, insight),
+        first: threat.since,
+        last: simulation.now(),
+        ..SymptomPart::default()
+    }
+}
+
+/// Whether a group has lagged since `first` only because of its load. It was neither stalled nor
+/// slowed down, and has not needed more or faster members.
+fn is_surge(
+    group: GroupIndex,
+    first: SimTime,
+    cause: &Explanation,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> bool {
+    let changes_rate = |step: &Step| match step {
+        Step::Deploy(it) => {
+            it.application.rate.is_some() && it.target.hosts().contains(&Peer::Group(group))
+        }
+        Step::Command(Command::SetConsumerRate { group: changed, .. }) => *changed == group,
+        _ => false,
+    };
+    let is_sticky_skew = |mechanism| match mechanism {
+        Mechanism::Condition(WarningKind::SkewedPartitions, Subject::Topic(topic)) => {
+            placers(simulation.config(), topic)
+                .all(|it| it.is_free(simulation.partitions_of(topic).max(1)))
+        }
+        _ => false,
+    };
+    // Such a skew and an open transaction have warnings of their own.
+    let has_no_fault = cause.command().is_none()
+        && (cause.mechanisms().all(Mechanism::is_general)
+            || cause.mechanisms().any(is_sticky_skew));
+    (has_no_fault || cause.has(Mechanism::SlowConsumers))
+        && !insight.applied_steps().any(|(_, step)| changes_rate(step))
+        && simulation
+            .members_of(group)
+            .all(|it| simulation.deployed_at(it) < Some(first))
 }
 
 /// Whether a producer that started later has taken over this one's transactional id.
@@ -197,30 +251,8 @@ fn of_warnings(
                 cause.restate(kind, &warning.text);
             }
             let amount = amounts.warnings[index].1;
-            let is_active = warning.standing == Standing::Active;
-            let is_minor = match warning.subject {
-                Subject::Topic(topic) if kind == WarningKind::SkewedPartitions => {
-                    // A skew evens out if it was chance, or if the empty partitions are just new.
-                    let growth = growth_of(topic, simulation);
-                    (!is_active || growth > 1.0)
-                        && 1.0 + amount as f64 / 100.0 < SUSTAINED_FACTOR * growth
-                }
-                // Runs of keyless records even out, and only leave consumers idle meanwhile.
-                Subject::Topic(topic) if kind == WarningKind::StickySkew => {
-                    let mut read = insight.groups().iter().flat_map(|it| &it.partitions);
-                    !read.any(|it| it.partition.name().topic == topic)
-                }
-                // Regular commits are the application's choice.
-                _ if kind == WarningKind::ReadersWaitForTransaction => {
-                    history.periods.len() > 1
-                        && cause.command().is_none()
-                        && cause.mechanisms().all(Mechanism::is_general)
-                }
-                _ => {
-                    let is_long = simulation.now() <= SimTime::ZERO + history.held.times(2);
-                    size::is_minor_warning(kind, is_active || is_long)
-                }
-            };
+            let is_minor =
+                is_minor_warning((warning, history), amount, &cause, simulation, insight);
             SymptomPart {
                 amount,
                 victims: vec![warning.subject],
@@ -232,6 +264,45 @@ fn of_warnings(
             }
         });
     parts.collect()
+}
+
+fn is_minor_warning(
+    (warning, history): (&Warning, &History),
+    amount: u64,
+    cause: &Explanation,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> bool {
+    let kind = warning.kind();
+    let is_active = warning.standing == Standing::Active;
+    match warning.subject {
+        Subject::Topic(topic) if kind == Some(WarningKind::SkewedPartitions) => {
+            // A skew evens out if it was chance, or if the empty partitions are just new.
+            let growth = growth_of(topic, simulation);
+            (!is_active || growth > 1.0) && 1.0 + amount as f64 / 100.0 < SUSTAINED_FACTOR * growth
+        }
+        // Runs of keyless records even out, and only leave consumers idle meanwhile.
+        Subject::Topic(topic) if kind == Some(WarningKind::StickySkew) => {
+            let mut read = insight.groups().iter().flat_map(|it| &it.partitions);
+            !is_active
+                || growth_of(topic, simulation) > 1.0
+                || !read.any(|it| it.partition.name().topic == topic)
+        }
+        // The lag of a surge is judged by how it ends.
+        Subject::Group(group) if kind == Some(WarningKind::LagGrows) => {
+            is_surge(group, warning.first, cause, simulation, insight)
+        }
+        // Regular commits are the application's choice.
+        _ if kind == Some(WarningKind::ReadersWaitForTransaction) => {
+            history.periods.len() > 1
+                && cause.command().is_none()
+                && cause.mechanisms().all(Mechanism::is_general)
+        }
+        _ => {
+            let is_long = simulation.now() <= SimTime::ZERO + history.held.times(2);
+            kind.is_some_and(|it| size::is_minor_warning(it, is_active || is_long))
+        }
+    }
 }
 
 /// One part for each cause that held one producer up.
@@ -279,7 +350,40 @@ fn of_stall(
         all.push(SymptomPart { cause, ..whole });
     }
     mark_minor(&mut all, symptom, stalls, simulation);
+    if symptom == Symptom::Late {
+        mark_short_queues(&mut all, stalls, insight);
+    }
     all
+}
+
+/// On a narrow link or disk, a few records take long enough to be late. That is only a cost, unless
+/// a fault has caused it. A backlog that rises is a symptom of its own.
+fn mark_short_queues(parts: &mut [SymptomPart], stalls: &Stalls, insight: &Insight) {
+    let curves = insight.curves.producers.get(&stalls.producer);
+    let is_short = curves.is_some_and(|it| {
+        size::is_short_queue(it.backlog.whole().max, stalls.excess(Symptom::Late))
+    });
+    let has_no_fault = |part: &SymptomPart| {
+        matches!(
+            part.cause.command(),
+            None | Some((_, Step::Command(Command::SetRate { .. })))
+        )
+    };
+    let is_narrow = |part: &SymptomPart| {
+        part.cause.has(Mechanism::LinkSaturated)
+            || part.cause.has_condition(WarningKind::Throttled)
+            || (part.cause.has_condition(WarningKind::DiskBound)
+                && part
+                    .cause
+                    .mechanisms()
+                    .any(|it| it == Mechanism::Overload(stalls.producer)))
+    };
+
+    if is_short && parts.iter().any(is_narrow) && parts.iter().all(has_no_fault) {
+        for part in parts {
+            part.size = Size::Minor;
+        }
+    }
 }
 
 /// Judges a producer's own waiting apart from the sum of its other stalls.

@@ -74,6 +74,20 @@ impl Finding {
         {
             return false;
         }
+        // A client's rising backlog and its other delays at that time are one problem.
+        if [symptom, self.symptom]
+            .iter()
+            .any(|it| matches!(it, Symptom::Ending(_)))
+            && symptom.class() == Class::Delay
+            && matches!(own_class, Class::Delivery | Class::Blocked | Class::Delay)
+            && self.parts.iter().any(|it| {
+                it.victims.contains(&part.victims[0])
+                    && part.first <= it.last
+                    && it.first <= part.last
+            })
+        {
+            return true;
+        }
         // A process that has ended by itself did so at an error.
         let is_effect = |it| {
             main.cause.has(it)

@@ -13,6 +13,8 @@ const SECONDS_MIN: f64 = 1.0;
 const SECONDS_MAX: f64 = 5.0;
 const SHARE_MIN: f64 = 0.01;
 const RECORDS_MIN: u64 = 10;
+/// At a utilization of 80%, a queue practically never reaches this length by chance.
+const QUEUE_RECORDS: f32 = 100.0;
 /// An application that waits for its own results may miss 1/N of its rate.
 const OWN_WAITS_PARTS: u64 = 4;
 
@@ -51,6 +53,11 @@ impl Traffic {
     pub(super) const fn is_minor_wait(self, unsent: u64) -> bool {
         unsent * OWN_WAITS_PARTS < self.records
     }
+}
+
+/// Whether a producer's peak backlog is no more than random arrivals leave on a busy resource.
+pub(super) fn is_short_queue(records: f32, excess: SimSpan) -> bool {
+    records < QUEUE_RECORDS && excess < STALL
 }
 
 /// Whether a warning is no problem by itself. It `lasts` if it holds at the end, or for half the

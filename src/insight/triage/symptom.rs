@@ -1,6 +1,8 @@
 //! The measurable problems of a run, their amounts, and how serious each kind is.
 
 use crate::insight::comparison::{Measure, Summary};
+use crate::insight::ending::Ending;
+use crate::insight::hazard::Hazard;
 use crate::insight::judge::STUCK;
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::warning::{History, Subject, Warning, WarningKind};
@@ -22,6 +24,8 @@ pub(crate) enum Symptom {
     Late,
     /// The number of records that were late before `send()`.
     Backlogged,
+    /// The amount of a hazard with which the run ends.
+    Ending(Hazard),
     /// The number of failed expectations.
     Expectations,
     /// The seconds for which warnings of one kind held, at least one for each. For skewed
@@ -63,7 +67,9 @@ impl Symptom {
             Self::Records(Measure::Lost) => Class::Loss,
             Self::Records(Measure::Duplicated | Measure::Reordered) => Class::Integrity,
             Self::Records(_) | Self::Unsent | Self::Stuck => Class::Delivery,
-            Self::Late | Self::Backlogged => Class::Delay,
+            Self::Ending(Hazard::MovedKeys) => Class::Keys,
+            Self::Ending(Hazard::FillingDisk | Hazard::RisingReplicaLag) => Class::Risk,
+            Self::Late | Self::Backlogged | Self::Ending(_) => Class::Delay,
             Self::Expectations => Class::Expectation,
             Self::Warning(kind) => match kind {
                 Kind::OffsetsSkipped | Kind::MarkerSkipped => Class::Loss,
@@ -137,7 +143,8 @@ impl Symptom {
             Self::Warning(Kind::SplitKeys | Kind::MixedHashing) => Measure::SplitKeys,
             Self::Warning(Kind::OutOfOrderReads) => Measure::OutOfOrder,
             Self::Warning(Kind::TinyBatches) => Measure::Requests,
-            Self::Warning(
+            Self::Ending(Hazard::RisingLag)
+            | Self::Warning(
                 Kind::LagGrows
                 | Kind::ReadersWaitForTransaction
                 | Kind::ConsumersLockedOut
@@ -145,7 +152,7 @@ impl Symptom {
                 | Kind::RebalanceStalls
                 | Kind::RepeatedRebalances,
             ) => Measure::PeakLag,
-            Self::Stuck | Self::Expectations | Self::Warning(_) => return None,
+            Self::Stuck | Self::Expectations | Self::Warning(_) | Self::Ending(_) => return None,
         })
     }
 }
@@ -199,6 +206,7 @@ impl Stalls {
 #[derive(Clone, Debug)]
 pub(crate) struct Amounts {
     pub(crate) summary: Summary,
+    pub(crate) ending: Ending,
     pub(super) stalls: Vec<Stalls>,
     /// The kind and amount of each warning.
     pub(super) warnings: Vec<(Option<WarningKind>, u64)>,
@@ -248,6 +256,7 @@ impl Amounts {
         });
         Self {
             summary: Summary::of(simulation, insight),
+            ending: Ending::of(simulation, insight),
             stalls: stalls.collect(),
             warnings: insight
                 .warnings()
@@ -291,6 +300,7 @@ impl Amounts {
             Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
                 self.stalls.iter().map(|it| it.of(symptom)).sum()
             }
+            Symptom::Ending(hazard) => self.ending.amount(hazard),
             Symptom::Expectations => self.failed_expectations,
             Symptom::Warning(kind) => {
                 let amounts = self

@@ -292,7 +292,7 @@ impl Context<'_> {
     }
 
     /// The cause that keeps a follower from its leader, or did so before it began to catch up.
-    fn replication_break(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
+    pub(super) fn replication_break(self, follower: BrokerIndex, leader: BrokerIndex) -> Cause {
         match obstacle::of_follower(follower, leader, self.simulation) {
             Some(obstacle) => self.at_broker(None, follower, obstacle),
             None => self.last_outage(follower, Some(leader)),

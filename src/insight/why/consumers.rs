@@ -138,6 +138,8 @@ impl<'a> Context<'a> {
                 link,
                 Box::new(slowed.or_else(paused).or_else(root)),
             )
+        } else if let Some(cause) = self.narrow_link(view) {
+            cause
         } else if let Some(link) = self.absent_member(view) {
             Cause::Via(
                 Mechanism::AbsentMember,
@@ -234,6 +236,34 @@ impl<'a> Context<'a> {
         };
         self.is_unavailable(leader)
             .then_some(Effect::Unavailable(leader))
+    }
+
+    /// The link that carries less than is written to the partitions that a member reads over it.
+    fn narrow_link(self, view: &GroupView) -> Option<Cause> {
+        let worst = view.partitions.iter().max_by_key(|it| it.lag())?;
+        let leader = self.simulation.partition_state(worst.partition).leader?;
+        let [group, broker] = [Peer::Group(view.index), Peer::Broker(leader)];
+        let bandwidth = self.simulation.link_bandwidth(group, broker)?;
+
+        let owned = view.partitions.iter().filter(|it| it.owner == worst.owner);
+        let logs = owned.map(|it| self.simulation.partition_state(it.partition));
+        let bytes: u64 = logs
+            .filter(|it| it.leader == Some(leader))
+            .map(|it| it.bytes_in)
+            .sum();
+        let load = (bytes as f64 / self.simulation.now().as_seconds()) as u64;
+        (bandwidth < load).then(|| {
+            let name = names::broker(self.config(), leader);
+            let [load, bandwidth] = [load, bandwidth].map(number::bytes);
+            let text = format!(
+                "its link to broker {name} carries {bandwidth}/s, but {load}/s are written"
+            );
+            Cause::Via(
+                Mechanism::LinkSaturated,
+                Link::now(text),
+                Box::new(self.link_command(group, broker)),
+            )
+        })
     }
 
     /// The fetch size of a lagging group whose members all wait in `poll()`.

@@ -175,6 +175,11 @@ impl History {
         self.steps.iter()
     }
 
+    /// When the last step was applied; zero before the first.
+    pub(in crate::insight) fn last_time(&self) -> SimTime {
+        self.steps.back().map_or(SimTime::ZERO, |it| it.at)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }

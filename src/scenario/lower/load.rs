@@ -195,7 +195,9 @@ fn rate(world: &mut World<'_>, fields: &Fields<'_>) -> Rate {
 fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) -> Vec<RateStep> {
     let mut lowered: Vec<RateStep> = Vec::new();
     for step in steps {
-        let from = world.moment(step, "from").unwrap_or(SimTime::ZERO);
+        let Some(from) = world.moment(step, "from") else {
+            continue;
+        };
         if lowered.last().is_some_and(|last| last.from >= from) {
             let problem = Problem::new("`rate` steps are not in chronological order");
             world.problem(problem.at(step.span, "must start after the previous step"));

@@ -1,6 +1,7 @@
 //! Fits the remedies for consumer groups, from their processing rates and their input.
 
 use super::draft::{Draft, HEADROOM, MIB, ample, setting};
+use crate::insight::names;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::command::Command;
 use crate::sim::config::ConsumerConfig;
@@ -131,7 +132,35 @@ pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
         let need = it.inflow * it.partitions.div_ceil(it.members) as f64;
         draft.consumers(|_| setting(true, "rate", ample(need.max(it.rate * HEADROOM))));
     }
+    faster_source(draft);
     draft.advise();
+}
+
+/// The `rate` of a `source` load is the speed at which it processes records.
+fn faster_source(draft: &mut Draft<'_>) {
+    let simulation = &draft.run.simulation;
+    let sources: Vec<_> = draft
+        .groups
+        .iter()
+        .flat_map(|&it| simulation.sources_of(it))
+        .collect();
+    let (Some(source), &[topic]) = (sources.first(), &draft.topics[..]) else {
+        return;
+    };
+
+    let partitions = draft.config.partitions_of(topic).max(1);
+    let share = f64::from(partitions.div_ceil(sources.len() as u32)) / f64::from(partitions);
+    let rate = ample(draft.inflow(topic).records * share);
+    if draft
+        .run
+        .insight
+        .demand(simulation, source.producer, None)
+        .records
+        < rate as f64
+    {
+        let service = names::service_of(simulation, source.producer);
+        draft.set(&format!("producer.{service}.load.1"), "rate", rate);
+    }
 }
 
 /// One poll then takes half of the interval.

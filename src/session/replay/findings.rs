@@ -7,6 +7,7 @@ use super::fixes::{FixVerdict, Trial};
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
+use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Class, Finding, Role, Symptom, Triage};
 use crate::insight::why::Explanation;
 use crate::remedy::{Approach, Remedy};
@@ -32,7 +33,6 @@ pub(crate) struct Findings {
     pub(crate) warnings: Vec<Explained>,
     /// When a buffer or queue was first full, in seconds.
     pub(crate) buffer_full: Option<f64>,
-    pub(crate) peak_lag: u64,
     /// The number of replays, and their events.
     pub(crate) replays: usize,
     pub(crate) events: u64,
@@ -113,8 +113,16 @@ impl Problem {
 impl Findings {
     /// An interruption ends the replays like a spent budget.
     pub(crate) fn of(run: &Session, budget: Budget) -> Self {
-        let triage = Triage::of(run.simulation(), run.insight(), None);
-        let mut replayer = Replayer::new(run, &triage, budget);
+        Self::test(
+            run,
+            &Triage::of(run.simulation(), run.insight(), None),
+            budget,
+        )
+    }
+
+    /// [`Findings::of`], for a run whose triage is known.
+    pub(crate) fn test(run: &Session, triage: &Triage, budget: Budget) -> Self {
+        let mut replayer = Replayer::new(run, triage, budget);
         let suggestions = replayer.promising_suggestions();
         let mut findings = Self {
             buffer_full: triage
@@ -122,7 +130,6 @@ impl Findings {
                 .summary
                 .value(Measure::BufferFull)
                 .filter(|&it| it > 0.0),
-            peak_lag: triage.amounts.total(Measure::PeakLag),
             ..Self::default()
         };
         let mut warnings = SortedMap::new();
@@ -234,7 +241,9 @@ impl Replayer<'_> {
         let symptom = finding.symptom;
         if !is_tried {
             let priority = match symptom {
-                Symptom::Warning(_) | Symptom::Late | Symptom::Backlogged => Priority::Known,
+                Symptom::Warning(_) | Symptom::Ending(_) | Symptom::Late | Symptom::Backlogged => {
+                    Priority::Known
+                }
                 _ => Priority::Extra,
             };
             return self.with_priority(priority, |it| it.causes(symptom, &claims));
@@ -325,6 +334,7 @@ impl Replayer<'_> {
             } = attributions[index];
             let is_explained = |it: &Problem| match fault {
                 Some(fault) => it.faults.contains(&self.faults[fault]),
+                None if finding.symptom == Symptom::Ending(Hazard::RisingLag) => false,
                 None => part
                     .cause
                     .mechanisms()

@@ -8,6 +8,7 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::fact::Exception;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
+use crate::sim::view::batches::BatchTotals;
 
 /// The result of a transactional call.
 pub type Outcome = Result<(), Arc<Exception>>;
@@ -104,6 +105,7 @@ pub struct Counts {
     pub failed: u64,
     /// Bytes of Produce requests to brokers in another rack.
     pub cross_rack_bytes: u64,
+    pub(crate) batches: BatchTotals,
 }
 
 /// The immediate result of a transactional call.

@@ -16,6 +16,7 @@ use crate::sim::producer::java::idempotence::ProducerIdState;
 use crate::sim::protocol::request::Requests;
 use crate::sim::runtime::network::Network;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::batches::BatchTotals;
 use crate::sim::view::queues::{PartitionQueue, Queued};
 use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{
@@ -125,6 +126,14 @@ impl Producer {
             true_wait: application.memory_wait,
             cross_rack_bytes: client.cross_rack_bytes,
         }
+    }
+
+    pub(crate) fn batch_totals(&self) -> BatchTotals {
+        let mut totals = self.earlier.client.batches;
+        if let Some(present) = &self.client {
+            totals.add(with_client!(present, present => present.counts()).batches);
+        }
+        totals
     }
 
     /// A topic's partition count in the client's metadata; 0 if it has none.

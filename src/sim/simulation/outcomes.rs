@@ -8,6 +8,7 @@ use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
+use crate::sim::view::batches::BatchTotals;
 use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{EntryKind, ProcessState};
 
@@ -55,6 +56,10 @@ impl Simulation {
 
     pub(crate) fn latency_limit(&self, producer: ProducerIndex) -> LatencyLimit {
         self.producers[producer.index()].latency_limit()
+    }
+
+    pub(crate) fn batch_totals(&self, producer: ProducerIndex) -> BatchTotals {
+        self.producers[producer.index()].batch_totals()
     }
 
     pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {

@@ -69,6 +69,13 @@ impl Simulation {
         Some(Unsettled::Terminating(Arc::clone(id)))
     }
 
+    /// Whether a broker is down or paused, and no command is scheduled that could bring it back.
+    pub(crate) fn stays_down(&self, broker: BrokerIndex) -> bool {
+        !self.is_serving(broker)
+            && self.cluster.state_of(broker) != BrokerState::Starting
+            && self.barriers.is_empty()
+    }
+
     fn reaches(&self, broker: BrokerIndex, other: Peer) -> bool {
         let link = self.link_state(Peer::Broker(broker), other);
         self.cluster.broker(broker).is_serving()

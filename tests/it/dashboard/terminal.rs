@@ -295,8 +295,9 @@ fn explain_exits_on_any_other_key_and_does_not_wait_in_a_script() {
 }
 
 #[test]
-fn a_report_on_a_terminal_ends_with_its_answer() {
+fn a_report_on_a_terminal_starts_with_its_summary_and_ends_with_its_answer() {
     let mut pty = Pty::run(&["acks-1-loss", "--headless"]);
+    assert!(!pty.wait_for(" Replicas ").contains("Diagnosis"));
     let before = pty.wait_for("  Result ");
     assert!(before.contains("Diagnosis") && before.contains("Latency by record"));
     pty.wait_for("  Fix ");

@@ -5,7 +5,8 @@
 use std::sync::Arc;
 
 use super::Records;
-use crate::insight::ledger::Tally;
+use crate::compact::SortedMap;
+use crate::insight::ledger::{Ledger, Tally};
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::transaction::TransactionState;
 use crate::os::interrupt::{self, Status};
@@ -128,9 +129,31 @@ fn step(copy: &mut Simulation, end: SimTime) -> bool {
 
 /// Follows the unfinished work of each producer until it is done or stalls.
 pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
-    let Records {
-        simulation, ledger, ..
-    } = records;
+    let producers: Vec<_> = records.simulation.exact_producers().collect();
+    follow_producers(&producers, records.simulation, records.ledger)
+}
+
+/// How many of each producer's pending records are not seen to be delivered. `producers` ascend.
+pub(crate) fn undelivered(
+    producers: &[ProducerIndex],
+    simulation: &Simulation,
+    ledger: &Ledger,
+) -> SortedMap<ProducerIndex, u64> {
+    let all = follow_producers(producers, simulation, ledger).into_iter();
+    all.map(|it| {
+        (
+            it.producer,
+            it.at_stake(RecordOutcome::Unwritten).min(it.at_end.records),
+        )
+    })
+    .collect()
+}
+
+fn follow_producers(
+    producers: &[ProducerIndex],
+    simulation: &Simulation,
+    ledger: &Ledger,
+) -> Vec<Unfinished> {
     let end = simulation.now();
     let unfinished = |producer| {
         let waiting = Waiting::since(end, producer, simulation);
@@ -147,10 +170,7 @@ pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
             slowest: SimSpan::ZERO,
         })
     };
-    let mut all: Vec<_> = simulation
-        .exact_producers()
-        .filter_map(unfinished)
-        .collect();
+    let mut all: Vec<_> = producers.iter().copied().filter_map(unfinished).collect();
     if all.is_empty() {
         return all;
     }

@@ -4,6 +4,8 @@ use super::{FixVerdict, Trial, UNDELIVERED};
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::expectation::{Bound, Check};
+use crate::insight::hazard::Hazard;
+use crate::insight::trend::Trend;
 use crate::insight::triage::{Class, Finding, Symptom, SymptomPart};
 use crate::insight::warning::WarningKind;
 use crate::remedy::Approach;
@@ -14,7 +16,6 @@ use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
 use crate::session::replay::outcome::{Backlogs, ReplayOutcome};
 use crate::session::replay::{Priority, Replayer, Skipped, Variation};
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimTime;
 
 /// The largest share of its problem that a fix may leave.
 pub(crate) const EFFECT: f64 = 0.75;
@@ -62,7 +63,7 @@ impl Replayer<'_> {
         trial.amount = Some(amount);
         trial.left = (1e3 * left).ceil() as u64;
         trial.stuck = after.amounts.stuck(&victims);
-        trial.is_cure = is_cure(finding, left, self.run.now(), &before, &after);
+        trial.is_cure = is_cure(finding, left, &before, &after);
         // The expectations of a lesson or a library incident describe its fault.
         let scenario = self.run.loaded();
         if !scenario.has_lesson_expectations()
@@ -94,6 +95,11 @@ impl Replayer<'_> {
 
     /// Whether the victims end a replay with a backlog that does not drain.
     fn stays_behind(&self, finding: &Finding, trial: &Trial, after: &ReplayOutcome) -> bool {
+        if let Symptom::Ending(_) = finding.symptom {
+            let trend = after.amounts.ending.trend(finding.main().victims[0]);
+            return matches!(trend, Trend::Rising(_) | Trend::Creeping);
+        }
+
         let end = self.run.now();
         let has_victim = |all: &[_]| finding.main().producers().any(|it| all.contains(&it));
         let waits = trial
@@ -193,20 +199,14 @@ fn share_left(
 }
 
 /// Whether little of a problem is left, in this form or as failures or growing lag.
-fn is_cure(
-    finding: &Finding,
-    left: f64,
-    end: SimTime,
-    before: &ReplayOutcome,
-    after: &ReplayOutcome,
-) -> bool {
+fn is_cure(finding: &Finding, left: f64, before: &ReplayOutcome, after: &ReplayOutcome) -> bool {
     let main = finding.main();
     let continues = after.findings.iter().any(|it| {
         let is_harm = match it.symptom {
             Symptom::Records(Measure::Failed | Measure::Refused) => {
                 finding.symptom.class() == Class::Delivery
             }
-            Symptom::Warning(WarningKind::LagGrows) => Backlogs::start(end) <= it.main().last,
+            Symptom::Ending(Hazard::RisingLag) => true,
             _ => false,
         };
         is_harm && it.symptom != finding.symptom && it.main().cause.has_root_of(&main.cause)
@@ -275,7 +275,9 @@ fn is_postponed(
         Symptom::Late => {
             2.0 * increase(Measure::Backlogged).max(increase(Measure::Unsent)) >= saved
         }
-        Symptom::Warning(kind @ WarningKind::LagGrows) => after.active.contains(&kind),
+        Symptom::Warning(WarningKind::LagGrows) => {
+            after.amount(Symptom::Ending(Hazard::RisingLag)) > 0
+        }
         _ => false,
     }
 }

@@ -181,6 +181,7 @@ impl Client {
             let codec = self.settings.compression.codec;
             let queue = &self.accumulator.queues[batch.queue as usize];
             request.parts.push(part(queue, batch, (batch_id, codec)));
+            self.counts.batches.count(batch.written, batch.plain);
             if batch.attempts == 0 {
                 // `send()` has already spent this time.
                 self.time.compress(ctx.now, codec, batch.plain);
@@ -202,6 +203,7 @@ impl Client {
             }
         }
         let bytes = self.measure(ctx, id, batches);
+        self.counts.batches.request_bytes += u64::from(bytes);
         if self.metadata.rack_locality(broker) == RackLocality::OtherRack {
             self.counts.cross_rack_bytes += u64::from(bytes);
         }

@@ -100,8 +100,10 @@ impl Rdkafka {
             .compress(ctx.now, self.settings.compression.codec, batch.bytes());
         let compressing = &mut self.threads[broker.index()].compressing;
         *compressing = (compressing.0.max(ctx.now) + took, took);
+        let uncompressed_bytes = batch.bytes();
         let codec = self.compress(&mut batch, topic);
         let bytes = self.count_built(&batch, broker, ctx.now);
+        self.counts.batches.count(bytes, uncompressed_bytes);
         let request = self.open_produce(ctx, broker, (id, &batch, codec), name_bytes);
         let records = batch.len();
         self.toppars[toppar_index as usize].in_flight += records;

@@ -372,6 +372,7 @@ impl Rdkafka {
             };
             self.transmit(ctx, slot, out);
             if out.api == ApiKey::Produce {
+                self.counts.batches.request_bytes += u64::from(out.bytes);
                 self.count_cross_rack(ctx, ctx.requests.get(out.request).broker, out.bytes);
             }
             if out.api == ApiKey::Produce && ctx.requests.get(out.request).acks == 0 {

@@ -25,7 +25,7 @@ fn check_cases(is_large: bool) {
     for case in cases.iter().filter(|it| it.is_large == is_large) {
         let mut command = sandbox.command(&format!("run --headless {}", case.run));
         let report = String::from_utf8(command.output().expect("it runs").stdout).expect("text");
-        let opening = words(report.split("\n\n").next().unwrap_or_default());
+        let opening = words(&report.split("\n\n").take(3).collect::<Vec<_>>().join("\n"));
         let mut phrases = case.says.iter();
         let rest = phrases.try_fold(&*opening, |rest, it| Some(rest.split_once(it)?.1));
         if rest.is_none() || case.omits.iter().any(|it| opening.contains(it)) {

@@ -366,7 +366,12 @@ fn check_library_report(sandbox: &Sandbox, name: &str) {
     let json =
         |options: &str| serde_json::from_str::<Value>(&run(&format!("--format json {options}")));
     let text = run("--headless");
-    let answer: Vec<_> = text.lines().take_while(|line| !line.is_empty()).collect();
+    let blocks: Vec<_> = text.split("\n\n").collect();
+    assert!(
+        blocks[1].lines().all(|line| line.chars().count() <= 80),
+        "{text}"
+    );
+    let answer: Vec<_> = blocks[0].lines().chain(blocks[2].lines()).collect();
     // Two lines of title, 26 of problems, and two that name further ones.
     assert!((3..=30).contains(&answer.len()), "{text}");
     assert!(!answer.concat().contains(['…', '←']), "{text}");

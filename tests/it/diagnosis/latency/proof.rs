@@ -223,7 +223,8 @@ fn the_result_names_the_records_of_a_deleted_topic() {
     let shop = Shop::new("", "rate = 50, records = 100");
     with(&shop.text(&["10s kafka-topics.sh --delete --topic t"], &[]))
         .run("run s.toml", 0)
-        .has("100 records acknowledged, 100 deleted with a topic.");
+        .has("100 deleted with a topic")
+        .has("Deleting a topic removed 100 records.");
 }
 
 /// `app` and a healthy second service, which writes to the topic `in`.

@@ -1,0 +1,56 @@
+//! The figures of a run's summary that `kdrill sweep` stores and shows beside its metrics.
+
+use super::plan::Plan;
+use super::results::{Results, Spread};
+use super::subject::HARM;
+use crate::insight::comparison::Measure;
+use crate::insight::run_summary::RunSummary;
+use crate::report::summary::stored;
+
+/// In the order of their columns.
+pub(super) const FIGURES: [Measure; 8] = [
+    Measure::Delivered,
+    Measure::Latency,
+    Measure::SendBlocked,
+    Measure::BatchSize,
+    Measure::RequestRate,
+    Measure::Written,
+    Measure::Throughput,
+    Measure::Lag,
+];
+/// The first of them apply to every scenario.
+pub(super) const COMMON: usize = 6;
+
+/// NaN stands for no value.
+pub(super) fn of(summary: &RunSummary) -> [f64; FIGURES.len()] {
+    let value = |measure| stored(measure, summary.value(measure)?).as_f64();
+    FIGURES.map(|it| value(it).unwrap_or(f64::NAN))
+}
+
+/// The indexes of the figures that get a column. There are none with `--metric` or `--find`.
+pub(super) fn shown(plan: &Plan, results: &Results) -> Vec<usize> {
+    let metrics = &plan.spec.metrics;
+    if plan.find.is_some() || !(metrics.is_empty() || metrics.iter().map(|(path, _)| path).eq(HARM))
+    {
+        return Vec::new();
+    }
+    let has_value = |index| results.extremes.contains_key(&(metrics.len() + index));
+    (0..FIGURES.len())
+        .filter(|&it| it < COMMON || has_value(it))
+        .collect()
+}
+
+/// The median of the seeds, but the worst delivered share, because a median of 100% hides a loss.
+pub(super) fn value(index: usize, spread: Option<Spread>) -> Option<f64> {
+    spread.map(|it| {
+        if FIGURES[index] == Measure::Delivered {
+            it.min
+        } else {
+            it.median
+        }
+    })
+}
+
+pub(super) fn text(index: usize, spread: Option<Spread>) -> String {
+    FIGURES[index].figure(value(index, spread))
+}

@@ -1,0 +1,263 @@
+//! The summary's rows about producers and consumers.
+
+use super::sparkline::Sparkline;
+use super::{Mark, Row, Source};
+use crate::insight::comparison::Measure;
+use crate::insight::events::message::count;
+use crate::insight::names;
+use crate::insight::run_summary::{RowKind, simulated};
+use crate::insight::warning::Subject;
+use crate::sim::time::SimSpan;
+use crate::text::number;
+
+/// The least scale of a sparkline of latency, and of one of consumers' waits, in seconds.
+const LATENCY_SCALE: f32 = 2.0;
+const WAIT_SCALE: f32 = 20.0;
+/// Consumers that were this many seconds behind have had a cost.
+const WAIT_COST: f32 = 5.0;
+/// How far a p99 can exceed the limit for late records without a mark, as it does at start-up.
+const UNMARKED_DELAY: SimSpan = SimSpan::from_seconds(2);
+/// The fill from which a buffer has had a cost.
+const FILL_COST: f64 = 0.5;
+
+impl Source<'_> {
+    /// Notes real clients, whose side brokers cannot see. Returns whether there is no other client.
+    fn has_only_real_clients(self, row: &mut Row) -> bool {
+        let has_real = self.simulation.external_producer().is_some();
+        if has_real {
+            row.add_marked(Mark::Unknown, "not measured for real clients");
+        }
+        has_real && simulated(self.simulation).next().is_none()
+    }
+
+    pub(super) fn delivery(self, row: &mut Row) {
+        let summary = self.summary;
+        let is_short = summary.value(Measure::LeastDelivered) < Some(1.0);
+        let worst = summary
+            .figures
+            .worst(Measure::LeastDelivered)
+            .filter(|_| is_short);
+        let producers = self.insight.curves.producers.iter();
+        let drawn = producers.filter(|&(&it, _)| {
+            worst.is_none_or(|name| name == names::service_of(self.simulation, it))
+        });
+        let seconds = self.simulation.now().as_seconds();
+        row.sparkline = Some(Sparkline::of_traffic(
+            drawn.map(|(_, it)| &it.fill),
+            seconds,
+        ));
+
+        match summary.count(Measure::Offered) {
+            _ if self.has_only_real_clients(row) => {
+                row.add(format!("{} acknowledged", self.figure(Measure::Acked)))
+            }
+            0 => row.add_marked(Mark::Unknown, "no record has a result"),
+            offered => row.add(format!(
+                "{} of {}",
+                self.figure(Measure::Delivered),
+                count(offered, "record")
+            )),
+        }
+        if let Some(name) = worst {
+            row.add(format!(
+                "{} in `{name}`",
+                self.figure(Measure::LeastDelivered)
+            ));
+        }
+        if summary.figures.has(Measure::Throughput) {
+            row.add(format!("{} records/s", self.figure(Measure::Throughput)));
+        }
+        row.add_counts();
+
+        if summary.count(Measure::Unsettled) + summary.count(Measure::AtRisk) > 0 {
+            let marks = [RowKind::Latency, RowKind::Buffer].map(|it| self.mark_of_findings(it));
+            row.raise(marks.into_iter().fold(Mark::Unknown, Mark::max));
+            row.extension = Some(seconds);
+        }
+        if let deleted @ 1.. = summary.count(Measure::Deleted) {
+            row.conclusion = Some(format!(
+                "Deleting a topic removed {}",
+                count(deleted, "record")
+            ));
+            row.raise(Mark::Problem);
+        }
+        let outside =
+            self.simulation.config().producers.len() - self.simulation.exact_producers().count();
+        if outside > 0 {
+            row.add(format!(
+                "not measured for {} outside the focus",
+                count(outside as u64, "producer")
+            ));
+        }
+    }
+
+    pub(super) fn latency(self, row: &mut Row) {
+        if self.has_only_real_clients(row) {
+            return;
+        }
+
+        row.sparkline = Some(Sparkline::of_peaks(
+            &self.insight.curves.latency,
+            LATENCY_SCALE,
+        ));
+        if self.summary.value(Measure::Latency).is_some() {
+            let [median, high] = [Measure::Median, Measure::Latency].map(|it| self.figure(it));
+            row.add(format!(
+                "p50 {median}, p99 {high}{}",
+                self.worst(Measure::Latency)
+            ));
+        } else {
+            row.add_marked(Mark::Unknown, "no record was sent");
+        }
+
+        row.add_counts();
+        let services = &self.summary.services;
+        // Failed records and unpolled reports are slow without being late.
+        if services
+            .iter()
+            .any(|it| it.limit + UNMARKED_DELAY < it.quantiles[2])
+        {
+            row.raise(Mark::Cost);
+        }
+        let waits = services
+            .iter()
+            .map(|it| (it.late.max.max(it.backlog.max), &it.name));
+        if let Some((wait, name)) = waits.max().filter(|&(wait, _)| wait > SimSpan::ZERO) {
+            let place = if services.len() > 1 {
+                format!(" in `{name}`")
+            } else {
+                String::new()
+            };
+            row.add(format!("longest wait {}{place}", number::span(wait)));
+        }
+    }
+
+    pub(super) fn buffer(self, row: &mut Row) {
+        if self.has_only_real_clients(row) {
+            return;
+        }
+
+        let fills = self
+            .insight
+            .curves
+            .producers
+            .values()
+            .map(|it| (it.fill.whole().max, &it.fill));
+        let fullest = fills.max_by(|(one, _), (other, _)| one.total_cmp(other));
+        row.sparkline = fullest.map(|(_, it)| Sparkline::of_peaks(it, 1.0));
+
+        let was_full = self.summary.value(Measure::BufferFull).is_some();
+        let (word, measure) = if was_full {
+            ("full at", Measure::BufferFull)
+        } else {
+            ("peak", Measure::PeakFill)
+        };
+        row.add(format!(
+            "{word} {}{}",
+            self.figure(measure),
+            self.worst(measure)
+        ));
+        let has_blocked = self.summary.value(Measure::SendBlocked) > Some(0.0);
+        if has_blocked {
+            row.add_marked(
+                Mark::Cost,
+                format!("send() blocked for {}", self.figure(Measure::SendBlocked)),
+            );
+        } else {
+            row.add("never blocked");
+        }
+
+        if self.summary.value(Measure::PeakFill) >= Some(FILL_COST) {
+            row.raise(Mark::Cost);
+        }
+        if was_full || has_blocked {
+            row.raise(self.mark_of_findings(RowKind::Delivery));
+        }
+        let noun = |it: Subject| format!("the backlog of {}", it.label(self.simulation.config()));
+        self.add_trend(row, |it| matches!(it, Subject::Producer(_)), &noun);
+    }
+
+    pub(super) fn batches(self, row: &mut Row) {
+        let has_batches = self.summary.value(Measure::BatchSize).is_some();
+        if has_batches {
+            row.add(self.figure(Measure::BatchSize));
+        }
+        row.add(format!("{} requests/s", self.figure(Measure::RequestRate)));
+        if has_batches {
+            row.add(format!("ratio {}", self.figure(Measure::Compression)));
+        }
+        if self.simulation.external_producer().is_some() {
+            row.add("sizes not measured for real clients");
+        }
+    }
+
+    pub(super) fn transactions(self, row: &mut Row) {
+        let curve = &self.insight.curves.readers_blocked;
+        row.sparkline = Some(Sparkline::of_peaks(curve, WAIT_SCALE));
+
+        let commits = count(self.summary.count(Measure::Commits), "commit");
+        let aborts = self.summary.count(Measure::Aborts) + self.summary.count(Measure::Timeouts);
+        row.add(format!("{commits}, {}", count(aborts, "abort")));
+        row.add(format!(
+            "readers blocked for up to {}",
+            self.figure(Measure::ReadersBlocked)
+        ));
+        row.add_counts();
+
+        if aborts > 0 || curve.whole().max >= WAIT_COST {
+            row.raise(Mark::Cost);
+        }
+        if self.summary.count(Measure::Hanging) > 0 {
+            row.raise(Mark::Problem);
+        }
+    }
+
+    pub(super) fn consumers(self, row: &mut Row) {
+        let groups = &self.insight.curves.groups;
+        if let Some(group) = self.summary.worst_group {
+            let curve = &groups[group.index()].backlog;
+            if groups[group.index()].joined_at.is_some() {
+                row.sparkline = Some(Sparkline::of_peaks(
+                    curve,
+                    WAIT_SCALE * curve.notable_level(),
+                ));
+            }
+            if curve.whole().max >= WAIT_COST * curve.notable_level() {
+                row.raise(Mark::Cost);
+            }
+
+            let name = names::group(self.simulation.config(), group);
+            row.add(match self.summary.value(Measure::Lag) {
+                Some(_) => format!("`{name}` ends with lag {}", self.figure(Measure::Lag)),
+                None => format!("`{name}` ends without offsets"),
+            });
+            if self.summary.value(Measure::PeakLag).is_some() {
+                row.add(format!("peak {}", self.figure(Measure::PeakLag)));
+            }
+        }
+        self.add_trend(row, |it| matches!(it, Subject::Group(_)), &|_| {
+            "the lag".to_owned()
+        });
+        row.add_counts();
+
+        let unmeasured = groups.iter().filter(|it| it.joined_at.is_none()).count();
+        if unmeasured > 0 {
+            row.add(format!(
+                "trend not measured for {} that no simulated member has joined",
+                count(unmeasured as u64, "group")
+            ));
+        }
+        if unmeasured == groups.len()
+            && self
+                .insight
+                .groups()
+                .iter()
+                .any(|it| self.simulation.focus().has_group(it.index))
+        {
+            row.extension = Some(self.simulation.now().as_seconds());
+        }
+        if unmeasured == groups.len() {
+            row.raise(Mark::Unknown);
+        }
+    }
+}

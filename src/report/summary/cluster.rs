@@ -1,0 +1,185 @@
+//! The summary's rows about partitions, replicas and disks.
+
+use super::sparkline::Sparkline;
+use super::{Mark, Row, Source};
+use crate::insight::comparison::Measure;
+use crate::insight::condition::SATURATED;
+use crate::insight::events::message::count;
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::names;
+use crate::insight::trend::recorder::{in_sync, replication_factor};
+use crate::insight::warning::Subject;
+use crate::sim::view::PartitionView;
+use crate::text::number::{self, plural};
+
+impl Source<'_> {
+    pub(super) fn partitions(self, row: &mut Row) {
+        let summary = self.summary;
+        row.add(match summary.value(Measure::Skew) {
+            _ if self.insight.partitions().len() == 1 => "1 partition".to_owned(),
+            Some(skew) => format!("busiest {skew:.2}x the mean{}", self.worst(Measure::Skew)),
+            None => "too few records to compare".to_owned(),
+        });
+        if summary.value(Measure::MovedKeys) > Some(0.0) {
+            row.add(format!(
+                "{} of the keys move{}",
+                self.figure(Measure::MovedKeys),
+                self.worst(Measure::MovedKeys)
+            ));
+        }
+        row.add_counts();
+        if summary.figures.has(Measure::CrossRack) {
+            row.add(format!("{} cross-rack", self.figure(Measure::CrossRack)));
+        }
+    }
+
+    pub(super) fn replicas(self, row: &mut Row) {
+        let curves = &self.insight.curves;
+        let partitions = self.insight.partitions();
+        let config = self.simulation.config();
+        let Some((smallest, topic)) = curves.smallest_isr else {
+            return row.add("no partition exists");
+        };
+        row.sparkline = Some(Sparkline::of_lows(&curves.in_sync));
+
+        let lacking = partitions
+            .iter()
+            .filter(|it| in_sync(it, self.simulation) < replication_factor(it));
+        let weakest = lacking.min_by_key(|it| in_sync(it, self.simulation));
+        if weakest.is_none() && curves.in_sync.whole().min >= 1.0 {
+            row.add(format!("{smallest} of {smallest} in sync throughout"));
+        } else {
+            let has_others = of_topic(partitions, topic).len() < partitions.len();
+            let place = if has_others {
+                format!(" in `{}`", names::topic(config, topic))
+            } else {
+                String::new()
+            };
+            row.add_marked(Mark::Cost, format!("smallest ISR {smallest}{place}"));
+            match weakest {
+                Some(view) => self.under_replicated(row, view),
+                None => row.add("all in sync at the end"),
+            }
+        }
+        let noun = |it: Subject| format!("the lag of {}", it.label(config));
+        self.add_trend(row, |it| matches!(it, Subject::Broker(_)), &noun);
+
+        // Kafka lowers the minimum to the number of replicas.
+        let min_isr = |view: &PartitionView| {
+            self.simulation
+                .topic_settings(view.topic)
+                .map_or(1, |it| it.min_insync_replicas as usize)
+        };
+        let mut topics = partitions.iter().filter(|it| it.number == 0);
+        if let Some(view) = topics.find(|it| it.replicas.len() < min_isr(it).max(2)) {
+            row.add(format!(
+                "`{}` has only {}",
+                names::topic(config, view.topic),
+                count(view.replicas.len() as u64, "replica")
+            ));
+            if view.replicas.len() < min_isr(view) {
+                row.add(format!(
+                    "min.insync.replicas={} acts as {}",
+                    min_isr(view),
+                    view.replicas.len()
+                ));
+            }
+        }
+    }
+
+    /// `weakest` is the under-replicated partition with the fewest replicas in sync.
+    fn under_replicated(self, row: &mut Row, weakest: &PartitionView) {
+        let simulation = self.simulation;
+        let config = simulation.config();
+        let since = self
+            .insight
+            .curves
+            .under_replicated_since
+            .unwrap_or(simulation.now());
+        let partitions = count(self.summary.count(Measure::UnderReplicated), "partition");
+        let left = in_sync(weakest, simulation);
+        row.add_marked(
+            Mark::Unknown,
+            format!(
+                "{partitions} under-replicated since {:.0} s",
+                since.as_seconds()
+            ),
+        );
+        row.add(format!(
+            "`{}` ends with {left} of {} in sync",
+            names::partition(config, weakest.index),
+            replication_factor(weakest)
+        ));
+        row.extension = Some(simulation.now().as_seconds());
+
+        let has_replica = |broker| {
+            self.insight
+                .partitions()
+                .iter()
+                .any(|it| it.replicas.contains(&broker))
+        };
+        let down = config
+            .broker_indices()
+            .filter(|&it| simulation.stays_down(it) && has_replica(it));
+        let down: Vec<_> = down.map(|it| config.brokers[it.index()].id).collect();
+        if down.is_empty() {
+            return;
+        }
+
+        let margin = match (left, left.checked_sub(weakest.min_isr)) {
+            (0, _) => "is offline".to_owned(),
+            (_, None) => "refuses writes with acks=all".to_owned(),
+            (1, _) => "has only one copy of each new record".to_owned(),
+            (_, Some(0)) => "cannot lose another replica and still accept acks=all".to_owned(),
+            (_, Some(spare)) => format!(
+                "can lose {} and still accept acks=all",
+                count(spare as u64, "more replica")
+            ),
+        };
+        row.raise(Mark::Problem);
+        row.conclusion = Some(format!(
+            "The run ends without {} {}, so {partitions} {} under-replicated, and `{}` {margin}",
+            plural(down.len(), "broker", "brokers"),
+            names::numbers(&down),
+            plural(self.summary.count(Measure::UnderReplicated), "is", "are"),
+            names::partition(config, weakest.index),
+        ));
+    }
+
+    pub(super) fn disks(self, row: &mut Row) {
+        let disks = &self.ending.disks;
+        let fullest = disks
+            .iter()
+            .rev()
+            .max_by(|one, other| one.share.total_cmp(&other.share));
+        let Some((first, fullest)) = disks.first().zip(fullest) else {
+            return;
+        };
+        row.sparkline = Some(Sparkline::of_peaks(&self.insight.curves.disk, 1.0));
+
+        let name = |broker| names::broker(self.simulation.config(), broker);
+        row.add(format!(
+            "{} on broker {}",
+            self.figure(Measure::DiskUsed),
+            name(fullest.broker)
+        ));
+        let other = if first.broker == fullest.broker {
+            String::new()
+        } else {
+            format!("broker {} ", name(first.broker))
+        };
+        let most = disks.iter().map(|it| it.final_share).fold(0.0, f64::max);
+        match first.seconds_left {
+            Some(..=0.0) => row.add_marked(Mark::Problem, format!("{other}full")),
+            Some(_) => row.add_marked(
+                Mark::Cost,
+                format!("{other}full in {}", self.figure(Measure::DiskFull)),
+            ),
+            None if most < SATURATED => row.add(format!("at most {} later", number::share(most))),
+            None => row.add_marked(
+                Mark::Unknown,
+                format!("retention may let it reach {}", number::share(most)),
+            ),
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Draws the summary as lines of 80 columns.
+
+use anstyle::AnsiColor;
+
+use super::sparkline::CELLS;
+use super::{Mark, SummaryTable};
+use crate::report::text::COLUMNS;
+use crate::text::strings::{append, escaped};
+use crate::text::{number, wrap};
+
+const NAME_COLUMNS: usize = 13;
+const SPARKLINE_START: usize = 4 + NAME_COLUMNS;
+const TEXT_START: usize = SPARKLINE_START + CELLS + 2;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Style {
+    pub(crate) is_ascii: bool,
+    pub(crate) has_colour: bool,
+}
+
+impl Mark {
+    pub(crate) const fn symbol(self, style: Style) -> char {
+        let symbols = if style.is_ascii {
+            ['+', '!', '?', 'x']
+        } else {
+            ['✓', '▲', '?', '✗']
+        };
+        symbols[self as usize]
+    }
+
+    const fn colour(self) -> AnsiColor {
+        match self {
+            Self::Ok => AnsiColor::Green,
+            Self::Cost => AnsiColor::Yellow,
+            Self::Unknown => AnsiColor::Cyan,
+            Self::Problem => AnsiColor::Red,
+        }
+    }
+}
+
+impl SummaryTable {
+    pub(crate) fn text(&self, style: Style) -> String {
+        let bars = if style.is_ascii {
+            ['_', '.', ':', '-', '=', '+', '*', '#']
+        } else {
+            ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█']
+        };
+        let mut text = self.axis(style);
+        for row in &self.rows {
+            let name: &str = row.kind.into();
+            let mark = row.mark.map_or(' ', |it| it.symbol(style));
+            let paint = match row.mark {
+                Some(mark) if style.has_colour => mark.colour().on_default(),
+                _ => anstyle::Style::new(),
+            };
+            let heights = row.sparkline.iter().flat_map(|it| it.0);
+            let sparkline: String = heights.map(|it| bars[usize::from(it)]).collect();
+
+            let mut head = format!(
+                "  {paint}{mark}{paint:#} {name:NAME_COLUMNS$}{paint}{sparkline:CELLS$}{paint:#}  "
+            );
+            for line in lines(&row.clauses) {
+                append(&mut text, format_args!("{head:TEXT_START$}{line}\n"));
+                head.clear();
+            }
+        }
+        text
+    }
+
+    /// The start and the end of the run on both sides of a marker for each fault.
+    fn axis(&self, style: Style) -> String {
+        let mut cells = [' '; CELLS];
+        for at in &self.faults {
+            let cell = (CELLS as f64 * at.as_seconds() / self.end.as_seconds()) as usize;
+            cells[cell.min(CELLS - 1)] = if style.is_ascii { 'v' } else { '▼' };
+        }
+        format!(
+            "{:>SPARKLINE_START$}{} {}\n",
+            "0s ",
+            String::from_iter(cells),
+            number::moment(self.end)
+        )
+    }
+}
+
+/// Breaks lines between clauses, and within a clause only if it is too long for a line.
+fn lines(clauses: &[String]) -> Vec<String> {
+    let columns = COLUMNS - TEXT_START;
+    let width = textwrap::core::display_width;
+    let mut lines: Vec<String> = Vec::new();
+    for clause in clauses.iter().map(|it| escaped(it)) {
+        match lines.last_mut() {
+            Some(line) if width(line) + 2 + width(&clause) <= columns => {
+                append(line, format_args!("; {clause}"))
+            }
+            _ => lines.extend(wrap::lines(&clause, columns)),
+        }
+    }
+    lines
+}
