@@ -16,7 +16,7 @@ use crate::sim::command::operation::Step;
 use crate::sim::config::Rate;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{GroupView, LoopState, ProcessState};
+use crate::sim::view::{GroupPartitionView, GroupView, LoopState, ProcessState};
 use crate::text::number;
 use disks::DiskForecast;
 
@@ -41,6 +41,8 @@ pub(crate) struct Ending {
     /// Those with a size.
     pub(crate) disks: Vec<DiskForecast>,
     pub(crate) threats: Vec<Threat>,
+    /// Whether the last change is too recent for its effect to show.
+    pub(crate) has_just_changed: bool,
 }
 
 impl Ending {
@@ -50,6 +52,7 @@ impl Ending {
         let calm = calm(simulation, insight);
         let mut ending = Self {
             disks: disks::forecasts(simulation, insight, calm.unchanged),
+            has_just_changed: calm.unchanged < REACTION.min(simulation.now().since(SimTime::ZERO)),
             ..Self::default()
         };
 
@@ -268,7 +271,7 @@ fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation) -> bool {
     let share = f64::from(rise.traffic) / view.partitions.len() as f64;
     let keeps_up = |member| {
         let owned = view.partitions.iter().filter(|it| it.owner == Some(member));
-        let unread: u64 = owned.filter_map(|it| it.unread()).sum();
+        let unread: u64 = owned.filter_map(GroupPartitionView::unread).sum();
         let member = simulation.consumer(member);
         member.state == ProcessState::Running
             && (member.application != LoopState::Polling || unread as f32 <= rise.traffic)

@@ -5,7 +5,7 @@ use super::comparison::{Measure, Summary};
 use super::delay::{self, ServiceLatency};
 use super::trend::Trend;
 use super::trend::recorder::{in_sync, replication_factor};
-use super::triage::{Symptom, Triage};
+use super::triage::{Symptom, SymptomPart, Triage};
 use super::{Insight, judge, names, warning, why};
 use crate::compact::{SortedMap, SortedSet};
 use crate::sim::Simulation;
@@ -148,8 +148,9 @@ impl RunSummary {
         self.figures.add(&Subject::Cluster, measure, value);
     }
 
-    /// The pending records that do not settle, of each producer that is behind. A rising backlog
-    /// and unpolled reports never do. Only late records need a copy of the run to decide.
+    /// The pending records that are not seen to settle, of each producer that is behind. A rising
+    /// backlog and unpolled reports never settle. A copy of the run follows late records, unless
+    /// the run has just changed: its end is then undecided, whatever the copy would find.
     fn unsettled(
         &self,
         simulation: &Simulation,
@@ -172,7 +173,7 @@ impl RunSummary {
                 && loads.iter().any(|it| it.polling == Polling::Never)
                 && simulation.producer_totals(*producer).records_acked == 0
         };
-        let (hopeless, mut late): (Vec<_>, Vec<_>) =
+        let (mut waiting, mut late): (Vec<_>, Vec<_>) =
             simulated(simulation).partition(|it| rises(it) || never_polls(it));
         let latencies = &insight.latency().by_record;
         late.retain(|&producer| {
@@ -181,8 +182,12 @@ impl RunSummary {
                 .is_some_and(|it| it.overdue.is_some())
         });
 
+        if ending.has_just_changed {
+            waiting.append(&mut late);
+        }
+
         let mut unsettled = judge::undelivered(&late, simulation, insight.ledger());
-        for producer in hopeless {
+        for producer in waiting {
             unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));
         }
         unsettled
@@ -196,7 +201,7 @@ impl RunSummary {
             .iter()
             .filter(|it| it.symptom == Symptom::Unsent);
         let stalls = stalls.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
-        let stalled: SortedSet<_> = stalls.flat_map(|it| it.producers()).collect();
+        let stalled: SortedSet<_> = stalls.flat_map(SymptomPart::producers).collect();
 
         let mut total = Delivery::default();
         let mut services = SortedMap::<&str, Delivery>::new();

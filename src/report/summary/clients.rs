@@ -49,7 +49,7 @@ impl Source<'_> {
 
         match summary.count(Measure::Offered) {
             _ if self.has_only_real_clients(row) => {
-                row.add(format!("{} acknowledged", self.figure(Measure::Acked)))
+                row.add(format!("{} acknowledged", self.figure(Measure::Acked)));
             }
             0 => row.add_marked(Mark::Unknown, "no record has a result"),
             offered => row.add(format!(

@@ -91,7 +91,7 @@ fn lines(clauses: &[String]) -> Vec<String> {
     for clause in clauses.iter().map(|it| escaped(it)) {
         match lines.last_mut() {
             Some(line) if width(line) + 2 + width(&clause) <= columns => {
-                append(line, format_args!("; {clause}"))
+                append(line, format_args!("; {clause}"));
             }
             _ => lines.extend(wrap::lines(&clause, columns)),
         }
