@@ -4,8 +4,8 @@
 //! function of the plan and the results alone. Jobs, interruptions and shards cannot change it.
 
 mod cell;
-mod figures;
 mod map;
+mod measures;
 mod plan;
 mod range;
 mod report;

@@ -179,7 +179,7 @@ impl Measure {
     }
 
     /// A value of a finished run. Short times keep the digits by which settings differ.
-    pub(crate) fn figure(self, value: Option<f64>) -> String {
+    pub(crate) fn text(self, value: Option<f64>) -> String {
         match (value, self.unit()) {
             (Some(..=0.0), Unit::Seconds) => "0 s".to_owned(),
             (Some(value @ ..0.009_95), Unit::Seconds) => format!("{:.1} ms", 1e3 * value),

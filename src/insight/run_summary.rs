@@ -1,108 +1,27 @@
-//! The figures of a finished run, which `run`, `diff` and `sweep` all show. They need no replay.
+//! The measures of a finished run, which `run`, `diff` and `sweep` all show. They need no replay.
+
+mod delivery;
+mod rows;
 
 use super::comparison::summary::Subject;
 use super::comparison::{Measure, Summary};
 use super::delay::{self, ServiceLatency};
 use super::trend::Trend;
 use super::trend::recorder::{in_sync, replication_factor};
-use super::triage::{Symptom, SymptomPart, Triage};
-use super::{Insight, judge, names, warning, why};
-use crate::compact::{SortedMap, SortedSet};
+use super::triage::Triage;
+use super::{Insight, warning};
 use crate::sim::Simulation;
-use crate::sim::config::Polling;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::view::batches::BatchTotals;
-
-/// A row of the summary. The scenario decides which rows exist, and its outcome never does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
-pub(crate) enum RowKind {
-    Delivery,
-    Latency,
-    Buffer,
-    Batches,
-    Partitions,
-    Transactions,
-    Consumers,
-    Replicas,
-    Disks,
-}
-
-impl RowKind {
-    pub(crate) fn exists(self, simulation: &Simulation, insight: &Insight) -> bool {
-        let config = simulation.config();
-        match self {
-            Self::Transactions => {
-                config
-                    .producer_indices()
-                    .any(|it| names::transactional_id(config, it).is_some())
-                    || insight.transactions.all().next().is_some()
-            }
-            Self::Consumers => !config.groups.is_empty(),
-            Self::Disks => config
-                .broker_indices()
-                .any(|it| simulation.disk_size(it).is_some()),
-            _ => true,
-        }
-    }
-
-    /// The measures that it shows whatever their values.
-    pub(crate) const fn measures(self) -> &'static [Measure] {
-        use Measure as M;
-        match self {
-            Self::Delivery => &[M::Delivered, M::LeastDelivered, M::Offered, M::Throughput],
-            Self::Latency => &[M::Median, M::Latency],
-            Self::Buffer => &[M::PeakFill, M::SendBlocked],
-            Self::Batches => &[M::BatchSize, M::RequestRate, M::Compression, M::Written],
-            Self::Partitions => &[M::Skew, M::MovedKeys, M::CrossRack],
-            Self::Transactions => &[M::Commits, M::Aborts, M::Timeouts, M::ReadersBlocked],
-            Self::Consumers => &[M::PeakLag, M::Lag, M::LagGrowth],
-            Self::Replicas => &[M::SmallestIsr, M::UnderReplicated],
-            Self::Disks => &[M::DiskUsed, M::DiskFull],
-        }
-    }
-
-    /// The counts that it shows unless they are zero.
-    pub(crate) const fn counts(self) -> &'static [Measure] {
-        use Measure as M;
-        match self {
-            Self::Delivery => &[
-                M::Lost,
-                M::Failed,
-                M::NeverSent,
-                M::Refused,
-                M::Abandoned,
-                M::Aborted,
-                M::Duplicated,
-                M::Reordered,
-                M::Repeated,
-                M::Deleted,
-                M::AtRisk,
-                M::Unsettled,
-                M::Skipped,
-            ],
-            Self::Latency => &[M::Late, M::Backlogged],
-            Self::Partitions => &[M::SplitKeys],
-            Self::Transactions => &[M::Hanging],
-            Self::Consumers => &[M::OffsetsSkipped, M::OutOfOrder],
-            Self::Buffer | Self::Batches | Self::Replicas | Self::Disks => &[],
-        }
-    }
-}
+pub(crate) use rows::RowKind;
 
 pub(crate) struct RunSummary {
     /// The triage's summary with the measures of a finished run. Latency is by service.
-    pub(crate) figures: Summary,
+    pub(crate) measures: Summary,
     pub(crate) triage: Triage,
     pub(crate) services: Vec<ServiceLatency>,
-    /// The group whose lag the figures give.
+    /// The group whose lag the measures give.
     pub(crate) worst_group: Option<GroupIndex>,
-}
-
-/// The records of a service, or of all of them.
-#[derive(Clone, Copy, Default)]
-struct Delivery {
-    offered: u64,
-    delivered: u64,
 }
 
 fn ratio(part: u64, whole: u64) -> Option<f64> {
@@ -120,7 +39,7 @@ impl RunSummary {
     pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
         let triage = Triage::of(simulation, insight, None);
         let mut summary = Self {
-            figures: triage.amounts.summary.clone(),
+            measures: triage.amounts.summary.clone(),
             services: delay::by_service(simulation, &insight.latency().by_record),
             triage,
             worst_group: None,
@@ -135,9 +54,9 @@ impl RunSummary {
 
     /// `None` if it was not measured.
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
-        self.figures
+        self.measures
             .has(measure)
-            .then(|| self.figures.value(measure))?
+            .then(|| self.measures.value(measure))?
     }
 
     pub(crate) fn count(&self, measure: Measure) -> u64 {
@@ -145,130 +64,16 @@ impl RunSummary {
     }
 
     fn set(&mut self, measure: Measure, value: Option<f64>) {
-        self.figures.add(&Subject::Cluster, measure, value);
-    }
-
-    /// The pending records that are not seen to settle, of each producer that is behind. A rising
-    /// backlog and unpolled reports never settle. A copy of the run follows late records, unless
-    /// the run has just changed: its end is then undecided, whatever the copy would find.
-    fn unsettled(
-        &self,
-        simulation: &Simulation,
-        insight: &Insight,
-    ) -> SortedMap<ProducerIndex, u64> {
-        let ending = &self.triage.amounts.ending;
-        let rises = |&it: &_| {
-            matches!(
-                ending.trend(warning::Subject::Producer(it)),
-                Trend::Rising(_)
-            )
-        };
-        let never_polls = |producer: &ProducerIndex| {
-            let queue = insight
-                .producers()
-                .get(producer.index())
-                .and_then(|it| it.queue);
-            let loads = &simulation.config().producers[producer.index()].loads;
-            queue.is_some_and(|it| it.reported > 0)
-                && loads.iter().any(|it| it.polling == Polling::Never)
-                && simulation.producer_totals(*producer).records_acked == 0
-        };
-        let (mut waiting, mut late): (Vec<_>, Vec<_>) =
-            simulated(simulation).partition(|it| rises(it) || never_polls(it));
-        let latencies = &insight.latency().by_record;
-        late.retain(|&producer| {
-            latencies
-                .producer(producer)
-                .is_some_and(|it| it.overdue.is_some())
-        });
-
-        if ending.has_just_changed {
-            waiting.append(&mut late);
-        }
-
-        let mut unsettled = judge::undelivered(&late, simulation, insight.ledger());
-        for producer in waiting {
-            unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));
-        }
-        unsettled
-    }
-
-    fn add_delivery(&mut self, simulation: &Simulation, insight: &Insight) {
-        let unsettled = self.unsettled(simulation, insight);
-        let stalls = self
-            .triage
-            .findings
-            .iter()
-            .filter(|it| it.symptom == Symptom::Unsent);
-        let stalls = stalls.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
-        let stalled: SortedSet<_> = stalls.flat_map(SymptomPart::producers).collect();
-
-        let mut total = Delivery::default();
-        let mut services = SortedMap::<&str, Delivery>::new();
-        for producer in simulated(simulation) {
-            let unsent = simulation.records_unsent(producer);
-            let missed = unsent.skipped + unsent.postponed;
-            let is_stalled = stalled.contains(&producer);
-            let is_by_choice = !is_stalled && why::own_waiting(producer, simulation).is_some();
-            let skipped = if is_by_choice { missed } else { 0 };
-            // A record that is on time on its way to `send()` is pending too.
-            let is_behind = is_stalled || unsettled.contains_key(&producer);
-            let never_sent = if is_behind { unsent.total() } else { missed } - skipped;
-            let pending = unsettled.get(&producer).copied().unwrap_or(0);
-            let counts = [
-                (Measure::NeverSent, never_sent),
-                (Measure::Skipped, skipped),
-                (Measure::Unsettled, pending),
-            ];
-            self.figures.count(&Subject::Producer(producer), &counts);
-
-            let tally = insight.ledger().of(producer);
-            let completed =
-                tally.acknowledged() + tally.failed() + tally.abandoned() + tally.refused;
-            let gone = tally.acknowledged_lost + insight.aborted().of(producer);
-            let service = services
-                .entry(names::service_of(simulation, producer))
-                .or_default();
-            for delivery in [service, &mut total] {
-                delivery.offered += completed + never_sent + pending;
-                delivery.delivered += tally.acknowledged().saturating_sub(gone);
-            }
-            if simulation.is_unpaced(producer) {
-                let seconds = active_seconds(producer, simulation, insight);
-                self.set(
-                    Measure::Throughput,
-                    Some(tally.acknowledged() as f64 / seconds),
-                );
-            }
-        }
-
-        if self.count(Measure::AtRisk) > 0 {
-            for (&name, service) in services.iter_mut() {
-                let is_own = |it| names::service_of(simulation, it) == name;
-                let at_risk = records_at_risk(simulation, insight, &is_own).min(service.delivered);
-                service.delivered -= at_risk;
-                total.delivered -= at_risk;
-            }
-        }
-
-        self.set(Measure::Offered, Some(total.offered as f64));
-        self.set(Measure::Delivered, ratio(total.delivered, total.offered));
-        if services.len() > 1 {
-            for (&name, service) in &services {
-                let share = ratio(service.delivered, service.offered);
-                self.figures
-                    .add(&Subject::Named(name.into()), Measure::LeastDelivered, share);
-            }
-        }
+        self.measures.add(&Subject::Cluster, measure, value);
     }
 
     /// The p50 is that of the service with the highest p99.
     fn add_latency(&mut self) {
-        self.figures.clear(Measure::Latency);
+        self.measures.clear(Measure::Latency);
         let measured = self.services.iter().filter(|it| it.records > 0);
         for service in measured.clone() {
             let subject = Subject::Named(service.name.as_str().into());
-            self.figures.add(
+            self.measures.add(
                 &subject,
                 Measure::Latency,
                 Some(service.quantiles[2].as_seconds()),
@@ -307,8 +112,8 @@ impl RunSummary {
                 };
                 let blocked = totals.true_wait + curves.metadata_wait;
                 let subject = &Subject::Producer(producer);
-                self.figures.add(subject, Measure::PeakFill, Some(fill));
-                self.figures
+                self.measures.add(subject, Measure::PeakFill, Some(fill));
+                self.measures
                     .add(subject, Measure::SendBlocked, Some(blocked.as_seconds()));
             }
         }
@@ -332,22 +137,14 @@ impl RunSummary {
         let curves = &insight.curves;
         for topic in simulation.config().topic_indices() {
             let moved = curves.keys.shares.get(&topic).copied().unwrap_or(0.0);
-            self.figures
+            self.measures
                 .add(&Subject::Topic(topic), Measure::MovedKeys, Some(moved));
         }
 
         let partitions = insight.partitions().iter();
         let lacking = partitions.filter(|it| in_sync(it, simulation) < replication_factor(it));
 
-        let counts = [
-            (Measure::UnderReplicated, lacking.count() as u64),
-            (
-                Measure::AtRisk,
-                records_at_risk(simulation, insight, &|_| true),
-            ),
-            (Measure::Deleted, simulation.records_deleted()),
-        ];
-        self.figures.count(&Subject::Cluster, &counts);
+        self.set(Measure::UnderReplicated, Some(lacking.count() as f64));
         self.set(
             Measure::SmallestIsr,
             curves.smallest_isr.map(|(size, _)| size as f64),
@@ -359,7 +156,7 @@ impl RunSummary {
                 Some(curves.readers_blocked.whole().max.into()),
             );
             for measure in [Measure::Commits, Measure::Aborts, Measure::Timeouts] {
-                if !self.figures.has(measure) {
+                if !self.measures.has(measure) {
                     self.set(measure, Some(0.0));
                 }
             }
@@ -383,7 +180,7 @@ impl RunSummary {
                 .partitions
                 .iter()
                 .map(|it| simulation.skipped(group.index, it.partition).total());
-            self.figures.count(
+            self.measures.count(
                 &Subject::Group(group.index),
                 &[(Measure::OffsetsSkipped, skipped.sum())],
             );
@@ -413,8 +210,8 @@ impl RunSummary {
             _ => 0.0,
         });
 
-        self.figures.clear(Measure::Lag);
-        self.figures.clear(Measure::PeakLag);
+        self.measures.clear(Measure::Lag);
+        self.measures.clear(Measure::PeakLag);
         if let Some((view, curves)) = worst {
             self.worst_group = Some(view.index);
             self.set(Measure::Lag, view.lag().map(|it| it as f64));
@@ -427,30 +224,4 @@ impl RunSummary {
             self.set(Measure::LagGrowth, curves.joined_at.and(growth));
         }
     }
-}
-
-fn records_at_risk(
-    simulation: &Simulation,
-    insight: &Insight,
-    counts: &dyn Fn(ProducerIndex) -> bool,
-) -> u64 {
-    simulation
-        .partitions()
-        .map(|it| insight.ledger().at_risk(simulation, it, counts))
-        .sum()
-}
-
-/// The time from a producer's start to the end of the run, or to its last acknowledgement if it
-/// has sent all its records.
-fn active_seconds(producer: ProducerIndex, simulation: &Simulation, insight: &Insight) -> f64 {
-    let config = simulation.config();
-    let is_done = !simulation.has_unscheduled_work(producer)
-        && simulation.records_pending(producer) == Some(0);
-    let end = match insight.curves.producers.get(&producer) {
-        Some(curves) if is_done => curves.last_ack,
-        _ => simulation.now(),
-    };
-    end.since(config.producers[producer.index()].start)
-        .max(config.sample)
-        .as_seconds()
 }

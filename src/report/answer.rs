@@ -83,7 +83,7 @@ impl Answer {
         Self {
             question: one_line(&details.question),
             result: result::text(report, details),
-            full_result: result::with_figures(report, details, true),
+            full_result: result::with_counts(report, details, true),
             assumptions: details.assumptions.text(),
             lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
             main,

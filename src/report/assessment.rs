@@ -64,7 +64,7 @@ impl Assessment {
         }
         let main = details.findings.leading().next();
         Self {
-            result: super::result::with_figures(&report, &details, false),
+            result: super::result::with_counts(&report, &details, false),
             cause: unbound(&answer.main.why.join(" ")),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {

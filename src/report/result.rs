@@ -52,7 +52,7 @@ pub(super) fn text(report: &Report, details: &Details) -> String {
 }
 
 /// The result for JSON and the end card, which is complete without a summary.
-pub(super) fn with_figures(report: &Report, details: &Details, has_circumstances: bool) -> String {
+pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances: bool) -> String {
     let harms = harms(details);
     let warned = details
         .findings

@@ -50,7 +50,7 @@ pub(crate) struct Row {
     /// `None` for batches, which are neither good nor bad.
     pub(crate) mark: Option<Mark>,
     /// Those that apply to the scenario. A value is `None` if nothing was there to measure.
-    pub(crate) figures: Vec<(Measure, Option<f64>)>,
+    pub(crate) values: Vec<(Measure, Option<f64>)>,
     sparkline: Option<Sparkline>,
     /// Not escaped.
     clauses: Vec<String>,
@@ -139,7 +139,7 @@ impl SummaryTable {
         let mut rows = Map::new();
         for row in &self.rows {
             let mut fields = json!({ "mark": row.mark, "text": row.text() });
-            for (measure, value) in &row.figures {
+            for (measure, value) in &row.values {
                 fields[measure.key()] = json!(value.map(|it| stored(*measure, it)));
             }
             rows.insert(row.key(), fields);
@@ -161,7 +161,7 @@ pub(crate) fn stored(measure: Measure, value: f64) -> Value {
 
 impl Row {
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
-        self.figures
+        self.values
             .iter()
             .find_map(|&(it, value)| (it == measure).then_some(value))?
     }
@@ -208,11 +208,11 @@ impl Row {
 impl Source<'_> {
     fn row(self, kind: RowKind) -> Row {
         let measures = kind.measures().iter().chain(kind.counts());
-        let measures = measures.filter(|&&it| self.summary.figures.has(it));
+        let measures = measures.filter(|&&it| self.summary.measures.has(it));
         let mut row = Row {
             kind,
             mark: (kind != RowKind::Batches).then(|| self.mark_of_findings(kind)),
-            figures: measures.map(|&it| (it, self.summary.value(it))).collect(),
+            values: measures.map(|&it| (it, self.summary.value(it))).collect(),
             sparkline: None,
             clauses: Vec::new(),
             extension: None,
@@ -270,13 +270,13 @@ impl Source<'_> {
         if is_marked { Mark::Problem } else { Mark::Ok }
     }
 
-    fn figure(self, measure: Measure) -> String {
-        measure.figure(self.summary.value(measure))
+    fn text(self, measure: Measure) -> String {
+        measure.text(self.summary.value(measure))
     }
 
     /// `` in `name` ``, if the measure has several subjects.
     fn worst(self, measure: Measure) -> String {
-        let name = self.summary.figures.worst(measure);
+        let name = self.summary.measures.worst(measure);
         name.map(|it| format!(" in `{it}`")).unwrap_or_default()
     }
 

@@ -121,21 +121,21 @@ fn summary(text: &mut String, summaries: &[SummaryTable; 2]) {
         let rows = summaries
             .each_ref()
             .map(|table| table.rows.iter().find(|it| it.kind == kind));
-        let figures = || rows.iter().flatten().flat_map(|it| &it.figures);
+        let values = || rows.iter().flatten().flat_map(|it| &it.values);
         let measures = kind
             .measures()
             .iter()
-            .filter(|&it| figures().any(|(measure, _)| measure == it));
+            .filter(|&it| values().any(|(measure, _)| measure == it));
         let counts = kind
             .counts()
             .iter()
-            .filter(|&it| figures().any(|(measure, value)| measure == it && *value > Some(0.0)));
+            .filter(|&it| values().any(|(measure, value)| measure == it && *value > Some(0.0)));
 
         let mut name: &str = kind.into();
         let mut marks = rows.map(|row| Some(row?.mark?.symbol(Style::default())));
         for &measure in measures.chain(counts) {
             let [a, b] =
-                rows.map(|row| row.map_or("-".to_owned(), |it| measure.figure(it.value(measure))));
+                rows.map(|row| row.map_or("-".to_owned(), |it| measure.text(it.value(measure))));
             let [mark_a, mark_b] = std::mem::take(&mut marks).map(|it| it.unwrap_or(' '));
             let name = std::mem::take(&mut name);
             let label = measure.label();

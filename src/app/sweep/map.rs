@@ -6,7 +6,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::cell::{self, Cell};
-use super::figures::{self, FIGURES};
+use super::measures::{self, MEASURES};
 use super::plan::{Plan, Run};
 use super::report::Report;
 use super::runner::Runner;
@@ -28,16 +28,16 @@ enum Shown {
     Expectations,
     /// An index into the plan's metrics.
     Metric(usize),
-    /// An index into [`FIGURES`].
-    Figure(usize),
+    /// An index into [`MEASURES`].
+    Measure(usize),
 }
 
-/// The summary's figures get layers if there is nothing else to show.
+/// The summary's measures get layers if there is nothing else to show.
 fn layers(plan: &Plan) -> Vec<Shown> {
     let mut layers = Vec::from_iter(plan.spec.has_expectations.then_some(Shown::Expectations));
     layers.extend((0..plan.spec.metrics.len()).map(Shown::Metric));
     if layers.is_empty() {
-        layers.extend((0..figures::COMMON).map(Shown::Figure));
+        layers.extend((0..measures::COMMON).map(Shown::Measure));
     }
     layers
 }
@@ -66,12 +66,12 @@ fn layer(Report { plan, results }: Report<'_>, index: usize) -> Layer {
             let heading = cell::metric_heading(&plan.spec.metrics[metric]);
             (format!("Median of {heading}"), Some(scale))
         }
-        (Shown::Figure(figure), _) => {
-            let measure = FIGURES[figure];
-            let ends = |&(min, max): &(f64, f64)| [min, max].map(|it| measure.figure(Some(it)));
+        (Shown::Measure(column), _) => {
+            let measure = MEASURES[column];
+            let ends = |&(min, max): &(f64, f64)| [min, max].map(|it| measure.text(Some(it)));
             (
                 measure.label().to_owned(),
-                Some(results.extremes.get(&figure).map(ends).unwrap_or_default()),
+                Some(results.extremes.get(&column).map(ends).unwrap_or_default()),
             )
         }
         (Shown::Expectations, Some(find)) => {
@@ -101,10 +101,10 @@ fn tile(report: Report<'_>, index: usize, layer: usize) -> Tile {
             metric,
             cell.summary.metrics[metric].map(|it| it.median),
         ),
-        (Shown::Figure(figure), _) => {
-            let spread = cell.summary.figures[figure];
-            let (heat, _) = metric_tile(report, figure, figures::value(figure, spread));
-            (heat, figures::text(figure, spread))
+        (Shown::Measure(column), _) => {
+            let spread = cell.summary.measures[column];
+            let (heat, _) = metric_tile(report, column, measures::value(column, spread));
+            (heat, measures::text(column, spread))
         }
         (Shown::Expectations, Some(SearchState::Everywhere)) => (Heat::Good, "always".to_owned()),
         (Shown::Expectations, Some(SearchState::Nowhere)) => (Heat::Bad, "never".to_owned()),
@@ -301,13 +301,13 @@ fn detail_lines(plan: &Plan, cell: &Cell<'_>) -> Vec<(String, String)> {
     lines.extend(
         metrics.map(|(metric, it)| (cell::metric_heading(metric) + ":", cell::spread(*it))),
     );
-    let shown = figures::shown(plan, cell.results).into_iter();
+    let shown = measures::shown(plan, cell.results).into_iter();
     let shown: Vec<_> = shown
         .map(|it| {
             format!(
                 "{} {}",
-                FIGURES[it].label(),
-                figures::text(it, summary.figures[it])
+                MEASURES[it].label(),
+                measures::text(it, summary.measures[it])
             )
         })
         .collect();

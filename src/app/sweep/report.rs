@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::{Value, json};
 
 use super::cell::{self, Cell};
-use super::figures::{self, FIGURES};
+use super::measures::{self, MEASURES};
 use super::plan::Plan;
 use super::results::Results;
 use super::search::SearchState;
@@ -87,7 +87,7 @@ impl<'a> Report<'a> {
             ""
         };
         writeln!(out, "  {}{ranges}", self.size())?;
-        let shown = figures::shown(plan, self.results);
+        let shown = measures::shown(plan, self.results);
         if spec.seeds > 1 && !shown.is_empty() {
             writeln!(
                 out,
@@ -101,7 +101,7 @@ impl<'a> Report<'a> {
             None => "held".to_owned(),
         });
         headings.extend(spec.metrics.iter().map(cell::metric_heading));
-        headings.extend(shown.iter().map(|&it| FIGURES[it].label().to_owned()));
+        headings.extend(shown.iter().map(|&it| MEASURES[it].label().to_owned()));
         let rows = self.cells().map(|cell| text_row(&cell, &shown));
         let columns = Columns::by_display_width(rows.chain([headings.clone()]));
         let rows = self
@@ -126,8 +126,8 @@ impl<'a> Report<'a> {
             columns.extend(["median", "min", "max"].map(|it| format!("{path} {it}")));
         }
         columns.push("note".to_owned());
-        let shown = figures::shown(plan, self.results);
-        columns.extend(shown.iter().map(|&it| FIGURES[it].key().to_owned()));
+        let shown = measures::shown(plan, self.results);
+        columns.extend(shown.iter().map(|&it| MEASURES[it].key().to_owned()));
         let mut writer = csv::Writer::from_writer(out);
         for row in std::iter::once(columns).chain(self.cells().map(|it| self.csv_row(&it, &shown)))
         {
@@ -158,7 +158,7 @@ impl<'a> Report<'a> {
         row.extend(
             shown
                 .iter()
-                .map(|&it| number(figures::value(it, summary.figures[it]))),
+                .map(|&it| number(measures::value(it, summary.measures[it]))),
         );
         row
     }
@@ -216,10 +216,10 @@ impl<'a> Report<'a> {
             .collect();
         let paths = plan.spec.metrics.iter().map(|(path, _)| path);
         let metrics: SortedMap<_, _> = paths.zip(&summary.metrics).collect();
-        let figures: SortedMap<_, _> = FIGURES
+        let measures: SortedMap<_, _> = MEASURES
             .iter()
             .map(|it| it.key())
-            .zip(&summary.figures)
+            .zip(&summary.measures)
             .collect();
         let failing = cell.summary_at(cell.failing_point().at);
         let failures = failing.failures.iter();
@@ -233,8 +233,8 @@ impl<'a> Report<'a> {
             "failures": failures.collect::<Value>(),
             "invalid": failing.invalid,
             "metrics": metrics,
-            "summary": figures,
-        "problems": summary.problems,
+            "summary": measures,
+            "problems": summary.problems,
         });
         if !summary.caveats.is_empty() {
             object["caveats"] = json!(summary.caveats);
@@ -262,12 +262,12 @@ fn text_row(cell: &Cell<'_>, shown: &[usize]) -> Vec<String> {
     row.extend(
         shown
             .iter()
-            .map(|&it| figures::text(it, cell.summary.figures[it])),
+            .map(|&it| measures::text(it, cell.summary.measures[it])),
     );
     row
 }
 
-/// The figures do not show every problem, so a cell without another note names those rows.
+/// The measures do not show every problem, so a cell without another note names those rows.
 fn text_note(cell: &Cell<'_>, shown: &[usize]) -> String {
     let note = cell.note();
     if !note.is_empty() || shown.is_empty() || cell.summary.problems.is_empty() {

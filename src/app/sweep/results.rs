@@ -1,12 +1,12 @@
 //! Stores the finished runs of `kdrill sweep`, and summarizes each point across its seeds. A run
-//! takes 4 bytes, and 8 per metric and per figure of its summary.
+//! takes 4 bytes, and 8 per metric and per measure of its summary.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::figures::FIGURES;
+use super::measures::MEASURES;
 use super::plan::{Plan, Point, Run};
 use crate::app::batch::shard::Shard;
 use crate::compact::{Sort, SortedMap, push_new};
@@ -59,16 +59,16 @@ pub(super) struct Record {
     assumptions: Assumptions,
     /// As text, because `serde_json` may misread the last bit of a float.
     metrics: Vec<Option<Box<RawValue>>>,
-    /// The figures that have a value. Releases before 0.7.0 stored none.
+    /// The measures that have a value. Releases before 0.7.0 stored none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     summary: BTreeMap<String, Box<RawValue>>,
 }
 
 impl Record {
-    /// `values` has the metrics and then the [`FIGURES`]. NaN stands for no value.
+    /// `values` has the metrics and then the [`MEASURES`]. NaN stands for no value.
     pub(super) fn new(plan: &Plan, (point, nth): Run, verdict: Verdict, values: &[f64]) -> Self {
-        let (metrics, figures) = values.split_at(plan.spec.metrics.len());
-        let figures = FIGURES.iter().zip(figures);
+        let (metrics, measures) = values.split_at(plan.spec.metrics.len());
+        let measures = MEASURES.iter().zip(measures);
         let raw = |it: &f64| {
             it.is_finite()
                 .then(|| RawValue::from_string(it.to_string()).ok())?
@@ -87,7 +87,7 @@ impl Record {
                 Assumptions::default()
             },
             metrics: metrics.iter().map(raw).collect(),
-            summary: figures
+            summary: measures
                 .filter_map(|(measure, value)| Some((measure.key().to_owned(), raw(value)?)))
                 .collect(),
         }
@@ -110,7 +110,7 @@ impl Record {
 struct Seeds {
     /// For each seed, 0 until it has run, and then its verdict's number, from 1.
     verdicts: Box<[u32]>,
-    /// For each seed, its metrics and figures.
+    /// For each seed, its metrics and measures.
     values: Box<[f64]>,
 }
 
@@ -120,7 +120,7 @@ pub(super) struct Results {
     /// The distinct verdicts, stored once because most runs share theirs with many others.
     verdicts: Vec<Verdict>,
     numbers: SortedMap<Verdict, u32>,
-    /// The smallest and largest value of each metric and figure in any run.
+    /// The smallest and largest value of each metric and measure in any run.
     pub(super) extremes: SortedMap<usize, (f64, f64)>,
     pub(super) runs: u64,
 }
@@ -145,12 +145,12 @@ impl Results {
         let values: Option<Vec<_>> = record.metrics.iter().map(number).collect();
         let values = values.filter(|it| it.len() == metrics);
         let mut values = values.ok_or_else(|| format!("expected {metrics} numbers as metrics"))?;
-        for key in FIGURES.map(Measure::key) {
-            let figure = number(&record.summary.remove(key));
-            values.push(figure.ok_or_else(|| format!("expected a number as {key}"))?);
+        for key in MEASURES.map(Measure::key) {
+            let value = number(&record.summary.remove(key));
+            values.push(value.ok_or_else(|| format!("expected a number as {key}"))?);
         }
         if let Some(key) = record.summary.keys().next() {
-            return Err(format!("unknown figure `{}`", escaped(key)));
+            return Err(format!("unknown measure `{}`", escaped(key)));
         }
 
         if self.has((point, nth)) {
@@ -237,7 +237,7 @@ impl Results {
 
     pub(super) fn summary(&self, plan: &Plan, point: Point) -> Summary {
         let mut summary = Summary::default();
-        let mut values = vec![Vec::new(); plan.spec.metrics.len() + FIGURES.len()];
+        let mut values = vec![Vec::new(); plan.spec.metrics.len() + MEASURES.len()];
         for (nth, verdict, metrics) in self.finished(point) {
             let Verdict {
                 outcome,
@@ -274,7 +274,7 @@ impl Results {
             }
         }
         summary.metrics = values.into_iter().map(Spread::of).collect();
-        summary.figures = summary.metrics.split_off(plan.spec.metrics.len());
+        summary.measures = summary.metrics.split_off(plan.spec.metrics.len());
         summary
     }
 }
@@ -295,8 +295,8 @@ pub(super) struct Summary {
     pub(super) problems: Vec<String>,
     /// `None` where no seed has a value.
     pub(super) metrics: Vec<Option<Spread>>,
-    /// The same for each of the [`FIGURES`].
-    pub(super) figures: Vec<Option<Spread>>,
+    /// The same for each of the [`MEASURES`].
+    pub(super) measures: Vec<Option<Spread>>,
 }
 
 impl Summary {

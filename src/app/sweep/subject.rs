@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::SweepOptions;
-use super::figures::{self, FIGURES};
+use super::measures::{self, MEASURES};
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{Outcome, Record, Verdict};
@@ -249,7 +249,7 @@ impl Subject {
     /// Performs one run; `None` if it was stopped.
     pub(super) fn run(&self, run: Run, stop: &Arc<AtomicBool>) -> Option<Record> {
         let invalid = |why: String| {
-            let metrics = vec![f64::NAN; self.plan.spec.metrics.len() + FIGURES.len()];
+            let metrics = vec![f64::NAN; self.plan.spec.metrics.len() + MEASURES.len()];
             let verdict = Verdict {
                 outcome: Outcome::Invalid,
                 why: vec![why],
@@ -296,7 +296,7 @@ impl Subject {
             Measured::new(value).get().map_or(f64::NAN, |it| it + 0.0)
         });
         let summary = session.run_summary();
-        let values = metrics.chain(figures::of(&summary)).collect();
+        let values = metrics.chain(measures::of(&summary)).collect();
         interrupt::check().ok()?;
         let problems = SummaryTable::of(&session, &summary).problems();
         Some((verdict(&session, &self.plan, problems), values))

@@ -34,7 +34,7 @@ impl Source<'_> {
         let summary = self.summary;
         let is_short = summary.value(Measure::LeastDelivered) < Some(1.0);
         let worst = summary
-            .figures
+            .measures
             .worst(Measure::LeastDelivered)
             .filter(|_| is_short);
         let producers = self.insight.curves.producers.iter();
@@ -49,23 +49,23 @@ impl Source<'_> {
 
         match summary.count(Measure::Offered) {
             _ if self.has_only_real_clients(row) => {
-                row.add(format!("{} acknowledged", self.figure(Measure::Acked)));
+                row.add(format!("{} acknowledged", self.text(Measure::Acked)));
             }
             0 => row.add_marked(Mark::Unknown, "no record has a result"),
             offered => row.add(format!(
                 "{} of {}",
-                self.figure(Measure::Delivered),
+                self.text(Measure::Delivered),
                 count(offered, "record")
             )),
         }
         if let Some(name) = worst {
             row.add(format!(
                 "{} in `{name}`",
-                self.figure(Measure::LeastDelivered)
+                self.text(Measure::LeastDelivered)
             ));
         }
-        if summary.figures.has(Measure::Throughput) {
-            row.add(format!("{} records/s", self.figure(Measure::Throughput)));
+        if summary.measures.has(Measure::Throughput) {
+            row.add(format!("{} records/s", self.text(Measure::Throughput)));
         }
         row.add_counts();
 
@@ -101,7 +101,7 @@ impl Source<'_> {
             LATENCY_SCALE,
         ));
         if self.summary.value(Measure::Latency).is_some() {
-            let [median, high] = [Measure::Median, Measure::Latency].map(|it| self.figure(it));
+            let [median, high] = [Measure::Median, Measure::Latency].map(|it| self.text(it));
             row.add(format!(
                 "p50 {median}, p99 {high}{}",
                 self.worst(Measure::Latency)
@@ -154,14 +154,14 @@ impl Source<'_> {
         };
         row.add(format!(
             "{word} {}{}",
-            self.figure(measure),
+            self.text(measure),
             self.worst(measure)
         ));
         let has_blocked = self.summary.value(Measure::SendBlocked) > Some(0.0);
         if has_blocked {
             row.add_marked(
                 Mark::Cost,
-                format!("send() blocked for {}", self.figure(Measure::SendBlocked)),
+                format!("send() blocked for {}", self.text(Measure::SendBlocked)),
             );
         } else {
             row.add("never blocked");
@@ -180,11 +180,11 @@ impl Source<'_> {
     pub(super) fn batches(self, row: &mut Row) {
         let has_batches = self.summary.value(Measure::BatchSize).is_some();
         if has_batches {
-            row.add(self.figure(Measure::BatchSize));
+            row.add(self.text(Measure::BatchSize));
         }
-        row.add(format!("{} requests/s", self.figure(Measure::RequestRate)));
+        row.add(format!("{} requests/s", self.text(Measure::RequestRate)));
         if has_batches {
-            row.add(format!("ratio {}", self.figure(Measure::Compression)));
+            row.add(format!("ratio {}", self.text(Measure::Compression)));
         }
         if self.simulation.external_producer().is_some() {
             row.add("sizes not measured for real clients");
@@ -200,7 +200,7 @@ impl Source<'_> {
         row.add(format!("{commits}, {}", count(aborts, "abort")));
         row.add(format!(
             "readers blocked for up to {}",
-            self.figure(Measure::ReadersBlocked)
+            self.text(Measure::ReadersBlocked)
         ));
         row.add_counts();
 
@@ -228,11 +228,11 @@ impl Source<'_> {
 
             let name = names::group(self.simulation.config(), group);
             row.add(match self.summary.value(Measure::Lag) {
-                Some(_) => format!("`{name}` ends with lag {}", self.figure(Measure::Lag)),
+                Some(_) => format!("`{name}` ends with lag {}", self.text(Measure::Lag)),
                 None => format!("`{name}` ends without offsets"),
             });
             if self.summary.value(Measure::PeakLag).is_some() {
-                row.add(format!("peak {}", self.figure(Measure::PeakLag)));
+                row.add(format!("peak {}", self.text(Measure::PeakLag)));
             }
         }
         self.add_trend(row, |it| matches!(it, Subject::Group(_)), &|_| {

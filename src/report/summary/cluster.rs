@@ -23,13 +23,13 @@ impl Source<'_> {
         if summary.value(Measure::MovedKeys) > Some(0.0) {
             row.add(format!(
                 "{} of the keys move{}",
-                self.figure(Measure::MovedKeys),
+                self.text(Measure::MovedKeys),
                 self.worst(Measure::MovedKeys)
             ));
         }
         row.add_counts();
-        if summary.figures.has(Measure::CrossRack) {
-            row.add(format!("{} cross-rack", self.figure(Measure::CrossRack)));
+        if summary.measures.has(Measure::CrossRack) {
+            row.add(format!("{} cross-rack", self.text(Measure::CrossRack)));
         }
     }
 
@@ -160,7 +160,7 @@ impl Source<'_> {
         let name = |broker| names::broker(self.simulation.config(), broker);
         row.add(format!(
             "{} on broker {}",
-            self.figure(Measure::DiskUsed),
+            self.text(Measure::DiskUsed),
             name(fullest.broker)
         ));
         let other = if first.broker == fullest.broker {
@@ -173,7 +173,7 @@ impl Source<'_> {
             Some(..=0.0) => row.add_marked(Mark::Problem, format!("{other}full")),
             Some(_) => row.add_marked(
                 Mark::Cost,
-                format!("{other}full in {}", self.figure(Measure::DiskFull)),
+                format!("{other}full in {}", self.text(Measure::DiskFull)),
             ),
             None if most < SATURATED => row.add(format!("at most {} later", number::share(most))),
             None => row.add_marked(

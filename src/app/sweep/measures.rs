@@ -1,4 +1,4 @@
-//! The figures of a run's summary that `kdrill sweep` stores and shows beside its metrics.
+//! The measures of a run's summary that `kdrill sweep` stores and shows beside its metrics.
 
 use super::plan::Plan;
 use super::results::{Results, Spread};
@@ -8,7 +8,7 @@ use crate::insight::run_summary::RunSummary;
 use crate::report::summary::stored;
 
 /// In the order of their columns.
-pub(super) const FIGURES: [Measure; 8] = [
+pub(super) const MEASURES: [Measure; 8] = [
     Measure::Delivered,
     Measure::Latency,
     Measure::SendBlocked,
@@ -22,12 +22,12 @@ pub(super) const FIGURES: [Measure; 8] = [
 pub(super) const COMMON: usize = 6;
 
 /// NaN stands for no value.
-pub(super) fn of(summary: &RunSummary) -> [f64; FIGURES.len()] {
+pub(super) fn of(summary: &RunSummary) -> [f64; MEASURES.len()] {
     let value = |measure| stored(measure, summary.value(measure)?).as_f64();
-    FIGURES.map(|it| value(it).unwrap_or(f64::NAN))
+    MEASURES.map(|it| value(it).unwrap_or(f64::NAN))
 }
 
-/// The indexes of the figures that get a column. There are none with `--metric` or `--find`.
+/// The indexes of the measures that get a column. There are none with `--metric` or `--find`.
 pub(super) fn shown(plan: &Plan, results: &Results) -> Vec<usize> {
     let metrics = &plan.spec.metrics;
     if plan.find.is_some() || !(metrics.is_empty() || metrics.iter().map(|(path, _)| path).eq(HARM))
@@ -35,7 +35,7 @@ pub(super) fn shown(plan: &Plan, results: &Results) -> Vec<usize> {
         return Vec::new();
     }
     let has_value = |index| results.extremes.contains_key(&(metrics.len() + index));
-    (0..FIGURES.len())
+    (0..MEASURES.len())
         .filter(|&it| it < COMMON || has_value(it))
         .collect()
 }
@@ -43,7 +43,7 @@ pub(super) fn shown(plan: &Plan, results: &Results) -> Vec<usize> {
 /// The median of the seeds, but the worst delivered share, because a median of 100% hides a loss.
 pub(super) fn value(index: usize, spread: Option<Spread>) -> Option<f64> {
     spread.map(|it| {
-        if FIGURES[index] == Measure::Delivered {
+        if MEASURES[index] == Measure::Delivered {
             it.min
         } else {
             it.median
@@ -52,5 +52,5 @@ pub(super) fn value(index: usize, spread: Option<Spread>) -> Option<f64> {
 }
 
 pub(super) fn text(index: usize, spread: Option<Spread>) -> String {
-    FIGURES[index].figure(value(index, spread))
+    MEASURES[index].text(value(index, spread))
 }

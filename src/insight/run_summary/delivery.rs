@@ -1,0 +1,167 @@
+//! The measures of the Delivery row: which records count as offered, and which of them arrived.
+
+use super::{RunSummary, ratio, simulated};
+use crate::compact::{SortedMap, SortedSet};
+use crate::insight::comparison::Measure;
+use crate::insight::comparison::summary::Subject;
+use crate::insight::trend::Trend;
+use crate::insight::triage::{Symptom, SymptomPart};
+use crate::insight::{Insight, judge, names, warning, why};
+use crate::sim::Simulation;
+use crate::sim::config::Polling;
+use crate::sim::ids::ProducerIndex;
+
+/// The records of a service, or of all of them.
+#[derive(Clone, Copy, Default)]
+struct Delivery {
+    offered: u64,
+    delivered: u64,
+}
+
+impl RunSummary {
+    /// The pending records that are not seen to settle, of each producer that is behind. A rising
+    /// backlog and unpolled reports never settle. A copy of the run follows late records, unless
+    /// the run has just changed: its end is then undecided, whatever the copy would find.
+    fn unsettled(
+        &self,
+        simulation: &Simulation,
+        insight: &Insight,
+    ) -> SortedMap<ProducerIndex, u64> {
+        let ending = &self.triage.amounts.ending;
+        let rises = |&it: &_| {
+            matches!(
+                ending.trend(warning::Subject::Producer(it)),
+                Trend::Rising(_)
+            )
+        };
+        let never_polls = |producer: &ProducerIndex| {
+            let queue = insight
+                .producers()
+                .get(producer.index())
+                .and_then(|it| it.queue);
+            let loads = &simulation.config().producers[producer.index()].loads;
+            queue.is_some_and(|it| it.reported > 0)
+                && loads.iter().any(|it| it.polling == Polling::Never)
+                && simulation.producer_totals(*producer).records_acked == 0
+        };
+        let (mut waiting, mut late): (Vec<_>, Vec<_>) =
+            simulated(simulation).partition(|it| rises(it) || never_polls(it));
+        let latencies = &insight.latency().by_record;
+        late.retain(|&producer| {
+            latencies
+                .producer(producer)
+                .is_some_and(|it| it.overdue.is_some())
+        });
+
+        if ending.has_just_changed {
+            waiting.append(&mut late);
+        }
+
+        let mut unsettled = judge::undelivered(&late, simulation, insight.ledger());
+        for producer in waiting {
+            unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));
+        }
+        unsettled
+    }
+
+    pub(super) fn add_delivery(&mut self, simulation: &Simulation, insight: &Insight) {
+        let unsettled = self.unsettled(simulation, insight);
+        let stalls = self
+            .triage
+            .findings
+            .iter()
+            .filter(|it| it.symptom == Symptom::Unsent);
+        let stalls = stalls.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
+        let stalled: SortedSet<_> = stalls.flat_map(SymptomPart::producers).collect();
+
+        let mut total = Delivery::default();
+        let mut services = SortedMap::<&str, Delivery>::new();
+        for producer in simulated(simulation) {
+            let unsent = simulation.records_unsent(producer);
+            let missed = unsent.skipped + unsent.postponed;
+            let is_stalled = stalled.contains(&producer);
+            let is_by_choice = !is_stalled && why::own_waiting(producer, simulation).is_some();
+            let skipped = if is_by_choice { missed } else { 0 };
+            // A record that is on time on its way to `send()` is pending too.
+            let is_behind = is_stalled || unsettled.contains_key(&producer);
+            let never_sent = if is_behind { unsent.total() } else { missed } - skipped;
+            let pending = unsettled.get(&producer).copied().unwrap_or(0);
+            let counts = [
+                (Measure::NeverSent, never_sent),
+                (Measure::Skipped, skipped),
+                (Measure::Unsettled, pending),
+            ];
+            self.measures.count(&Subject::Producer(producer), &counts);
+
+            let tally = insight.ledger().of(producer);
+            let completed =
+                tally.acknowledged() + tally.failed() + tally.abandoned() + tally.refused;
+            let gone = tally.acknowledged_lost + insight.aborted().of(producer);
+            let service = services
+                .entry(names::service_of(simulation, producer))
+                .or_default();
+            for delivery in [service, &mut total] {
+                delivery.offered += completed + never_sent + pending;
+                delivery.delivered += tally.acknowledged().saturating_sub(gone);
+            }
+            if simulation.is_unpaced(producer) {
+                let seconds = active_seconds(producer, simulation, insight);
+                self.set(
+                    Measure::Throughput,
+                    Some(tally.acknowledged() as f64 / seconds),
+                );
+            }
+        }
+
+        let at_risk = records_at_risk(simulation, insight, &|_| true);
+        let counts = [
+            (Measure::AtRisk, at_risk),
+            (Measure::Deleted, simulation.records_deleted()),
+        ];
+        self.measures.count(&Subject::Cluster, &counts);
+        if at_risk > 0 {
+            for (&name, service) in services.iter_mut() {
+                let is_own = |it| names::service_of(simulation, it) == name;
+                let at_risk = records_at_risk(simulation, insight, &is_own).min(service.delivered);
+                service.delivered -= at_risk;
+                total.delivered -= at_risk;
+            }
+        }
+
+        self.set(Measure::Offered, Some(total.offered as f64));
+        self.set(Measure::Delivered, ratio(total.delivered, total.offered));
+        if services.len() > 1 {
+            for (&name, service) in &services {
+                let share = ratio(service.delivered, service.offered);
+                self.measures
+                    .add(&Subject::Named(name.into()), Measure::LeastDelivered, share);
+            }
+        }
+    }
+}
+
+fn records_at_risk(
+    simulation: &Simulation,
+    insight: &Insight,
+    counts: &dyn Fn(ProducerIndex) -> bool,
+) -> u64 {
+    simulation
+        .partitions()
+        .map(|it| insight.ledger().at_risk(simulation, it, counts))
+        .sum()
+}
+
+/// The time from a producer's start to the end of the run, or to its last acknowledgement if it
+/// has sent all its records.
+fn active_seconds(producer: ProducerIndex, simulation: &Simulation, insight: &Insight) -> f64 {
+    let config = simulation.config();
+    let is_done = !simulation.has_unscheduled_work(producer)
+        && simulation.records_pending(producer) == Some(0);
+    let end = match insight.curves.producers.get(&producer) {
+        Some(curves) if is_done => curves.last_ack,
+        _ => simulation.now(),
+    };
+    end.since(config.producers[producer.index()].start)
+        .max(config.sample)
+        .as_seconds()
+}
