@@ -34,10 +34,8 @@ mod warnings;
 #[cfg_attr(docsrs, doc(hidden))]
 pub use crate::os::output;
 
-use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
 use crate::session::replay::Budget;
-use crate::session::replay::findings::Findings;
 use backfill::Backfill;
 
 pub(crate) use details::Details;
@@ -86,6 +84,17 @@ pub enum Outcome {
     },
 }
 
+impl Outcome {
+    /// Collects what `format` shows of a finished session.
+    pub(crate) fn of(session: &Session, format: Format) -> Self {
+        Self::Ran(Box::new(match format {
+            Format::Csv => Report::with_series(session),
+            Format::Text => Report::without_producer_metrics(session),
+            _ => Report::of(session),
+        }))
+    }
+}
+
 /// Renders a finished session as `kdrill run --headless` does, with the answer, the diagnosis and
 /// the replays that test them.
 ///
@@ -98,32 +107,13 @@ pub fn render_session(session: &Session, format: Format) -> String {
         backfill.end(session);
         return backfill.text();
     }
-    let (outcome, details) = collect(session, &session.run_summary(), format, Budget::default());
-    render_detailed(&[outcome], &[details], format, Order::AnswerFirst)
-}
-
-/// Collects what `format` shows of a finished session, replaying it within `budget`.
-pub(crate) fn collect(
-    session: &Session,
-    summary: &RunSummary,
-    format: Format,
-    budget: Budget,
-) -> (Outcome, Details) {
-    let report = match format {
-        Format::Csv => Report::with_series(session),
-        Format::Text => Report::without_producer_metrics(session),
-        _ => Report::of(session),
-    };
-    let budget = if format.shows_series() {
-        Budget::NONE
+    let details = if format.shows_series() {
+        Details::default()
     } else {
-        budget
+        Details::of(session, Budget::default())
     };
-    let findings = Findings::test(session, &summary.triage, budget);
-    (
-        Outcome::Ran(Box::new(report)),
-        Details::with(session, summary, findings),
-    )
+    let outcome = Outcome::of(session, format);
+    render_detailed(&[outcome], &[details], format, Order::AnswerFirst)
 }
 
 /// Renders the outcomes of all scenarios of an invocation as one document. A [`Report`] has no

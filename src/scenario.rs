@@ -62,6 +62,7 @@ use crate::sim::time::{SimSpan, SimTime};
 pub use check::{Checked, Verdict, check};
 pub use compat::load;
 pub use extend::EXTENDS_DEPTH_MAX;
+pub(crate) use fields::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
 pub use loaded::Loaded;
 pub(crate) use loaded::focus_override;
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};

@@ -94,10 +94,16 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let _settling = supervise(&pair.a.scenario().name, Some(interrupted.clone()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
     pair.finish();
-    let summaries = [&pair.a, &pair.b].map(|it| SummaryTable::of(it, &it.run_summary()));
+    let runs = [&pair.a, &pair.b].map(|it| (it, it.run_summary()));
+    let summaries = runs.each_ref().map(|(run, it)| SummaryTable::of(run, it));
     interrupt::check()?;
     let comparison = compare(&pair, request);
-    let changes = changes(&pair.a.summary(), &pair.b.summary());
+    // JSON has the p99 of each producer, and text that of each service, as in the summaries.
+    let [before, after] = runs.map(|(run, summary)| match request.format {
+        Format::Text => run.summary().with_services(&summary.services),
+        Format::Json => run.summary(),
+    });
+    let changes = changes(&before, &after);
     let caveats = [&pair.a, &pair.b].map(Session::caveats);
     let [a, b] = [&pair.a, &pair.b];
     let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();

@@ -29,7 +29,7 @@ use crate::insight::judge;
 use crate::report::backfill::Backfill;
 use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
-use crate::report::{Details, Format, Order, Outcome, Report, collect, render_detailed};
+use crate::report::{Details, Format, Order, Outcome, Report, render_detailed};
 use crate::scenario::{Overrides, Problems};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
@@ -208,6 +208,11 @@ fn one(
 
     let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     finish(&mut session, request, outputs, interrupted)?;
+    let outcome = Outcome::of(&session, request.format);
+    if request.format.shows_series() {
+        return Ok((outcome, Details::default()));
+    }
+
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
     let budget = if is_printed {
         options.replay_budget.unwrap_or_default()
@@ -231,7 +236,7 @@ fn one(
     }
 
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
-    let (outcome, mut details) = collect(&session, &summary, request.format, budget);
+    let mut details = Details::tested(&session, &summary, budget);
     details.style = options.style;
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
     Ok((outcome, details))

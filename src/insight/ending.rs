@@ -9,6 +9,7 @@ use super::trend::curve::{Bucket, Curve};
 use super::trend::{Calm, Rise, Trend};
 use super::warning::Subject;
 use super::{Insight, names};
+use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
@@ -37,12 +38,10 @@ pub(crate) struct Backlog {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ending {
-    pub(crate) backlogs: Vec<Backlog>,
+    pub(crate) backlogs: SortedMap<Subject, Backlog>,
     /// Those with a size.
     pub(crate) disks: Vec<DiskForecast>,
     pub(crate) threats: Vec<Threat>,
-    /// Whether the last change is too recent for its effect to show.
-    pub(crate) has_just_changed: bool,
 }
 
 impl Ending {
@@ -52,7 +51,6 @@ impl Ending {
         let calm = calm(simulation, insight);
         let mut ending = Self {
             disks: disks::forecasts(simulation, insight, calm.unchanged),
-            has_just_changed: calm.unchanged < REACTION.min(simulation.now().since(SimTime::ZERO)),
             ..Self::default()
         };
 
@@ -112,7 +110,7 @@ impl Ending {
     }
 
     pub(crate) fn trend(&self, subject: Subject) -> Trend {
-        let backlog = self.backlogs.iter().find(|it| it.subject == subject);
+        let backlog = self.backlogs.get(&subject);
         backlog.map_or(Trend::Steady, |it| it.trend)
     }
 
@@ -130,11 +128,12 @@ impl Ending {
 
     fn add(&mut self, subject: Subject, records: u64, trend: Trend, simulation: &Simulation) {
         if trend != Trend::Steady {
-            self.backlogs.push(Backlog {
+            let backlog = Backlog {
                 subject,
                 records,
                 trend,
-            });
+            };
+            self.backlogs.insert(subject, backlog);
         }
         let Trend::Rising(rise) = trend else {
             return;

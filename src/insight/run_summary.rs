@@ -38,15 +38,16 @@ pub(crate) fn simulated(simulation: &Simulation) -> impl Iterator<Item = Produce
 impl RunSummary {
     pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
         let triage = Triage::of(simulation, insight, None);
+        let services = delay::by_service(simulation, &insight.latency().by_record);
         let mut summary = Self {
-            measures: triage.amounts.summary.clone(),
-            services: delay::by_service(simulation, &insight.latency().by_record),
+            measures: triage.amounts.summary.clone().with_services(&services),
+            services,
             triage,
             worst_group: None,
         };
         summary.add_cluster(simulation, insight);
         summary.add_delivery(simulation, insight);
-        summary.add_latency();
+        summary.add_median();
         summary.add_clients(simulation, insight);
         summary.add_groups(simulation, insight);
         summary
@@ -68,24 +69,11 @@ impl RunSummary {
     }
 
     /// The p50 is that of the service with the highest p99.
-    fn add_latency(&mut self) {
-        self.measures.clear(Measure::Latency);
+    fn add_median(&mut self) {
         let measured = self.services.iter().filter(|it| it.records > 0);
-        for service in measured.clone() {
-            let subject = Subject::Named(service.name.as_str().into());
-            self.measures.add(
-                &subject,
-                Measure::Latency,
-                Some(service.quantiles[2].as_seconds()),
-            );
-        }
-
         let slowest = measured.rev().max_by_key(|it| it.quantiles[2]);
         let median = slowest.map(|it| it.quantiles[0].as_seconds());
         self.set(Measure::Median, median);
-        if median.is_none() {
-            self.set(Measure::Latency, None);
-        }
     }
 
     fn add_clients(&mut self, simulation: &Simulation, insight: &Insight) {
@@ -176,14 +164,9 @@ impl RunSummary {
     /// was behind by the most seconds of its own traffic.
     fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
         for group in insight.groups() {
-            let skipped = group
-                .partitions
-                .iter()
-                .map(|it| simulation.skipped(group.index, it.partition).total());
-            self.measures.count(
-                &Subject::Group(group.index),
-                &[(Measure::OffsetsSkipped, skipped.sum())],
-            );
+            let skipped = (Measure::OffsetsSkipped, simulation.offsets_skipped(group));
+            self.measures
+                .count(&Subject::Group(group.index), &[skipped]);
         }
 
         let trend = |group| {
@@ -201,6 +184,7 @@ impl RunSummary {
                 matches!(trend, Trend::Rising(_)),
                 trend != Trend::Steady,
                 seconds as u64,
+                simulation.focus().has_group(view.index),
                 curves.peak_lag,
                 view.lag(),
             )

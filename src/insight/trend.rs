@@ -39,6 +39,13 @@ pub(crate) enum Trend {
     Rising(Rise),
 }
 
+impl Trend {
+    /// Whether the backlog is known not to drain by itself.
+    pub(crate) const fn persists(self) -> bool {
+        matches!(self, Self::Rising(_) | Self::Creeping | Self::Saturated)
+    }
+}
+
 /// For how long a run has been left alone.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Calm {

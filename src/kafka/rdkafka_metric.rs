@@ -8,11 +8,12 @@
 //!
 //! Source: `STATISTICS.md`, `rd_kafka_stats_emit_all`.
 
-use super::metric_name::MetricUnit;
+use super::metric_name::{MetricKind, MetricUnit};
 
-/// Declares one group: variant, name, unit, help.
+/// Declares one group: variant, name, kind, unit, help.
 macro_rules! metrics {
-    ($(#[$meta:meta])* $group:ident { $($variant:ident $name:literal $unit:ident $help:literal)+ }
+    ($(#[$meta:meta])* $group:ident
+        { $($variant:ident $name:literal $kind:ident $unit:ident $help:literal)+ }
         windows { $($window:ident $window_name:literal $window_unit:ident $window_help:literal)* }
     ) => {
         $(#[$meta])*
@@ -56,6 +57,14 @@ macro_rules! metrics {
             /// The metric of this path.
             pub fn from_name(name: &str) -> Option<Self> {
                 Self::all().find(|metric| metric.name() == name)
+            }
+
+            /// A window's fields describe the last statistics interval.
+            pub(crate) const fn kind(self) -> MetricKind {
+                match self {
+                    $(Self::$variant => MetricKind::$kind,)+
+                    $(Self::$window(_) => MetricKind::Gauge,)*
+                }
             }
 
             /// The metric's unit.
@@ -128,39 +137,39 @@ impl WindowField {
 metrics! {
     /// A metric of the whole client.
     RdkafkaMetric {
-    MsgCnt "msg_cnt" Records
+    MsgCnt "msg_cnt" Gauge Records
         "Messages queued, in flight, or with a delivery report waiting for poll()."
-    MsgSize "msg_size" Bytes
+    MsgSize "msg_size" Gauge Bytes
         "Value bytes of the messages in `msg_cnt`."
-    MsgMax "msg_max" Records
+    MsgMax "msg_max" Gauge Records
         "queue.buffering.max.messages; 0 is no limit."
-    MsgSizeMax "msg_size_max" Bytes
+    MsgSizeMax "msg_size_max" Gauge Bytes
         "queue.buffering.max.kbytes, in bytes."
-    Replyq "replyq" Count
+    Replyq "replyq" Gauge Count
         "Operations that wait for poll()."
-    Tx "tx" Count
+    Tx "tx" Total Count
         "Requests written to all brokers."
-    TxBytes "tx_bytes" Bytes
+    TxBytes "tx_bytes" Total Bytes
         "Bytes written to all brokers."
-    Rx "rx" Count
+    Rx "rx" Total Count
         "Responses read from all brokers."
-    RxBytes "rx_bytes" Bytes
+    RxBytes "rx_bytes" Total Bytes
         "Bytes read from all brokers."
-    Txmsgs "txmsgs" Records
+    Txmsgs "txmsgs" Total Records
         "Messages sent; a retried message counts again."
-    TxmsgBytes "txmsg_bytes" Bytes
+    TxmsgBytes "txmsg_bytes" Total Bytes
         "Key and value bytes sent."
-    Age "age" Microseconds
+    Age "age" Total Microseconds
         "Time since the client was created."
-    EosIdempStateage "eos.idemp_stateage" Milliseconds
+    EosIdempStateage "eos.idemp_stateage" Gauge Milliseconds
         "Time since the last idempotence state change."
-    EosProducerId "eos.producer_id" Count
+    EosProducerId "eos.producer_id" Gauge Count
         "The producer id, -1 before it is assigned."
-    EosProducerEpoch "eos.producer_epoch" Count
+    EosProducerEpoch "eos.producer_epoch" Gauge Count
         "The producer epoch, -1 before it is assigned."
-    EosEpochCnt "eos.epoch_cnt" Count
+    EosEpochCnt "eos.epoch_cnt" Total Count
         "Producer id or epoch assignments."
-    FatalCnt "fatal.cnt" Count
+    FatalCnt "fatal.cnt" Total Count
         "Fatal errors."
     }
     windows {}
@@ -169,47 +178,47 @@ metrics! {
 metrics! {
     /// A metric of one of `brokers`.
     RdkafkaBrokerMetric {
-    Stateage "stateage" Microseconds
+    Stateage "stateage" Gauge Microseconds
         "Time since the last connection state change."
-    OutbufCnt "outbuf_cnt" Count
+    OutbufCnt "outbuf_cnt" Gauge Count
         "Requests waiting to be sent."
-    OutbufMsgCnt "outbuf_msg_cnt" Records
+    OutbufMsgCnt "outbuf_msg_cnt" Gauge Records
         "Messages in requests waiting to be sent."
-    WaitrespCnt "waitresp_cnt" Count
+    WaitrespCnt "waitresp_cnt" Gauge Count
         "Requests in flight."
-    WaitrespMsgCnt "waitresp_msg_cnt" Records
+    WaitrespMsgCnt "waitresp_msg_cnt" Gauge Records
         "Messages in flight."
-    Tx "tx" Count
+    Tx "tx" Total Count
         "Requests written."
-    Txbytes "txbytes" Bytes
+    Txbytes "txbytes" Total Bytes
         "Bytes written."
-    Txretries "txretries" Count
+    Txretries "txretries" Total Count
         "Request retries; always 0, because messages are retried instead."
-    Txidle "txidle" Microseconds
+    Txidle "txidle" Gauge Microseconds
         "Time since a request was written, -1 before the first."
-    ReqTimeouts "req_timeouts" Count
+    ReqTimeouts "req_timeouts" Total Count
         "Requests that timed out."
-    Rx "rx" Count
+    Rx "rx" Total Count
         "Responses read."
-    Rxbytes "rxbytes" Bytes
+    Rxbytes "rxbytes" Total Bytes
         "Bytes read."
-    Rxcorriderrs "rxcorriderrs" Count
+    Rxcorriderrs "rxcorriderrs" Total Count
         "Responses with an unknown correlation id, usually after a timeout."
-    Rxidle "rxidle" Microseconds
+    Rxidle "rxidle" Gauge Microseconds
         "Time since a response was read, -1 before the first."
-    ReqProduce "req.Produce" Count
+    ReqProduce "req.Produce" Total Count
         "Produce requests written."
-    ReqMetadata "req.Metadata" Count
+    ReqMetadata "req.Metadata" Total Count
         "Metadata requests written."
-    ReqApiVersion "req.ApiVersion" Count
+    ReqApiVersion "req.ApiVersion" Total Count
         "ApiVersions requests written."
-    ReqInitProducerId "req.InitProducerId" Count
+    ReqInitProducerId "req.InitProducerId" Total Count
         "InitProducerId requests written."
-    Wakeups "wakeups" Count
+    Wakeups "wakeups" Total Count
         "Broker thread wakeups."
-    Connects "connects" Count
+    Connects "connects" Total Count
         "Connection attempts."
-    Disconnects "disconnects" Count
+    Disconnects "disconnects" Total Count
         "Disconnects and failed connection attempts."
     }
     windows {
@@ -227,9 +236,9 @@ metrics! {
 metrics! {
     /// A metric of one of `topics`.
     RdkafkaTopicMetric {
-    Age "age" Milliseconds
+    Age "age" Total Milliseconds
         "Time since the topic was first used."
-    MetadataAge "metadata_age" Milliseconds
+    MetadataAge "metadata_age" Gauge Milliseconds
         "Age of the topic's metadata."
     }
     windows {
@@ -243,29 +252,29 @@ metrics! {
 metrics! {
     /// A metric of one of a topic's `partitions`.
     RdkafkaPartitionMetric {
-    LeaderEpoch "leader_epoch" Count
+    LeaderEpoch "leader_epoch" Gauge Count
         "The leader's epoch, as the client knows it."
-    MsgqCnt "msgq_cnt" Records
+    MsgqCnt "msgq_cnt" Gauge Records
         "Messages in the partition queue, not yet moved to the broker thread."
-    MsgqBytes "msgq_bytes" Bytes
+    MsgqBytes "msgq_bytes" Gauge Bytes
         "Key and value bytes in the partition queue."
-    XmitMsgqCnt "xmit_msgq_cnt" Records
+    XmitMsgqCnt "xmit_msgq_cnt" Gauge Records
         "Always 0, as in librdkafka."
-    XmitMsgqBytes "xmit_msgq_bytes" Bytes
+    XmitMsgqBytes "xmit_msgq_bytes" Gauge Bytes
         "Always 0, as in librdkafka."
-    Msgs "msgs" Records
+    Msgs "msgs" Total Records
         "Total messages queued for the partition."
-    Txmsgs "txmsgs" Records
+    Txmsgs "txmsgs" Total Records
         "Messages sent."
-    Txbytes "txbytes" Bytes
+    Txbytes "txbytes" Total Bytes
         "Key and value bytes sent."
-    MsgsInflight "msgs_inflight" Records
+    MsgsInflight "msgs_inflight" Gauge Records
         "Messages in flight."
-    NextAckSeq "next_ack_seq" Count
+    NextAckSeq "next_ack_seq" Total Count
         "Next sequence number expected to be acknowledged."
-    NextErrSeq "next_err_seq" Count
+    NextErrSeq "next_err_seq" Total Count
         "Next sequence number expected in an error."
-    AckedMsgid "acked_msgid" Count
+    AckedMsgid "acked_msgid" Total Count
         "Number of the last acknowledged message, from 1; 0 for none."
     }
     windows {}

@@ -84,12 +84,13 @@ impl Details {
 
     /// Collects the details, replaying the run within `budget`.
     pub(crate) fn of(session: &Session, budget: Budget) -> Self {
-        let summary = session.run_summary();
-        Self::with(
-            session,
-            &summary,
-            Findings::test(session, &summary.triage, budget),
-        )
+        Self::tested(session, &session.run_summary(), budget)
+    }
+
+    /// [`Details::of`], for a run whose summary is known.
+    pub(crate) fn tested(session: &Session, summary: &RunSummary, budget: Budget) -> Self {
+        let findings = Findings::test(session, &summary.triage, budget);
+        Self::with(session, summary, findings)
     }
 
     pub(super) fn with(session: &Session, summary: &RunSummary, findings: Findings) -> Self {

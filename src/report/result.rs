@@ -111,7 +111,6 @@ fn held(report: &Report) -> Option<String> {
 fn records(report: &Report, details: &Details, harms: &[String]) -> String {
     let is_troubled = details.findings.leading().next().is_some();
     let at_risk = details.summary.count(Measure::AtRisk);
-    let unsent = details.unsent().total();
     let mut records = vec![format!(
         "{} acknowledged",
         count(report.totals.records_acked, "record")
@@ -139,8 +138,11 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
     if at_risk > 0 {
         records.push(format!("{} possibly lost", number::count(at_risk)));
     }
-    if unsent > 0 && (is_troubled || unsent * 100 > report.totals.records_sent) {
-        records.push(format!("{} never sent", number::count(unsent)));
+    for measure in [Measure::NeverSent, Measure::Skipped] {
+        let unsent = details.summary.count(measure);
+        if unsent > 0 && (is_troubled || unsent * 100 > report.totals.records_sent) {
+            records.push(format!("{} {}", number::count(unsent), measure.label()));
+        }
     }
     if is_troubled && report.totals.records_under_way > 0 {
         records.push(format!(
@@ -247,21 +249,12 @@ fn harms(details: &Details) -> Vec<String> {
     let mut harms = Vec::new();
 
     for problem in &details.findings.problems {
-        match problem.finding.symptom {
-            Symptom::Records(Measure::Refused) => {
-                harms.push(format!(
-                    "{} refused",
-                    count(problem.finding.amount, "send() call")
-                ));
-            }
-            Symptom::Records(measure) => {
-                harms.push(format!(
-                    "{} {}",
-                    number::count(problem.finding.amount),
-                    measure.label()
-                ));
-            }
-            _ => {}
+        if let Symptom::Records(measure) = problem.finding.symptom {
+            let amount = details.summary.count(measure);
+            harms.push(match measure {
+                Measure::Refused => format!("{} refused", count(amount, "send() call")),
+                _ => format!("{} {}", number::count(amount), measure.label()),
+            });
         }
     }
     if let deleted @ 1.. = details.summary.count(Measure::Deleted) {

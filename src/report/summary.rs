@@ -51,6 +51,8 @@ pub(crate) struct Row {
     pub(crate) mark: Option<Mark>,
     /// Those that apply to the scenario. A value is `None` if nothing was there to measure.
     pub(crate) values: Vec<(Measure, Option<f64>)>,
+    /// The service or group that its values describe, if it is the worst of several. Not escaped.
+    pub(crate) subject: Option<String>,
     sparkline: Option<Sparkline>,
     /// Not escaped.
     clauses: Vec<String>,
@@ -213,6 +215,7 @@ impl Source<'_> {
             kind,
             mark: (kind != RowKind::Batches).then(|| self.mark_of_findings(kind)),
             values: measures.map(|&it| (it, self.summary.value(it))).collect(),
+            subject: None,
             sparkline: None,
             clauses: Vec::new(),
             extension: None,
@@ -290,7 +293,7 @@ impl Source<'_> {
         let backlogs = self
             .ending
             .backlogs
-            .iter()
+            .values()
             .filter(|it| is_selected(it.subject));
         let rising = backlogs
             .clone()

@@ -25,7 +25,7 @@ pub(crate) use keys::{KEY, VALUE, WEIGHTED_KEY_TABLE};
 pub(crate) use load::LOAD;
 pub(crate) use producer::PRODUCER;
 pub(crate) use rehearsal::{ALERT, ESCALATION, REHEARSAL, STEP, VICTORY};
-pub(crate) use scenario::{CLUSTER, ROOT, SCENARIO};
+pub(crate) use scenario::{CLUSTER, REQUEST_TIME_DEFAULT, ROOT, RTT_DEFAULT, SCENARIO};
 
 use crate::command::units::Quantity;
 

@@ -4,11 +4,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::Session;
+use crate::command::units::duration;
 use crate::compact::push_new;
 use crate::insight::why::Demand;
-use crate::insight::why::own_waiting;
 use crate::kafka::settings::CompressionType;
-use crate::sim::time::SimSpan;
+use crate::scenario::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
 use crate::sim::workload::payload;
 use crate::text::strings::{escaped, listed};
 
@@ -41,18 +41,22 @@ enum Simplification {
 }
 
 impl Simplification {
-    const fn text(self) -> &'static str {
+    fn text(self) -> String {
         match self {
             Self::IncompressibleValues => {
                 "Values are treated as incompressible; give them `compresses-to` or a `sample`."
+                    .to_owned()
             }
             Self::CompressionLevelTime => {
-                "The time that a compression level takes is not simulated."
+                "The time that a compression level takes is not simulated.".to_owned()
             }
-            Self::DefaultRequestTime => {
-                "A broker handles a request in 0.1 ms, the default `cluster.request-time`."
+            Self::DefaultRequestTime => format!(
+                "A broker handles a request in {REQUEST_TIME_DEFAULT}, the default \
+                 `cluster.request-time`."
+            ),
+            Self::DefaultRoundTrip => {
+                format!("A round trip takes {RTT_DEFAULT}, the default `cluster.link.rtt`.")
             }
-            Self::DefaultRoundTrip => "A round trip takes 1 ms, the default `cluster.link.rtt`.",
         }
     }
 }
@@ -127,15 +131,16 @@ impl Assumptions {
                 );
             }
             // These two limit the rate of a load that waits for its responses.
-            if simulation.is_unpaced(index) || own_waiting(index, simulation).is_some() {
+            if simulation.is_unpaced(index) || producer.waits_for_results() {
                 let mut brokers = config.brokers.iter();
                 add(
                     Simplification::DefaultRequestTime,
-                    brokers.all(|it| it.request_time == SimSpan::from_micros(100)),
+                    brokers.all(|it| duration(REQUEST_TIME_DEFAULT) == Ok(it.request_time)),
                 );
                 add(
                     Simplification::DefaultRoundTrip,
-                    config.links.is_empty() && config.link.latency == SimSpan::from_micros(500),
+                    config.links.is_empty()
+                        && duration(RTT_DEFAULT) == Ok(config.link.latency.times(2)),
                 );
             }
         }
@@ -184,7 +189,7 @@ impl Assumptions {
             let names = listed(&names.collect::<Vec<_>>(), "and");
             assumed.push(format!("Unlimited throughput of {names}."));
         }
-        assumed.extend(self.simplifications.iter().map(|it| it.text().to_owned()));
+        assumed.extend(self.simplifications.iter().map(|it| it.text()));
         if !assumed.is_empty() {
             rows.push(("Assumed", assumed.join(" ")));
         }

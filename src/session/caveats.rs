@@ -56,7 +56,7 @@ impl Session {
     /// Whether some fault was applied, at least in part, while records could meet it.
     pub(crate) fn has_effective_fault(&self) -> bool {
         let faults = self.applied_faults();
-        let late = self.late_faults();
+        let missed = [self.late_faults(), self.idle_faults()].concat();
         // Steps are counted, because the engine reports some of them in another form.
         let is_applied = |at| {
             let given = faults.iter().filter(|it| it.at == at);
@@ -71,7 +71,7 @@ impl Session {
         };
         faults
             .iter()
-            .any(|it| is_applied(it.at) && !late.contains(it))
+            .any(|it| is_applied(it.at) && !missed.contains(it))
     }
 
     /// The faults of a finished run that no record can have met.
@@ -110,14 +110,17 @@ impl Session {
     }
 
     /// The faults of a finished run that hit only brokers that serve nothing.
-    fn idle_commands(&self) -> Vec<Caveat> {
+    fn idle_faults(&self) -> Vec<Fault> {
+        if !self.is_finished {
+            return Vec::new();
+        }
         let config = self.simulation.config();
         let idle: Vec<_> = config
             .broker_indices()
             .filter(|&it| self.is_idle(it))
             .map(Peer::Broker)
             .collect();
-        if !self.is_finished || idle.is_empty() {
+        if idle.is_empty() {
             return Vec::new();
         }
 
@@ -147,10 +150,13 @@ impl Session {
                 && refusals.iter().all(|it| it.at != fault.at)
                 && !has_harmed(fault)
         });
+        faults
+    }
 
+    fn idle_commands(&self) -> Vec<Caveat> {
         let detail = "it hit only brokers without a replica of a topic in use. Check the topics' \
                       `partitions` and `replication-factor`, which are 1 by default";
-        let caveats = faults.iter().map(|fault| {
+        let caveats = self.idle_faults().into_iter().map(|fault| {
             let summary = format!(
                 "`{}` at {} tested nothing",
                 fault.line,

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use crate::command::render_action;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::events::action;
-use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Finding, Symptom, SymptomPart};
 use crate::rehearsal::log::Scheduled;
 use crate::remedy::Remedy;
@@ -322,8 +321,7 @@ pub(crate) fn addressed(finding: &Finding) -> impl Iterator<Item = &SymptomPart>
     finding.parts.iter().filter(move |it| {
         let is_like = if is_direct {
             it.cause.mechanisms().next() == main.cause.mechanisms().next()
-        } else if finding.symptom == Symptom::Ending(Hazard::RisingLag) {
-            // Each group has its own members.
+        } else if finding.symptom.has_separate_victims() {
             it.victims == main.victims
                 || (repair(it).is_some() && it.cause.has_root_of(&main.cause))
         } else {

@@ -31,7 +31,7 @@ use crate::os::task::{Task, cores};
 use crate::scenario::Loaded;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use outcome::{Backlogs, ReplayOutcome};
+use outcome::ReplayOutcome;
 use suggestions::Cutoff;
 
 /// The most snapshots kept of the run, each from just before a fault.
@@ -374,14 +374,10 @@ fn play(
     culprits: &[ProducerIndex],
     variation: &Variation,
 ) -> Result<ReplayOutcome, Skipped> {
-    advance(session, Backlogs::start(end), must_stop)?;
-    let backlogs = Backlogs::of(session);
     advance(session, end, must_stop)?;
     session.finish();
     interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
-    Ok(ReplayOutcome::of_replay(
-        session, &backlogs, culprits, variation,
-    ))
+    Ok(ReplayOutcome::of_replay(session, culprits, variation))
 }
 
 fn advance(

@@ -218,6 +218,14 @@ pub struct ConsumerConfig {
 /// `client.id` of a process's first Java producer that has none of its own.
 pub const FIRST_CLIENT_ID: &str = "producer-1";
 
+impl ProducerConfig {
+    /// Whether a load waits for its acknowledgements or its commits before it sends more.
+    pub(crate) fn waits_for_results(&self) -> bool {
+        let waits = |it: &LoadConfig| it.await_acks != AwaitAcks::None || it.transaction.is_some();
+        self.loads.iter().any(waits)
+    }
+}
+
 /// Generated load.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LoadConfig {

@@ -35,7 +35,7 @@ pub(super) struct Outcome {
     pub(super) ledger: Tally,
     pub(super) monitor: Monitor,
     pub(super) caveats: Vec<Caveat>,
-    /// Whether every fault was refused or came after all traffic.
+    /// Whether every fault was refused, came after all traffic or hit only idle brokers.
     pub(super) is_untested: bool,
     /// For every evaluated rule, the reasons to distrust its firing or its silence.
     pub(super) doubts: SortedMap<RuleId, Doubt>,

@@ -6,6 +6,7 @@ use strum::VariantArray;
 use crate::compact::Sort;
 use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::insight::metrics::registry::has_useful_mean;
 use crate::insight::run_summary::RowKind;
 use crate::report::summary::{Style, SummaryTable};
 use crate::session::assumptions::Assumptions;
@@ -71,6 +72,10 @@ pub(super) fn render(
             labelled(&mut text, label, 5..COLUMNS, &caveat.text());
         }
     }
+    // The digest does not cover background flows.
+    if comparison.is_same() && summaries[0].json() != summaries[1].json() {
+        return text + "\nThe runs have the same events, and differ only in their summaries.\n";
+    }
     parting(&mut text, comparison);
     if comparison.is_same() {
         return text;
@@ -78,9 +83,8 @@ pub(super) fn render(
     let figures = &comparison.figures;
     table(&mut text, "Records", rows(&figures["totals"]), LINES_MAX);
     for (name, of_producer) in entries(&figures["producers"]) {
-        // A counter has no useful mean, and neither has a rate whose window is still filling.
         let mut of_metrics: Vec<Row> = entries(&of_producer["metrics"])
-            .filter(|(metric, _)| metric.ends_with("avg") || metric.ends_with("-max"))
+            .filter(|(metric, _)| has_useful_mean(metric))
             .filter_map(|(metric, stats)| mean(metric, stats))
             .collect();
         of_metrics.stable_sort_by(|one, other| weight(other).total_cmp(&weight(one)));
@@ -141,6 +145,16 @@ fn summary(text: &mut String, summaries: &[SummaryTable; 2]) {
             let label = measure.label();
             let line = format!("  {name:13}{label:25}{a:>VALUE$} {mark_a}{b:>VALUE$} {mark_b}");
             text.extend([line.trim_end(), "\n"]);
+        }
+
+        let subjects = rows.map(|row| row?.subject.as_deref());
+        if subjects != [None, None] {
+            let [a, b] = subjects.map(|it| cut(&escaped(it.unwrap_or("-")), VALUE - 1));
+            let label = "measured in";
+            append(
+                text,
+                format_args!("{:15}{label:25}{a:>VALUE$}  {b:>VALUE$}\n", ""),
+            );
         }
     }
 }

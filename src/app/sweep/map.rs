@@ -6,9 +6,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::cell::{self, Cell};
-use super::measures::{self, MEASURES};
+use super::measures;
 use super::plan::{Plan, Run};
 use super::report::Report;
+use super::results::MEASURES;
 use super::runner::Runner;
 use super::search::SearchState;
 use crate::app::screenshot::{Background, svg};

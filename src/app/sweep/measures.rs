@@ -1,31 +1,12 @@
-//! The measures of a run's summary that `kdrill sweep` stores and shows beside its metrics.
+//! How `kdrill sweep` shows the measures of its runs' summaries beside its metrics.
 
 use super::plan::Plan;
-use super::results::{Results, Spread};
+use super::results::{MEASURES, Results, Spread};
 use super::subject::HARM;
 use crate::insight::comparison::Measure;
-use crate::insight::run_summary::RunSummary;
-use crate::report::summary::stored;
 
-/// In the order of their columns.
-pub(super) const MEASURES: [Measure; 8] = [
-    Measure::Delivered,
-    Measure::Latency,
-    Measure::SendBlocked,
-    Measure::BatchSize,
-    Measure::RequestRate,
-    Measure::Written,
-    Measure::Throughput,
-    Measure::Lag,
-];
-/// The first of them apply to every scenario.
+/// This many of the first [`MEASURES`] apply to every scenario.
 pub(super) const COMMON: usize = 6;
-
-/// NaN stands for no value.
-pub(super) fn of(summary: &RunSummary) -> [f64; MEASURES.len()] {
-    let value = |measure| stored(measure, summary.value(measure)?).as_f64();
-    MEASURES.map(|it| value(it).unwrap_or(f64::NAN))
-}
 
 /// The indexes of the measures that get a column. There are none with `--metric` or `--find`.
 pub(super) fn shown(plan: &Plan, results: &Results) -> Vec<usize> {

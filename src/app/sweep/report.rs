@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use serde_json::{Value, json};
 
 use super::cell::{self, Cell};
-use super::measures::{self, MEASURES};
+use super::measures;
 use super::plan::Plan;
-use super::results::Results;
+use super::results::{MEASURES, Results};
 use super::search::SearchState;
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;

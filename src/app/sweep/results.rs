@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::measures::MEASURES;
 use super::plan::{Plan, Point, Run};
 use crate::app::batch::shard::Shard;
 use crate::compact::{Sort, SortedMap, push_new};
@@ -14,6 +13,18 @@ use crate::insight::comparison::Measure;
 use crate::report::Measured;
 use crate::session::assumptions::Assumptions;
 use crate::text::strings::escaped;
+
+/// The measures that are stored of each run's summary, in the order of their columns.
+pub(super) const MEASURES: [Measure; 8] = [
+    Measure::Delivered,
+    Measure::Latency,
+    Measure::SendBlocked,
+    Measure::BatchSize,
+    Measure::RequestRate,
+    Measure::Written,
+    Measure::Throughput,
+    Measure::Lag,
+];
 
 /// How a run ended, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

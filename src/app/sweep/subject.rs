@@ -6,17 +6,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::SweepOptions;
-use super::measures::{self, MEASURES};
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
-use super::results::{Outcome, Record, Verdict};
+use super::results::{MEASURES, Outcome, Record, Verdict};
 use crate::app::rendered;
 use crate::insight::judge;
 use crate::insight::metrics::{MetricId, path, pattern};
 use crate::os::interrupt;
 use crate::os::{input, print_error};
 use crate::report::Measured;
-use crate::report::summary::SummaryTable;
+use crate::report::summary::{SummaryTable, stored};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
 use crate::scenario::{Loaded, Overrides, Problem, Problems};
@@ -296,7 +295,9 @@ impl Subject {
             Measured::new(value).get().map_or(f64::NAN, |it| it + 0.0)
         });
         let summary = session.run_summary();
-        let values = metrics.chain(measures::of(&summary)).collect();
+        let value = |measure| stored(measure, summary.value(measure)?).as_f64();
+        let measures = MEASURES.map(|it| value(it).unwrap_or(f64::NAN));
+        let values = metrics.chain(measures).collect();
         interrupt::check().ok()?;
         let problems = SummaryTable::of(&session, &summary).problems();
         Some((verdict(&session, &self.plan, problems), values))

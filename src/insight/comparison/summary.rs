@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
+use crate::insight::delay::ServiceLatency;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::expect::spec::Spec;
 use crate::insight::measure::{Measure, Pair};
-use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::{consumed, total_unread};
-use crate::insight::metrics::series::Series;
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -71,6 +70,21 @@ impl Summary {
             summary.count(&Subject::Group(group.index), &[lag]);
         }
         summary
+    }
+
+    /// Replaces the p99 of each producer with that of each service.
+    pub(crate) fn with_services(mut self, services: &[ServiceLatency]) -> Self {
+        self.clear(Measure::Latency);
+        for service in services.iter().filter(|it| it.records > 0) {
+            let subject = Subject::Named(service.name.as_str().into());
+            let p99 = service.quantiles[2].as_seconds();
+            self.add(&subject, Measure::Latency, Some(p99));
+        }
+
+        if !self.has(Measure::Latency) {
+            self.add(&Subject::Cluster, Measure::Latency, None);
+        }
+        self
     }
 
     /// The value of the whole run: the sum over its subjects, or that of the worst one.
@@ -259,15 +273,9 @@ impl Summary {
             let subject = &Subject::Group(group.index);
             self.count(subject, &counts);
             self.add(subject, Measure::Lag, group.lag().map(|lag| lag as f64));
-            let lag = insight.series(Metric::Group(group.index, GroupFigure::Lag));
-            let samples = lag.map(Series::total).filter(|it| !it.is_empty());
-            let recorded =
-                || Some(insight.curves.groups.get(group.index.index())?.peak_lag? as f64);
-            self.add(
-                subject,
-                Measure::PeakLag,
-                samples.map(|it| it.max).or_else(recorded),
-            );
+            let curves = insight.curves.groups.get(group.index.index());
+            let peak = curves.and_then(|it| it.peak_lag);
+            self.add(subject, Measure::PeakLag, peak.map(|lag| lag as f64));
         }
     }
 

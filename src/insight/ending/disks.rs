@@ -95,11 +95,15 @@ fn add_growths(
     };
     let bytes: u64 = partitions.iter().map(|it| it.bytes_in).sum();
     let records: u64 = partitions.iter().map(|it| it.records_in).sum();
-    let records_max: Option<u64> = placers(config, topic).map(|it| it.load.records_max).sum();
-    let keys = placers(config, topic)
-        .map(|it| it.load.keys.keys.len())
-        .max()
-        .unwrap_or(0);
+    let loads = || placers(config, topic).map(|it| it.load);
+    // Real clients have no known end, and each of their records may have had a key of its own.
+    let (records_max, keys) = match simulation.external_producer() {
+        Some(_) => (None, records),
+        None => (
+            loads().map(|it| it.records_max).sum::<Option<u64>>(),
+            loads().map(|it| it.keys.keys.len()).max().unwrap_or(0) as u64,
+        ),
+    };
     let check_interval_ms = config.brokers[0].settings.retention_check_interval_ms;
 
     for view in partitions.iter().filter(|it| it.bytes_in > 0) {
@@ -119,7 +123,7 @@ fn add_growths(
             limit = limit.min(kept + segment + written_in(check_interval_ms));
         }
         if settings.cleanup_policy.compacts() {
-            let kept = share_of(keys as u64) / (1.0 - settings.min_cleanable_dirty_ratio);
+            let kept = share_of(keys) / (1.0 - settings.min_cleanable_dirty_ratio);
             limit = limit.min(kept + segment + written_in(settings.min_compaction_lag_ms));
         }
         growths.insert(

@@ -28,6 +28,7 @@ use crate::compact::SortedMap;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
+use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
@@ -45,7 +46,8 @@ pub(crate) use forbidden::Records;
 use liveness::Liveness;
 use metric::MetricState;
 use proof::Proof;
-pub(crate) use settlement::{STUCK, undelivered};
+pub(crate) use settlement::STUCK;
+use settlement::Unfinished;
 pub(crate) use wording::quantity;
 
 /// The result of an expectation.
@@ -119,6 +121,8 @@ pub struct Judge {
     /// The first limit of the engine that changed the run's course.
     limit: Option<(SimTime, Limit)>,
     liveness: Liveness,
+    /// What became of the work that was unfinished at the end, if a verdict depended on it.
+    unfinished: Option<Vec<Unfinished>>,
 }
 
 /// The observations of one expectation so far.
@@ -167,6 +171,7 @@ impl Judge {
                 .collect(),
             limit: None,
             liveness: Liveness::default(),
+            unfinished: None,
             expectations: Arc::clone(expectations),
         };
         for (index, spec) in expectations.iter().enumerate() {
@@ -460,6 +465,23 @@ impl Judge {
                 }
             }
         }
+        self.unfinished = proof.into_unfinished();
+    }
+
+    /// How many pending records of each of these ascending producers are not seen to be delivered.
+    /// A copy of the run is continued, unless the verdicts have already done that.
+    pub(crate) fn undelivered(
+        &self,
+        producers: &[ProducerIndex],
+        simulation: &Simulation,
+        ledger: &Ledger,
+    ) -> Vec<(ProducerIndex, u64)> {
+        let all = self.unfinished.clone();
+        let all = all.unwrap_or_else(|| settlement::follow(producers, simulation, ledger));
+        all.iter()
+            .filter(|it| producers.binary_search(&it.producer).is_ok())
+            .map(|it| (it.producer, it.undelivered()))
+            .collect()
     }
 
     fn each(&mut self) -> impl Iterator<Item = ((&Spec, &mut State), &mut Judgement)> {

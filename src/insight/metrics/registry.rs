@@ -68,7 +68,7 @@ use strum::VariantArray;
 use super::latency::windowed::Percentile;
 use super::reading::Reading;
 use super::subject::Subject;
-use crate::kafka::metric_name::MetricUnit;
+use crate::kafka::metric_name::{MetricKind, MetricUnit};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::BrokerIndex;
@@ -157,6 +157,21 @@ impl MetricId {
     }
 }
 
+/// Whether a mean over the run describes the metric of this name in a producer's report. A counter
+/// has no useful mean, and neither has a client's rate, whose window fills for 30 s.
+pub(crate) fn has_useful_mean(name: &str) -> bool {
+    use Scope::{Java, Producer, Rdkafka, RdkafkaBroker, RdkafkaTopic};
+    // The name of a broker's or topic's statistic begins with that object.
+    let is_named = |it: &&Definition| {
+        let object = name.strip_suffix(it.name);
+        object.is_some_and(|it| it.is_empty() || it.ends_with('.'))
+    };
+    let scopes = [Java, Producer, Rdkafka, RdkafkaBroker, RdkafkaTopic];
+    let definition = scopes.iter().flat_map(|it| it.definitions()).find(is_named);
+    let kind = definition.and_then(|it| it.kind);
+    !matches!(kind, Some(MetricKind::Total | MetricKind::Rate))
+}
+
 /// Name, unit and description.
 type About = (&'static str, MetricUnit, &'static str);
 type Read<V> = fn(&Reading<'_>, &V) -> Option<f64>;
@@ -166,6 +181,8 @@ type ReadSubject = dyn Fn(&Reading<'_>, Subject) -> Option<f64> + Send + Sync;
 pub(crate) struct Definition {
     pub(crate) name: &'static str,
     pub(crate) unit: MetricUnit,
+    /// Declared for the metrics of clients, and for the counters of producers.
+    pub(crate) kind: Option<MetricKind>,
     pub(crate) description: &'static str,
     pub(crate) prometheus: String,
     /// Labels that distinguish it from other metrics with the same Prometheus name.
@@ -190,6 +207,7 @@ impl Definition {
         Self {
             name,
             unit,
+            kind: None,
             description,
             prometheus: scope.prometheus_name(name),
             labels: Vec::new(),
@@ -277,6 +295,7 @@ struct Entry<V> {
 /// How an entry is read and exported.
 struct Reader<V> {
     read: Read<V>,
+    kind: Option<MetricKind>,
     percentile: Option<Percentile>,
     derivation: Derivation,
     origin: Origin,
@@ -290,6 +309,14 @@ const fn value<V>(read: Read<V>) -> Reader<V> {
     derived(Derivation::None, read)
 }
 
+/// A counter.
+const fn total<V>(read: Read<V>) -> Reader<V> {
+    Reader {
+        kind: Some(MetricKind::Total),
+        ..value(read)
+    }
+}
+
 /// The metric is the rate of the counter that `read` returns.
 const fn rate<V>(read: Read<V>) -> Reader<V> {
     derived(Derivation::PerSecond, read)
@@ -298,6 +325,7 @@ const fn rate<V>(read: Read<V>) -> Reader<V> {
 const fn derived<V>(derivation: Derivation, read: Read<V>) -> Reader<V> {
     Reader {
         read,
+        kind: None,
         percentile: None,
         derivation,
         origin: Origin::Other,
@@ -374,6 +402,7 @@ fn define<V: 'static>(
     let define = |entry: &Entry<V>| {
         let Reader {
             read,
+            kind,
             percentile,
             derivation,
             origin,
@@ -390,6 +419,7 @@ fn define<V: 'static>(
             origin,
             is_served: is_served || default.is_served,
             is_released: entry.is_released,
+            kind,
             percentile,
             derivation,
             ..default

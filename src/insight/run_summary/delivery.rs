@@ -6,7 +6,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::comparison::summary::Subject;
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Symptom, SymptomPart};
-use crate::insight::{Insight, judge, names, warning, why};
+use crate::insight::{Insight, names, warning};
 use crate::sim::Simulation;
 use crate::sim::config::Polling;
 use crate::sim::ids::ProducerIndex;
@@ -20,47 +20,34 @@ struct Delivery {
 
 impl RunSummary {
     /// The pending records that are not seen to settle, of each producer that is behind. A rising
-    /// backlog and unpolled reports never settle. A copy of the run follows late records, unless
-    /// the run has just changed: its end is then undecided, whatever the copy would find.
+    /// backlog and unpolled reports never settle. Late records are followed in a copy of the run
+    /// only if their backlog is steady or drains.
     fn unsettled(
         &self,
         simulation: &Simulation,
         insight: &Insight,
     ) -> SortedMap<ProducerIndex, u64> {
         let ending = &self.triage.amounts.ending;
-        let rises = |&it: &_| {
-            matches!(
-                ending.trend(warning::Subject::Producer(it)),
-                Trend::Rising(_)
-            )
-        };
-        let never_polls = |producer: &ProducerIndex| {
-            let queue = insight
-                .producers()
-                .get(producer.index())
-                .and_then(|it| it.queue);
-            let loads = &simulation.config().producers[producer.index()].loads;
-            queue.is_some_and(|it| it.reported > 0)
-                && loads.iter().any(|it| it.polling == Polling::Never)
-                && simulation.producer_totals(*producer).records_acked == 0
-        };
-        let (mut waiting, mut late): (Vec<_>, Vec<_>) =
-            simulated(simulation).partition(|it| rises(it) || never_polls(it));
-        let latencies = &insight.latency().by_record;
-        late.retain(|&producer| {
-            latencies
-                .producer(producer)
-                .is_some_and(|it| it.overdue.is_some())
-        });
+        let mut unsettled = SortedMap::new();
+        let mut followed = Vec::new();
+        for producer in simulated(simulation) {
+            let latency = insight.latency().by_record.producer(producer);
+            let is_late = latency.is_some_and(|it| it.overdue.is_some());
+            let is_open = match ending.trend(warning::Subject::Producer(producer)) {
+                Trend::Steady | Trend::Draining(_) => false,
+                Trend::Undecided | Trend::Creeping | Trend::Saturated => is_late,
+                Trend::Rising(_) => true,
+            };
 
-        if ending.has_just_changed {
-            waiting.append(&mut late);
+            if is_open || never_polls(producer, simulation, insight) {
+                unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));
+            } else if is_late {
+                followed.push(producer);
+            }
         }
 
-        let mut unsettled = judge::undelivered(&late, simulation, insight.ledger());
-        for producer in waiting {
-            unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));
-        }
+        let judge = insight.judge();
+        unsettled.extend(judge.undelivered(&followed, simulation, insight.ledger()));
         unsettled
     }
 
@@ -80,7 +67,8 @@ impl RunSummary {
             let unsent = simulation.records_unsent(producer);
             let missed = unsent.skipped + unsent.postponed;
             let is_stalled = stalled.contains(&producer);
-            let is_by_choice = !is_stalled && why::own_waiting(producer, simulation).is_some();
+            let is_by_choice =
+                !is_stalled && simulation.config().producers[producer.index()].waits_for_results();
             let skipped = if is_by_choice { missed } else { 0 };
             // A record that is on time on its way to `send()` is pending too.
             let is_behind = is_stalled || unsettled.contains_key(&producer);
@@ -138,6 +126,15 @@ impl RunSummary {
             }
         }
     }
+}
+
+fn never_polls(producer: ProducerIndex, simulation: &Simulation, insight: &Insight) -> bool {
+    let view = insight.producers().get(producer.index());
+    let loads = &simulation.config().producers[producer.index()].loads;
+    view.and_then(|it| it.queue)
+        .is_some_and(|it| it.reported > 0)
+        && loads.iter().any(|it| it.polling == Polling::Never)
+        && simulation.producer_totals(producer).records_acked == 0
 }
 
 fn records_at_risk(

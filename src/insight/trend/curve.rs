@@ -1,4 +1,7 @@
 //! One level over a whole run, such as a group's backlog, in a bounded number of buckets.
+//!
+//! Unlike a metric's `Series`, it also counts the traffic, and its buckets form one slice that the
+//! rules can divide.
 
 use crate::sim::time::SimSpan;
 

@@ -8,7 +8,7 @@ use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::registry::consumer::total_unread;
 use crate::sim::Simulation;
-use crate::sim::config::{AwaitAcks, Config, LoadConfig};
+use crate::sim::config::Config;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::simulation::sample::Views;
@@ -174,10 +174,8 @@ impl Curves {
             // What an application skips for its own waits is judged by its share instead.
             let unsent = simulation.records_unsent(producer);
             let skipped = unsent.skipped + unsent.postponed;
-            let waits =
-                |it: &LoadConfig| it.await_acks != AwaitAcks::None || it.transaction.is_some();
             if self.last_command < last_command
-                || config.producers[producer.index()].loads.iter().any(waits)
+                || config.producers[producer.index()].waits_for_results()
             {
                 curves.skipped_before = skipped;
             }
@@ -243,8 +241,8 @@ impl Curves {
             let mut written = 0;
             if simulation.focus().has_group(view.index) {
                 written = view.partitions.iter().map(|it| it.high_watermark).sum();
-                curves.peak_lag = curves.peak_lag.max(view.lag());
             }
+            curves.peak_lag = curves.peak_lag.max(view.lag());
             if curves.joined_at.is_some() {
                 backlog += total_unread(reading, view) as f64;
             }

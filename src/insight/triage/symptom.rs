@@ -109,6 +109,12 @@ impl Symptom {
         )
     }
 
+    /// Whether its victims share no resource, so that only a command can be their common cause.
+    /// Each group has its own members.
+    pub(crate) const fn has_separate_victims(self) -> bool {
+        matches!(self, Self::Ending(Hazard::RisingLag))
+    }
+
     /// The least amount with which a run can still end. It is zero for an amount that can fall, as
     /// when a backlog drains or a log is truncated.
     pub(crate) fn lower_bound(self, simulation: &Simulation, insight: &Insight) -> u64 {
@@ -222,10 +228,7 @@ impl Amounts {
                 spread.map_or(0, |it| (100.0 * (it.max_over_mean - 1.0)).round() as u64)
             }
             (Some(WarningKind::OffsetsSkipped), Subject::Group(group)) => {
-                let partitions = simulation.group(group).partitions.into_iter();
-                partitions
-                    .map(|it| simulation.skipped(group, it.partition).total())
-                    .sum()
+                simulation.offsets_skipped(&simulation.group(group))
             }
             // The waits for regular commits would outweigh one long stall.
             (Some(WarningKind::ReadersWaitForTransaction), _) => {

@@ -101,6 +101,11 @@ impl Source<'_> {
             LATENCY_SCALE,
         ));
         if self.summary.value(Measure::Latency).is_some() {
+            row.subject = self
+                .summary
+                .measures
+                .worst(Measure::Latency)
+                .map(str::to_owned);
             let [median, high] = [Measure::Median, Measure::Latency].map(|it| self.text(it));
             row.add(format!(
                 "p50 {median}, p99 {high}{}",
@@ -227,6 +232,7 @@ impl Source<'_> {
             }
 
             let name = names::group(self.simulation.config(), group);
+            row.subject = (groups.len() > 1).then(|| name.to_owned());
             row.add(match self.summary.value(Measure::Lag) {
                 Some(_) => format!("`{name}` ends with lag {}", self.text(Measure::Lag)),
                 None => format!("`{name}` ends without offsets"),

@@ -16,6 +16,9 @@ use super::{
 };
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 
+pub(crate) const REQUEST_TIME_DEFAULT: &str = "100us";
+pub(crate) const RTT_DEFAULT: &str = "1ms";
+
 const BROKER_ID: Kind = Kind::Whole(0, i32::MAX as i128);
 
 /// The top-level keys of a scenario file.
@@ -204,7 +207,7 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
         default(
             "request-time",
             DURATION,
-            "100us",
+            REQUEST_TIME_DEFAULT,
             "time that a Produce request occupies a request handler; other requests take no time",
         ),
         DISK_SIZE,
@@ -274,7 +277,7 @@ static LINK_DEFAULT: TableSpec = TableSpec {
     name: "link = { … }",
     help: "Network settings of every link without a [[link]] table",
     fields: &[
-        default("rtt", DURATION, "1ms", "round-trip time"),
+        default("rtt", DURATION, RTT_DEFAULT, "round-trip time"),
         default(
             "jitter",
             DURATION,

@@ -7,7 +7,6 @@ use super::fixes::{FixVerdict, Trial};
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
-use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Class, Finding, Role, Symptom, Triage};
 use crate::insight::why::Explanation;
 use crate::remedy::{Approach, Remedy};
@@ -334,7 +333,7 @@ impl Replayer<'_> {
             } = attributions[index];
             let is_explained = |it: &Problem| match fault {
                 Some(fault) => it.faults.contains(&self.faults[fault]),
-                None if finding.symptom == Symptom::Ending(Hazard::RisingLag) => false,
+                None if finding.symptom.has_separate_victims() => false,
                 None => part
                     .cause
                     .mechanisms()

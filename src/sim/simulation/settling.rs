@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use crate::sim::command::operation::Step;
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
@@ -69,11 +71,23 @@ impl Simulation {
         Some(Unsettled::Terminating(Arc::clone(id)))
     }
 
-    /// Whether a broker is down or paused, and no command is scheduled that could bring it back.
+    /// Whether a broker is down or paused, and no scheduled command could bring it back.
     pub(crate) fn stays_down(&self, broker: BrokerIndex) -> bool {
+        let restores = |step: &Step| match *step {
+            Step::Start(it)
+            | Step::Restart(it)
+            | Step::Command(Command::Broker(it, BrokerFault::Start | BrokerFault::Resume)) => {
+                it == broker
+            }
+            // Its broker is not known until it is due.
+            Step::Deferred(_) => true,
+            _ => false,
+        };
+        let mut scheduled = self.actions.iter().filter(|(at, _)| self.now < *at);
+
         !self.is_serving(broker)
             && self.cluster.state_of(broker) != BrokerState::Starting
-            && self.barriers.is_empty()
+            && !scheduled.any(|(_, operation)| operation.steps.iter().any(restores))
     }
 
     fn reaches(&self, broker: BrokerIndex, other: Peer) -> bool {

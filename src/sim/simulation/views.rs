@@ -31,8 +31,8 @@ use crate::sim::tracking::key_places::KeyHistory;
 use crate::sim::tracking::read_order::GroupReads;
 use crate::sim::tracking::records::{KeyId, Noted};
 use crate::sim::view::{
-    BrokerRole, BrokerView, ConsumerView, ElectionOutcome, KeyCount, ProducerTotals, ProducerView,
-    RdkafkaFigure, TransactionView, TransactionalClientView, TransactionalEntry,
+    BrokerRole, BrokerView, ConsumerView, ElectionOutcome, GroupView, KeyCount, ProducerTotals,
+    ProducerView, RdkafkaFigure, TransactionView, TransactionalClientView, TransactionalEntry,
 };
 use crate::sim::workload::KeyTally;
 use std::sync::Arc;
@@ -200,6 +200,14 @@ impl Simulation {
             later: covered.skipped,
             gaps: &covered.gaps,
         })
+    }
+
+    /// Their number in all partitions of the group.
+    pub(crate) fn offsets_skipped(&self, group: &GroupView) -> u64 {
+        let partitions = group.partitions.iter();
+        partitions
+            .map(|it| self.skipped(group.index, it.partition).total())
+            .sum()
     }
 
     /// What a group has read of a partition; `None` before its first position there.

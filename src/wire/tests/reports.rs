@@ -77,6 +77,25 @@ fn an_expectation_about_the_end_waits_for_the_whole_timeline() {
 }
 
 #[test]
+fn the_summary_forecasts_the_disks_and_says_what_brokers_cannot_see() {
+    let mut cluster = Cluster::with("[[broker]]\nid = 1\ndisk-size = '100MB'", 1 << 30);
+    for number in 0..40 {
+        let value = format!("{number:010000}");
+        assert_eq!(send(&mut cluster, 1, &[value.as_str()]), 0);
+        cluster.skip(SimSpan::from_seconds(1));
+    }
+
+    let summary = &cluster.report()["summary"];
+    for row in ["delivery", "latency", "buffer"] {
+        assert_eq!(summary[row]["mark"], "unknown", "{summary}");
+    }
+    // 100 MB last 10,000 s at 10 kB/s. One record more or less in 10 s changes that by a tenth.
+    let seconds = summary["disks"]["disk_full_in_seconds"].as_f64();
+    let is_near = |it: f64| (8_900.0..11_200.0).contains(&it);
+    assert!(seconds.is_some_and(is_near), "{summary}");
+}
+
+#[test]
 fn the_cause_of_a_hot_partition_is_unknown() {
     let mut cluster = Cluster::new();
     cluster.command("kafka-topics.sh --alter --topic t --partitions 3");

@@ -1,7 +1,7 @@
 //! The summary of a run: its rows, and how it judges replicas, disks, keys and idle faults.
 
 mod capacity;
-mod figures;
+mod measures;
 
 use serde_json::Value;
 
@@ -121,6 +121,19 @@ fn replicas_are_judged_by_their_state_at_the_end() {
 }
 
 #[test]
+fn a_broker_stays_down_unless_a_later_command_brings_that_one_back() {
+    for (later, mark) in [
+        ("rate shop 100", "problem"),
+        ("broker restart 2", "problem"),
+        ("broker start 3", "unknown"),
+    ] {
+        let sandbox = shop(&timeline(&[(10, "broker stop 3"), (50, later)]));
+        let report = report(&sandbox, "--until 40s");
+        assert_eq!(report["summary"]["replicas"]["mark"], mark, "{later}");
+    }
+}
+
+#[test]
 fn a_disk_fills_when_it_is_forecast_to_unless_retention_bounds_it() {
     let sandbox = shop("");
     let disks = |options: &str| {
@@ -228,4 +241,22 @@ fn a_fault_tests_nothing_only_if_its_brokers_serve_nothing() {
         );
         assert!(!(is_idle && result(&report).contains(NO_CHANGE)), "{line}");
     }
+}
+
+#[test]
+fn a_fault_on_an_idle_broker_does_not_test_an_alert() {
+    let sandbox = shop(&timeline(&[(20, "broker slow 2 1s")]));
+    let rule = "groups: [{name: g, rules: [{alert: Never, expr: up == 2}]}]";
+    sandbox.write("never.yml", rule);
+    sandbox.run("alerts never.yml run.toml", 1);
+
+    let single = "partitions = 1, replication-factor = 1";
+    let scenario = sandbox.read("run.toml");
+    sandbox.write(
+        "idle.toml",
+        scenario.replace("partitions = 6, replication-factor = 3", single),
+    );
+    sandbox
+        .run("alerts never.yml idle.toml", 3)
+        .has("tested nothing");
 }

@@ -120,8 +120,16 @@ impl<'a> Proof<'a> {
     }
 
     fn unfinished(&self) -> &[Unfinished] {
-        self.unfinished
-            .get_or_init(|| settlement::follow(self.records))
+        self.unfinished.get_or_init(|| {
+            let simulation = self.records.simulation;
+            let producers: Vec<_> = simulation.exact_producers().collect();
+            settlement::follow(&producers, simulation, self.records.ledger)
+        })
+    }
+
+    /// The unfinished work of all producers, if a verdict needed it.
+    pub(super) fn into_unfinished(self) -> Option<Vec<Unfinished>> {
+        self.unfinished.into_inner()
     }
 
     fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {

@@ -4,8 +4,6 @@
 
 use std::sync::Arc;
 
-use super::Records;
-use crate::compact::SortedMap;
 use crate::insight::ledger::{Ledger, Tally};
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::transaction::TransactionState;
@@ -28,6 +26,7 @@ const STEP: SimSpan = SimSpan::from_millis(100);
 const SLICE_EVENTS: u64 = 20_000;
 
 /// What became of the work that one producer had unfinished at the end.
+#[derive(Clone, Debug)]
 pub(super) struct Unfinished {
     pub(super) producer: ProducerIndex,
     pub(super) at_end: Waiting,
@@ -45,7 +44,7 @@ pub(super) struct Unfinished {
     slowest: SimSpan,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Waiting {
     pub(super) records: u64,
     /// Threads that are blocked in `send()`.
@@ -94,6 +93,12 @@ impl Unfinished {
         }
     }
 
+    /// How many of its pending records were not seen to be delivered.
+    pub(super) fn undelivered(&self) -> u64 {
+        self.at_stake(RecordOutcome::Unwritten)
+            .min(self.at_end.records)
+    }
+
     pub(super) fn is_delivered_within(&self, limit: SimSpan) -> bool {
         self.at_stake(RecordOutcome::Unwritten) == 0 && self.slowest < limit
     }
@@ -127,29 +132,9 @@ fn step(copy: &mut Simulation, end: SimTime) -> bool {
     false
 }
 
-/// Follows the unfinished work of each producer until it is done or stalls.
-pub(super) fn follow(records: Records<'_>) -> Vec<Unfinished> {
-    let producers: Vec<_> = records.simulation.exact_producers().collect();
-    follow_producers(&producers, records.simulation, records.ledger)
-}
-
-/// How many of each producer's pending records are not seen to be delivered. `producers` ascend.
-pub(crate) fn undelivered(
-    producers: &[ProducerIndex],
-    simulation: &Simulation,
-    ledger: &Ledger,
-) -> SortedMap<ProducerIndex, u64> {
-    let all = follow_producers(producers, simulation, ledger).into_iter();
-    all.map(|it| {
-        (
-            it.producer,
-            it.at_stake(RecordOutcome::Unwritten).min(it.at_end.records),
-        )
-    })
-    .collect()
-}
-
-fn follow_producers(
+/// Follows the unfinished work of each producer until it is done or stalls. `producers` ascend, and
+/// the result of one does not depend on the others.
+pub(super) fn follow(
     producers: &[ProducerIndex],
     simulation: &Simulation,
     ledger: &Ledger,
@@ -163,7 +148,6 @@ fn follow_producers(
             left: waiting,
             progressed: end,
             is_idempotent: simulation.client_settings(producer).is_idempotent(),
-
             before: ledger.of(producer),
             after: ledger.of(producer),
             refusals: 0,

@@ -4,7 +4,6 @@
 use super::windowed::{Period, Windowed, micros};
 use crate::kafka::histogram::Union;
 use crate::sim::Simulation;
-use crate::sim::config::AwaitAcks;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::latency::{RecordLatency, RecordState};
 use crate::sim::ids::ProducerIndex;
@@ -142,14 +141,11 @@ impl Unmeasured {
 /// Whether an application falls behind its rate even on a healthy cluster: it waits for its
 /// acknowledgements, its commits or its new clients.
 fn waits_for_results(producer: ProducerIndex, simulation: &Simulation) -> bool {
-    let loads = &simulation.config().producers[producer.index()].loads;
     let host = simulation
         .environment()
         .clients
         .get(&ClientIndex::Producer(producer));
-    loads
-        .iter()
-        .any(|it| it.await_acks != AwaitAcks::None || it.transaction.is_some())
+    simulation.config().producers[producer.index()].waits_for_results()
         || host.is_some_and(|host| {
             host.loads
                 .values()

@@ -1,7 +1,7 @@
 //! The metric registry's tables for producers: metrics that kdrill measures itself, and Java client
 //! metrics that the released enum lacks.
 
-use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, value};
+use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, total, value};
 use crate::insight::metrics::latency::windowed::{Percentile, Period, Population};
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::subject::Subject;
@@ -31,27 +31,27 @@ table! {
     added {
         "failed-authentication-total" Count
             "Connections whose authentication failed."
-            => value(|run, &it| Some(run.simulation.logins(it).authentication.failed as f64));
+            => total(|run, &it| Some(run.simulation.logins(it).authentication.failed as f64));
         "successful-authentication-total" Count
             "Connections that authenticated or needed no authentication."
-            => value(|run, &it| Some(run.simulation.logins(it).authentication.successful as f64));
+            => total(|run, &it| Some(run.simulation.logins(it).authentication.successful as f64));
         "failed-reauthentication-total" Count
             "Failed re-authentications."
-            => value(|run, &it| Some(run.simulation.logins(it).reauthentication.failed as f64));
+            => total(|run, &it| Some(run.simulation.logins(it).reauthentication.failed as f64));
         "successful-reauthentication-total" Count
             "Successful re-authentications."
-            => value(|run, &it| {
+            => total(|run, &it| {
                 Some(run.simulation.logins(it).reauthentication.successful as f64)
             });
         "io-waittime-total" Nanoseconds
             "The name of `io-wait-time-ns-total` in clients before 4.0."
-            => value(|run, &it| Some(run.simulation.legacy_io_wait(it)?.as_nanos() as f64));
+            => total(|run, &it| Some(run.simulation.legacy_io_wait(it)?.as_nanos() as f64));
         "iotime-total" Nanoseconds
             "The name of `io-time-ns-total` in clients before 4.0."
-            => value(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
+            => total(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
         "bufferpool-wait-time-total" Nanoseconds
             "The name of `bufferpool-wait-time-ns-total` in clients before 4.0."
-            => value(|run, &it| {
+            => total(|run, &it| {
                 if run.simulation.client_settings(it).java()?.version.at_least(4, 0) {
                     return None;
                 }
@@ -120,19 +120,19 @@ table! {
             => rate(|_, it| Some(it.totals.records_acked as f64));
         RecordsSent "kdrill-records-sent" Records
             "Total records accepted by send()."
-            => value(|_, it| Some(it.totals.records_sent as f64));
+            => total(|_, it| Some(it.totals.records_sent as f64));
         RecordsAcked "kdrill-records-acked" Records
             "Total records acknowledged."
-            => value(|_, it| Some(it.totals.records_acked as f64));
+            => total(|_, it| Some(it.totals.records_acked as f64));
         RecordsFailed "kdrill-records-failed" Records
             "Total records whose callback reported an error."
-            => value(|_, it| Some(it.totals.records_failed as f64));
+            => total(|_, it| Some(it.totals.records_failed as f64));
         Refusals "kdrill-refusals" Count
             "Total send() calls refused; every attempt counts."
-            => value(|_, it| Some(it.totals.records_refused as f64));
+            => total(|_, it| Some(it.totals.records_refused as f64));
         QueueFull "kdrill-queue-full" Count
             "Total produce() calls that failed with `_QUEUE_FULL` (librdkafka only)."
-            => value(|_, it| Some(it.queue?.full as f64));
+            => total(|_, it| Some(it.queue?.full as f64));
         InFlightMessages "kdrill-in-flight-messages" Records
             "Messages in flight (librdkafka only)."
             => value(|_, it| Some(it.queue?.in_flight as f64));
@@ -141,7 +141,7 @@ table! {
             => value(|_, it| Some(it.queue?.reported as f64));
         CrossRackBytes "kdrill-cross-rack-bytes" Bytes
             "Total Produce request bytes sent to other racks, including retries; 0 without racks."
-            => value(|_, it| Some(it.totals.cross_rack_bytes as f64));
+            => total(|_, it| Some(it.totals.cross_rack_bytes as f64));
     }
     added {
         "kdrill-request-rate" PerSecond
@@ -151,7 +151,7 @@ table! {
             });
         "kdrill-failed-authentications" Count
             "Connections of the current client whose authentication failed, in either library."
-            => value(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
+            => total(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
         "kdrill-longest-wait-ms" Milliseconds
             "Age of the oldest unacknowledged record; 0 if there is none."
             => value(|_, it| {
@@ -160,7 +160,7 @@ table! {
             });
         "kdrill-clients-created" Count
             "Total clients that the application has created."
-            => value(|run, it| Some(run.simulation.clients_created(it.index) as f64));
+            => total(|run, it| Some(run.simulation.clients_created(it.index) as f64));
         "kdrill-callback-time-share" Ratio
             "Recent share of time spent in delivery callbacks."
             => value(|run, it| Some(run.simulation.thread_shares(it.index).callbacks.min(1.0)));
@@ -222,7 +222,7 @@ table! {
             => percentile!(Records, Recent, 0.99);
         "kdrill-records-late" Records
             "Records that were acknowledged late, or are pending and already late."
-            => value(|run, it| {
+            => total(|run, it| {
                 let latency = run.latency.by_record.read(run.simulation, [it.index], Period::Run);
                 Some(latency.late.records as f64)
             });

@@ -149,10 +149,13 @@ impl Scope {
                 IntoIterator::into_iter($all)
                     .map(|$metric| {
                         let about = ($metric.name(), $metric.unit(), $metric.help());
-                        Definition::new(self, about, move |$run, subject| match subject {
-                            $subject => $read,
-                            _ => None,
-                        })
+                        Definition {
+                            kind: Some($metric.kind()),
+                            ..Definition::new(self, about, move |$run, subject| match subject {
+                                $subject => $read,
+                                _ => None,
+                            })
+                        }
                     })
                     .collect()
             };

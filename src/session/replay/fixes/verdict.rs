@@ -7,15 +7,16 @@ use crate::insight::expectation::{Bound, Check};
 use crate::insight::hazard::Hazard;
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Class, Finding, Symptom, SymptomPart};
-use crate::insight::warning::WarningKind;
+use crate::insight::warning::{Subject, WarningKind};
 use crate::remedy::Approach;
 use crate::scenario::Source;
 use crate::session::faults::{addressed, behind};
 use crate::session::fix::Fix;
 use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
-use crate::session::replay::outcome::{Backlogs, ReplayOutcome};
+use crate::session::replay::outcome::ReplayOutcome;
 use crate::session::replay::{Priority, Replayer, Skipped, Variation};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 
 /// The largest share of its problem that a fix may leave.
 pub(crate) const EFFECT: f64 = 0.75;
@@ -25,6 +26,8 @@ pub(super) const CURED: f64 = 0.05;
 const LAG_CURED: f64 = 0.2;
 /// In thousandths: what a fix leaves of a delay when its gain is beyond doubt.
 const CLEAR_GAIN_LEFT: u64 = 200;
+/// A problem lasts until the end if it is still there in the last 1/N of the run.
+const LAST_PARTS: u64 = 10;
 
 impl Replayer<'_> {
     /// Replays a fix without judging it; `None` if the scenario rejects it.
@@ -95,21 +98,25 @@ impl Replayer<'_> {
 
     /// Whether the victims end a replay with a backlog that does not drain.
     fn stays_behind(&self, finding: &Finding, trial: &Trial, after: &ReplayOutcome) -> bool {
+        let main = finding.main();
+        let ending = &after.amounts.ending;
         if let Symptom::Ending(_) = finding.symptom {
-            let trend = after.amounts.ending.trend(finding.main().victims[0]);
-            return matches!(trend, Trend::Rising(_) | Trend::Creeping);
+            return ending.trend(main.victims[0]).persists();
         }
 
         let end = self.run.now();
-        let has_victim = |all: &[_]| finding.main().producers().any(|it| all.contains(&it));
+        let last_part = SimTime::from_nanos(end.as_nanos() - end.as_nanos() / LAST_PARTS);
+        let trends = || {
+            main.producers()
+                .map(|it| ending.trend(Subject::Producer(it)))
+        };
         let waits = trial
             .fix
             .remedies
             .iter()
             .any(|it| it.approach() == Approach::Wait);
-        let grows =
-            Backlogs::start(end) <= finding.main().last && has_victim(&after.falling_behind);
-        let drains = has_victim(&after.catching_up)
+        let grows = last_part <= main.last && trends().any(Trend::persists);
+        let drains = trends().any(|it| matches!(it, Trend::Draining(_)))
             && behind(&self.faults, finding)
                 .iter()
                 .all(|it| it.is_over(end));

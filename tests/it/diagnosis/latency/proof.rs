@@ -221,7 +221,11 @@ fn no_spelling_of_no_failure_holds_if_nothing_is_stored() {
 #[test]
 fn the_result_names_the_records_of_a_deleted_topic() {
     let shop = Shop::new("", "rate = 50, records = 100");
-    with(&shop.text(&["10s kafka-topics.sh --delete --topic t"], &[]))
+    let sandbox = with(&shop.text(&["10s kafka-topics.sh --delete --topic t"], &[]));
+    sandbox
+        .run("run s.toml --format json", 0)
+        .has("100 records acknowledged, 100 deleted with a topic.");
+    sandbox
         .run("run s.toml", 0)
         .has("100 deleted with a topic")
         .has("Deleting a topic removed 100 records.");

@@ -1,4 +1,4 @@
-//! The summary's figures agree with the ledger, the partition logs and the CSV, and are the same
+//! The summary's measures agree with the ledger, the partition logs and the CSV, and are the same
 //! in `run`, `diff` and `sweep`.
 
 use serde_json::Value;
@@ -26,10 +26,10 @@ fn peak(csv: &str, metric: &str) -> f64 {
 }
 
 #[track_caller]
-fn assert_near(figure: &Value, expected: f64) {
+fn assert_near(value: &Value, expected: f64) {
     assert!(
-        (number(figure) - expected).abs() <= ROUNDING,
-        "{figure} is not {expected}"
+        (number(value) - expected).abs() <= ROUNDING,
+        "{value} is not {expected}"
     );
 }
 
@@ -64,7 +64,7 @@ fn assert_same_in_comparisons(sandbox: &Sandbox, options: &str, summary: &Value)
 }
 
 #[test]
-fn figures_agree_with_their_sources_and_in_every_command() {
+fn measures_agree_with_their_sources_and_in_every_command() {
     let clients = [
         "--set buffer.memory=500000 --set max.block.ms=1000",
         "--set producer.shop.client=librdkafka --set producer.shop.config.message.timeout.ms=4000",
@@ -158,6 +158,49 @@ fn pending_records_count_as_offered_only_if_they_do_not_settle() {
 }
 
 #[test]
+fn a_diff_has_one_p99_for_a_service_and_names_the_group_that_it_measures() {
+    let groups = "consumer = [{ group = 'mail', topic = 'orders' }, \
+                  { group = 'search', topic = 'orders', rate = 100 }]";
+    // The slow instance has 1 of 200 records, which is above the service's p99.
+    let sandbox =
+        shop(&(timeline(&[(0, "rate shop-1 1"), (0, "link delay shop-1 * 1s")]) + groups));
+    let options = "--set producer.shop.count=2 --set scenario.duration=20s --b linger.ms=200";
+    let text = sandbox.run(&format!("diff run.toml {options}"), 1).out;
+
+    let times = regex::Regex::new(r"[\d.]+ m?s").expect("a pattern");
+    let rows = text.lines().filter(|it| it.trim().starts_with("p99"));
+    let rows: Vec<Vec<_>> = rows
+        .map(|row| times.find_iter(row).take(2).map(|it| it.as_str()).collect())
+        .collect();
+    assert!(
+        matches!(&rows[..], [summary, change] if summary == change),
+        "{text}"
+    );
+    let names_group = |it: &str| it.contains("measured in") && it.ends_with("search");
+    assert!(text.lines().any(names_group), "{text}");
+}
+
+#[test]
+fn a_diff_shows_the_means_of_gauges_and_not_of_counters_or_client_rates() {
+    let sandbox = shop(&timeline(&[(5, "link cut shop * --for 10s")]));
+    for (options, gauge) in [
+        ("--b buffer.memory=500000", "waiting-threads"),
+        (
+            "--set producer.shop.client=librdkafka --b message.timeout.ms=1000",
+            "kdrill-oldest-batch-age-ms",
+        ),
+    ] {
+        let text = sandbox.run(&format!("diff run.toml {options}"), 1).out;
+        let (_, means) = text.split_once("metric means").expect("a table");
+        let (means, _) = means.split_once("\n\n").expect("a later table");
+        assert!(means.contains(gauge), "{means}");
+        for hidden in ["-total", "record-send-rate", "records-failed", "txmsgs"] {
+            assert!(!means.contains(hidden), "{means}");
+        }
+    }
+}
+
+#[test]
 fn a_comparison_names_the_assumptions_that_decide_it() {
     let sandbox = shop("");
     let known = "--set producer.shop.load.1.value.compresses-to=0.3";
@@ -201,7 +244,7 @@ fn records_that_no_broker_has_seen_are_not_delivered() {
 }
 
 #[test]
-fn a_sweep_shows_figures_and_problems_and_leaves_them_empty_for_older_runs() {
+fn a_sweep_shows_measures_and_problems_and_leaves_them_empty_for_older_runs() {
     let sandbox = shop("expect = [{ no = ['lost'] }]");
     let sweep = "sweep run.toml --vary cluster.disk-size=1000GB,1GB --results r";
     let text = sandbox.run(sweep, 0).has("requests/s").out;
