@@ -14,7 +14,7 @@ use crate::insight::events::message::count;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
-use crate::sim::config::Rate;
+use crate::sim::config::{LoadConfig, Rate, RateStep};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, GroupView, LoopState, ProcessState};
@@ -174,11 +174,8 @@ fn calm(simulation: &Simulation, insight: &Insight) -> Calm {
 fn last_change(simulation: &Simulation, insight: &Insight) -> SimTime {
     let config = simulation.config();
     let loads = config.producers.iter().flat_map(|it| &it.loads);
-    let steps = loads.flat_map(|load| match &load.rate {
-        Rate::Steps(steps) => &steps[..],
-        Rate::Max => &[],
-    });
-    steps
+    loads
+        .flat_map(scheduled_steps)
         .flat_map(|it| [it.from, it.from + it.ramp])
         .chain(config.producers.iter().map(|it| it.start))
         .chain(config.consumers.iter().map(|it| it.start))
@@ -196,6 +193,7 @@ fn of_producer(
 ) -> Trend {
     let mut brokers = simulation.config().broker_indices();
     let is_early = calm.unchanged < REACTION
+        || is_ramping(producer, simulation)
         || (calm.unchanged < QUOTA_WINDOW
             && !simulation.quotas().is_empty()
             && brokers.any(|it| simulation.quota_sensor((it, producer)).is_some()));
@@ -203,6 +201,26 @@ fn of_producer(
     match curve.trend(calm) {
         Trend::Steady if is_early && has_load() => Trend::Undecided,
         trend => trend,
+    }
+}
+
+/// Whether a load is on its way to a higher rate, whose effect the run cannot show.
+fn is_ramping(producer: ProducerIndex, simulation: &Simulation) -> bool {
+    let now = simulation.now();
+    let loads = &simulation.config().producers[producer.index()].loads;
+    loads.iter().any(|load| {
+        let mut previous = 0;
+        scheduled_steps(load).iter().any(|step| {
+            let from = std::mem::replace(&mut previous, step.micro_records_per_second);
+            from < step.micro_records_per_second && step.from < now && now <= step.from + step.ramp
+        })
+    })
+}
+
+fn scheduled_steps(load: &LoadConfig) -> &[RateStep] {
+    match &load.rate {
+        Rate::Steps(steps) => steps,
+        Rate::Max => &[],
     }
 }
 
@@ -247,8 +265,8 @@ fn lagging_share(view: &GroupView) -> f32 {
     (traffic_share / lag_share).min(1.0)
 }
 
-/// Whether a group has had a backlog throughout the last tenth of the run, and its members together
-/// process hardly more than has arrived in the last half.
+/// Whether a group in focus has had a backlog throughout the last tenth of the run, and its members
+/// together process hardly more than has arrived in the last half.
 fn is_saturated(view: &GroupView, curve: &Curve, simulation: &Simulation) -> bool {
     let [half, tenth] =
         [2.0, 10.0].map(|it| Bucket::of(curve.recent(simulation.now().as_seconds() / it)));
@@ -261,7 +279,9 @@ fn is_saturated(view: &GroupView, curve: &Curve, simulation: &Simulation) -> boo
             .map(|it| it.rate)
             .sum::<Option<f64>>()
     };
-    tenth.min >= 1.0 && capacity().is_some_and(|it| it < HEADROOM_MIN * f64::from(curve.rate(half)))
+    simulation.focus().has_group(view.index)
+        && tenth.min >= 1.0
+        && capacity().is_some_and(|it| it < HEADROOM_MIN * f64::from(curve.rate(half)))
 }
 
 /// Whether a group lags only because a sticky partitioner happens to have chosen the partitions of

@@ -20,6 +20,8 @@ const WINDOW_BUCKETS_MIN: usize = 8;
 const NOTABLE_RECORDS_MIN: f32 = 10.0;
 /// The least growth that is not a matter of timing.
 const GROWTH_RECORDS_MIN: f32 = 2.0;
+/// The seconds of its own traffic that a backlog must gain for its growth to be measured exactly.
+const RECENT_GAIN: f32 = 5.0;
 /// A backlog is periodic if it resembles two of this many recent cycles.
 const CYCLES_COMPARED: usize = 4;
 /// How much longer or higher than the earlier ones a cycle of the same pattern can be.
@@ -84,6 +86,12 @@ impl Cycle {
     const fn ascent(&self) -> usize {
         self.top - self.start
     }
+
+    /// Whether it is not much higher or longer than an earlier one.
+    fn repeats(&self, earlier: &Self) -> bool {
+        self.peak <= CYCLE_FACTOR * earlier.peak
+            && self.length() as f32 <= CYCLE_FACTOR * (earlier.length() + 1) as f32
+    }
 }
 
 impl Curve {
@@ -102,11 +110,7 @@ impl Curve {
 
         let notable = self.notable_level();
         let (cycles, present) = cycles(self.buckets(), notable);
-        let is_like = |it: &Cycle| {
-            it.left <= notable
-                && present.peak <= CYCLE_FACTOR * it.peak
-                && present.length() as f32 <= CYCLE_FACTOR * (it.length() + 1) as f32
-        };
+        let is_like = |it: &Cycle| it.left <= notable && present.repeats(it);
         let is_periodic = cycles
             .iter()
             .rev()
@@ -159,6 +163,7 @@ impl Curve {
                 return Some(Rise {
                     growth: self
                         .growth_per_cycle(&cycles)
+                        .or_else(|| self.latest_growth(window, RECENT_GAIN * notable))
                         .unwrap_or((fourth.min - third.min) / quarter),
                     traffic,
                     seconds,
@@ -177,6 +182,31 @@ impl Curve {
         let is_current = (self.buckets().len() - last.end) as f32 <= CYCLE_FACTOR * period;
         (is_current && self.notable_level() < last.left)
             .then(|| last.left / (period * self.bucket_seconds()))
+    }
+
+    /// The growth per second while the level made its last `gain`, if the window has that much.
+    /// Under a rising load, the mean of a longer time would be too low.
+    fn latest_growth(&self, window: &[Bucket], gain: f32) -> Option<f32> {
+        let end = window.last()?.min;
+        let mut earlier = window.iter().rev().enumerate().skip(WINDOW_BUCKETS_MIN);
+        let (buckets, start) = earlier.find(|(_, it)| it.min + gain <= end)?;
+        Some((end - start.min) / (buckets as f32 * self.bucket_seconds()))
+    }
+
+    /// The mean traffic of whole cycles, if changes of the load have made the level move in cycles
+    /// until the end. Any shorter time would give a rate that depends on the phase.
+    pub(crate) fn periodic_rate(&self, unchanged: SimSpan) -> Option<f32> {
+        let (cycles, present) = cycles(self.buckets(), self.rate(self.whole()) / 2.0);
+        let recent = &cycles[cycles.len().saturating_sub(CYCLES_COMPARED)..];
+        let [first, .., last] = recent else {
+            return None;
+        };
+
+        let period = (last.end - first.end) as f32 / (recent.len() - 1) as f32;
+        let quiet = (present.end - last.end).max(self.buckets_in(unchanged.as_seconds()));
+        let is_current =
+            quiet as f32 <= CYCLE_FACTOR * period && recent.iter().any(|it| present.repeats(it));
+        is_current.then(|| self.rate(Bucket::of(&self.buckets()[first.end..last.end])))
     }
 
     /// For a backlog that ends above the `notable` level, and neither rises nor repeats itself.

@@ -59,11 +59,12 @@ macro_rules! metrics {
                 Self::all().find(|metric| metric.name() == name)
             }
 
-            /// A window's fields describe the last statistics interval.
+            /// A window's sum and count grow during each statistics interval.
             pub(crate) const fn kind(self) -> MetricKind {
                 match self {
                     $(Self::$variant => MetricKind::$kind,)+
-                    $(Self::$window(_) => MetricKind::Gauge,)*
+                    $(Self::$window(WindowField::Sum | WindowField::Cnt) => MetricKind::Total,
+                    Self::$window(_) => MetricKind::Gauge,)*
                 }
             }
 

@@ -103,11 +103,11 @@ impl SummaryTable {
         self.rows.iter().all(|it| it.mark <= Some(Mark::Cost))
     }
 
-    /// The keys of the rows that have a problem.
-    pub(crate) fn problems(&self) -> Vec<String> {
+    /// The keys of the rows that have this mark.
+    pub(crate) fn marked(&self, mark: Mark) -> Vec<String> {
         self.rows
             .iter()
-            .filter(|it| it.mark == Some(Mark::Problem))
+            .filter(|it| it.mark == Some(mark))
             .map(Row::key)
             .collect()
     }

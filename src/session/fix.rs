@@ -19,7 +19,7 @@ use super::faults::{Fault, addressed};
 use crate::compact::{Sort, push_new};
 use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Class, Finding, Symptom, Triage};
-use crate::insight::warning::Warning;
+use crate::insight::warning::{Warning, WarningKind};
 use crate::insight::why::Mechanism;
 use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::Loaded;
@@ -240,11 +240,16 @@ impl Session {
         let is_direct = finding.symptom.is_left_to_chance();
         let mut mechanisms: Vec<_> = part.cause.mechanisms().collect();
         mechanisms.truncate(if is_direct { 1 } else { usize::MAX });
+        // Not every skew can be removed, but the member that reads a hot partition can keep up.
+        let is_hot_partition = finding.symptom == Symptom::Ending(Hazard::RisingLag)
+            && part.cause.has_condition(WarningKind::SkewedPartitions);
+
         let mut fixes = Vec::new();
         for &mechanism in mechanisms.iter().rev() {
             // The load is the last link of many chains. It matters only where records wait.
             let is_incidental = matches!(mechanism, Mechanism::Overload(_)) && class > Class::Risk;
-            if is_incidental || (mechanism.is_general() && mechanisms.last() != Some(&mechanism)) {
+            let is_explained = mechanisms.last() != Some(&mechanism) && !is_hot_partition;
+            if is_incidental || (mechanism.is_general() && is_explained) {
                 continue;
             }
             let draft = Draft::new(self, &part, class, causes, mechanism);

@@ -235,6 +235,7 @@ impl<'a> Report<'a> {
             "metrics": metrics,
             "summary": measures,
             "problems": summary.problems,
+            "undecided": summary.undecided,
         });
         if !summary.caveats.is_empty() {
             object["caveats"] = json!(summary.caveats);
@@ -270,10 +271,15 @@ fn text_row(cell: &Cell<'_>, shown: &[usize]) -> Vec<String> {
 /// The measures do not show every problem, so a cell without another note names those rows.
 fn text_note(cell: &Cell<'_>, shown: &[usize]) -> String {
     let note = cell.note();
-    if !note.is_empty() || shown.is_empty() || cell.summary.problems.is_empty() {
+    if !note.is_empty() || shown.is_empty() {
         return note;
     }
-    format!("problem: {}", cell.summary.problems.join(", "))
+
+    match (&cell.summary.problems[..], &cell.summary.undecided[..]) {
+        ([], []) => note,
+        ([], rows) => format!("undecided: {}", rows.join(", ")),
+        (rows, _) => format!("problem: {}", rows.join(", ")),
+    }
 }
 
 /// The neighbouring values that hold and fail, as `--set` takes them.

@@ -45,8 +45,9 @@ pub(super) struct Verdict {
     pub(super) why: Vec<String>,
     /// The summaries of the run's caveats.
     pub(super) caveats: Vec<String>,
-    /// The rows of its summary that have a problem.
+    /// The rows of its summary that have a problem, and those that are undecided.
     pub(super) problems: Vec<String>,
+    pub(super) undecided: Vec<String>,
     /// Only the first seed of a point has them.
     pub(super) assumptions: Assumptions,
 }
@@ -66,6 +67,8 @@ pub(super) struct Record {
     caveats: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     problems: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    undecided: Vec<String>,
     #[serde(default, skip_serializing_if = "Assumptions::is_empty")]
     assumptions: Assumptions,
     /// As text, because `serde_json` may misread the last bit of a float.
@@ -92,6 +95,7 @@ impl Record {
             why: verdict.why,
             caveats: verdict.caveats,
             problems: verdict.problems,
+            undecided: verdict.undecided,
             assumptions: if nth == 0 {
                 verdict.assumptions
             } else {
@@ -179,6 +183,7 @@ impl Results {
             why: record.why.into_iter().map(|it| escaped(&it)).collect(),
             assumptions: record.assumptions,
             problems: record.problems.iter().map(|it| escaped(it)).collect(),
+            undecided: record.undecided.iter().map(|it| escaped(it)).collect(),
             caveats: record.caveats.iter().map(|it| escaped(it)).collect(),
         };
         let number = *self.numbers.entry(verdict).or_insert_with_key(|verdict| {
@@ -262,6 +267,9 @@ impl Results {
             for row in &verdict.problems {
                 push_new(&mut summary.problems, row.clone());
             }
+            for row in &verdict.undecided {
+                push_new(&mut summary.undecided, row.clone());
+            }
             summary.runs += 1;
             match outcome {
                 Outcome::Held => summary.held += 1,
@@ -304,6 +312,7 @@ pub(super) struct Summary {
     /// Those of any seed.
     pub(super) caveats: Vec<String>,
     pub(super) problems: Vec<String>,
+    pub(super) undecided: Vec<String>,
     /// `None` where no seed has a value.
     pub(super) metrics: Vec<Option<Spread>>,
     /// The same for each of the [`MEASURES`].

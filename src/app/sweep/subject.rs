@@ -15,7 +15,7 @@ use crate::insight::metrics::{MetricId, path, pattern};
 use crate::os::interrupt;
 use crate::os::{input, print_error};
 use crate::report::Measured;
-use crate::report::summary::{SummaryTable, stored};
+use crate::report::summary::{Mark, SummaryTable, stored};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
 use crate::scenario::{Loaded, Overrides, Problem, Problems};
@@ -254,6 +254,7 @@ impl Subject {
                 why: vec![why],
                 caveats: Vec::new(),
                 problems: Vec::new(),
+                undecided: Vec::new(),
                 assumptions: Assumptions::default(),
             };
             Some((verdict, metrics))
@@ -299,12 +300,12 @@ impl Subject {
         let measures = MEASURES.map(|it| value(it).unwrap_or(f64::NAN));
         let values = metrics.chain(measures).collect();
         interrupt::check().ok()?;
-        let problems = SummaryTable::of(&session, &summary).problems();
-        Some((verdict(&session, &self.plan, problems), values))
+        let table = SummaryTable::of(&session, &summary);
+        Some((verdict(&session, &self.plan, &table), values))
     }
 }
 
-fn verdict(session: &Session, plan: &Plan, problems: Vec<String>) -> Verdict {
+fn verdict(session: &Session, plan: &Plan, table: &SummaryTable) -> Verdict {
     let judgements = session.insight().judgements();
     let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
     let deciding = judgements.iter().filter(|it| it.outcome == overall);
@@ -325,7 +326,8 @@ fn verdict(session: &Session, plan: &Plan, problems: Vec<String>) -> Verdict {
         outcome,
         why,
         caveats,
-        problems,
+        problems: table.marked(Mark::Problem),
+        undecided: table.marked(Mark::Unknown),
         assumptions: Assumptions::of_compared(session, plan.is_sizing()),
     }
 }

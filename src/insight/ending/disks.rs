@@ -58,12 +58,14 @@ pub(super) fn forecasts(
 ) -> Vec<DiskForecast> {
     let mut growths = SortedMap::new();
     for (&topic, curve) in &insight.curves.topics {
-        // A periodic burst is in both of the last quarters, and one that is over need not be. The
-        // time since the last change shows a late surge.
+        // A burst that is over is not in both of the last quarters. The time since the last change
+        // shows a late surge.
         let half = simulation.now().as_seconds() / 2.0;
         let [third, fourth] = parts(curve.recent(half)).map(|it| curve.rate(it));
         let present = curve.rate(Bucket::of(curve.recent(half.min(unchanged.as_seconds()))));
-        let rate = third.min(fourth).max(present);
+        let rate = curve
+            .periodic_rate(unchanged)
+            .unwrap_or(third.min(fourth).max(present));
         add_growths(&mut growths, topic, rate.into(), simulation, insight);
     }
 

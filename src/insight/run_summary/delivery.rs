@@ -11,6 +11,10 @@ use crate::sim::Simulation;
 use crate::sim::config::Polling;
 use crate::sim::ids::ProducerIndex;
 
+/// The most simulated producers with which a copy of the run is continued for the summary. For a
+/// fleet that ends during a failover, that would take as long as the run.
+const FOLLOWED_PRODUCERS_MAX: usize = 100;
+
 /// The records of a service, or of all of them.
 #[derive(Clone, Copy, Default)]
 struct Delivery {
@@ -20,24 +24,21 @@ struct Delivery {
 
 impl RunSummary {
     /// The pending records that are not seen to settle, of each producer that is behind. A rising
-    /// backlog and unpolled reports never settle. Late records are followed in a copy of the run
-    /// only if their backlog is steady or drains.
+    /// backlog and unpolled reports never settle. A copy of the run follows late records.
     fn unsettled(
         &self,
         simulation: &Simulation,
         insight: &Insight,
     ) -> SortedMap<ProducerIndex, u64> {
         let ending = &self.triage.amounts.ending;
+        let is_fleet = simulated(simulation).count() > FOLLOWED_PRODUCERS_MAX;
         let mut unsettled = SortedMap::new();
         let mut followed = Vec::new();
         for producer in simulated(simulation) {
             let latency = insight.latency().by_record.producer(producer);
             let is_late = latency.is_some_and(|it| it.overdue.is_some());
-            let is_open = match ending.trend(warning::Subject::Producer(producer)) {
-                Trend::Steady | Trend::Draining(_) => false,
-                Trend::Undecided | Trend::Creeping | Trend::Saturated => is_late,
-                Trend::Rising(_) => true,
-            };
+            let trend = ending.trend(warning::Subject::Producer(producer));
+            let is_open = matches!(trend, Trend::Rising(_)) || (is_late && is_fleet);
 
             if is_open || never_polls(producer, simulation, insight) {
                 unsettled.insert(producer, simulation.records_pending(producer).unwrap_or(0));

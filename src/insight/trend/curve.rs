@@ -86,6 +86,12 @@ impl Curve {
         self.buckets.push(sample);
     }
 
+    /// Adds a sample whose level is the traffic per second since the previous one.
+    pub(super) fn push_traffic(&mut self, total: u64) {
+        let traffic = total.saturating_sub(self.total) as f32;
+        self.push(traffic / self.sample_seconds, total);
+    }
+
     pub(crate) const fn last(&self) -> f32 {
         self.last
     }

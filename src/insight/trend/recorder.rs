@@ -45,7 +45,7 @@ pub(crate) struct GroupCurves {
     /// Records that are written but not processed. Unlike lag, it does not depend on commits.
     pub(crate) backlog: Curve,
     pub(crate) peak_lag: Option<u64>,
-    /// When a simulated member first had its positions, or time to get them.
+    /// When a simulated member or a background flow first had its positions, or time to get them.
     pub(crate) joined_at: Option<SimTime>,
 }
 
@@ -72,7 +72,7 @@ pub(crate) struct Curves {
     pub(crate) producers: SortedMap<ProducerIndex, ProducerCurves>,
     pub(crate) groups: Vec<GroupCurves>,
     pub(crate) brokers: Vec<BrokerCurves>,
-    /// With `disk-size`: each topic's appended bytes as traffic, once in [`CLUSTER_INTERVAL`].
+    /// With `disk-size`: each topic's appended bytes per second, once in [`CLUSTER_INTERVAL`].
     pub(crate) topics: SortedMap<TopicIndex, Curve>,
     /// The seconds of the slowest record.
     pub(crate) latency: Curve,
@@ -238,14 +238,14 @@ impl Curves {
                 }
             }
 
-            let mut written = 0;
-            if simulation.focus().has_group(view.index) {
-                written = view.partitions.iter().map(|it| it.high_watermark).sum();
-            }
-            curves.peak_lag = curves.peak_lag.max(view.lag());
-            if curves.joined_at.is_some() {
+            if let Some(unread) = simulation.unread_in_background(view.index) {
+                curves.joined_at.get_or_insert(simulation.now());
+                backlog = unread as f64;
+            } else if curves.joined_at.is_some() {
                 backlog += total_unread(reading, view) as f64;
             }
+            let written = view.partitions.iter().map(|it| it.high_watermark).sum();
+            curves.peak_lag = curves.peak_lag.max(view.lag());
             curves.backlog.push(backlog as f32, written);
         }
     }
@@ -362,7 +362,8 @@ impl Curves {
         };
         for topic in partitions.chunk_by(|one, other| one.topic == other.topic) {
             let curve = self.topics.entry(topic[0].topic).or_insert_with(new);
-            curve.push(0.0, topic.iter().map(|it| it.bytes_in).sum());
+            let total: u64 = topic.iter().map(|it| it.bytes_in).sum();
+            curve.push_traffic(total);
         }
     }
 

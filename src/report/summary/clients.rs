@@ -253,17 +253,9 @@ impl Source<'_> {
                 count(unmeasured as u64, "group")
             ));
         }
-        if unmeasured == groups.len()
-            && self
-                .insight
-                .groups()
-                .iter()
-                .any(|it| self.simulation.focus().has_group(it.index))
-        {
-            row.extension = Some(self.simulation.now().as_seconds());
-        }
         if unmeasured == groups.len() {
             row.raise(Mark::Unknown);
+            row.extension = Some(self.simulation.now().as_seconds());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Fits the remedies for consumer groups, from their processing rates and their input.
 
 use super::draft::{Draft, HEADROOM, MIB, ample, setting};
+use crate::compact::SortedMap;
 use crate::insight::names;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::command::Command;
@@ -129,11 +130,26 @@ pub(super) fn more_partitions(draft: &mut Draft<'_>) {
 
 pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
     if let Some(it) = Workload::of(draft) {
-        let need = it.inflow * it.partitions.div_ceil(it.members) as f64;
+        let even = it.partitions.div_ceil(it.members) as f64;
+        let need = it.inflow * even.max(busiest_share(draft) * it.partitions as f64);
         draft.consumers(|_| setting(true, "rate", ample(need.max(it.rate * HEADROOM))));
     }
     faster_source(draft);
     draft.advise();
+}
+
+/// The share of the group's records that was written to the partitions of its busiest member.
+fn busiest_share(draft: &Draft<'_>) -> f64 {
+    let partitions = draft.run.simulation.group(draft.groups[0]).partitions;
+    let mut members = SortedMap::<_, u64>::new();
+    for view in &partitions {
+        if let Some(owner) = view.owner {
+            *members.entry(owner).or_default() += view.high_watermark;
+        }
+    }
+
+    let total: u64 = partitions.iter().map(|it| it.high_watermark).sum();
+    members.into_values().max().unwrap_or(0) as f64 / total.max(1) as f64
 }
 
 /// The `rate` of a `source` load is the speed at which it processes records.

@@ -173,6 +173,10 @@ impl Cluster {
         self.background.group(group).map_or(0, |it| it.consumed)
     }
 
+    pub(crate) fn unread_in_background(&self, group: GroupIndex) -> Option<u64> {
+        self.background.group(group)?.unread(self)
+    }
+
     /// Records appended per instance of the service whose first producer is `first`.
     pub(crate) fn appended_in_background(&self, first: ProducerIndex) -> f64 {
         let flows = &self.background.services;

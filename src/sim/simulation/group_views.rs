@@ -111,6 +111,11 @@ impl Simulation {
         }
     }
 
+    /// The backlog of a group that runs as a background flow, once that has started.
+    pub(crate) fn unread_in_background(&self, group: GroupIndex) -> Option<u64> {
+        self.cluster.unread_in_background(group)
+    }
+
     /// The records that a group has consumed as a background flow, and not through its members.
     pub(crate) fn consumed_in_background(&self, group: GroupIndex) -> u64 {
         self.cluster.consumed_in_background(group)

@@ -171,6 +171,30 @@ fn a_disk_fills_when_it_is_forecast_to_unless_retention_bounds_it() {
 }
 
 #[test]
+fn a_disk_is_forecast_by_the_mean_of_periodic_bursts_wherever_the_run_ends() {
+    let steps = (0..5).flat_map(|it| [(60 * it, "rate shop 1000"), (60 * it + 10, "rate shop 40")]);
+    let sandbox = shop(&timeline(&steps.collect::<Vec<_>>()));
+    for seconds in [135, 179, 185, 190, 215, 299] {
+        let options =
+            format!("--set cluster.disk-size=10GB --set scenario.duration=300s --until {seconds}s");
+        let row = &report(&sandbox, &options)["summary"]["disks"];
+        // The mean is 200 records/s of 1,000 bytes, which fill 10 GB in 50,000 s. Framing adds up
+        // to 5%, and a cycle of 60 s is measured to within two buckets of 2 s, or 7%.
+        let left = number(&row["disk_full_in_seconds"]);
+        assert!((44_000.0..53_500.0).contains(&left), "{seconds} s: {row}");
+    }
+
+    // A last burst that goes on is the new rate, which is five times the mean.
+    let steps = [0, 60, 120].map(|at| [(at, "rate shop 1000"), (at + 10, "rate shop 40")]);
+    let sandbox = shop(&timeline(&steps.as_flattened()[..5]));
+    let report = report(
+        &sandbox,
+        "--set cluster.disk-size=10GB --set scenario.duration=160s",
+    );
+    assert!(number(&report["summary"]["disks"]["disk_full_in_seconds"]) < 10_000.0);
+}
+
+#[test]
 fn keys_move_before_any_producer_has_noticed() {
     let grow = "kafka-topics.sh --alter --topic orders --partitions 12";
     let partitions = |line, options| {

@@ -101,7 +101,11 @@ impl Replayer<'_> {
         let main = finding.main();
         let ending = &after.amounts.ending;
         if let Symptom::Ending(_) = finding.symptom {
-            return ending.trend(main.victims[0]).persists();
+            // A producer that falls behind instead has only taken the backlog over.
+            let original = &self.triage.amounts.ending;
+            let mut behind = ending.threats(Hazard::RisingBacklog);
+            return ending.trend(main.victims[0]).persists()
+                || behind.any(|it| !original.trend(it.subject).persists());
         }
 
         let end = self.run.now();
@@ -197,7 +201,16 @@ fn share_left(
         .map(|it| it.amount)
         .sum::<u64>()
         .min(finding.amount);
-    let saved = finding.amount.saturating_sub(after.amount(symptom));
+    let saved = match symptom {
+        // A faster group can pass more records on to another one.
+        Symptom::Ending(hazard) if symptom.has_separate_victims() => {
+            let threats = after.amounts.ending.threats(hazard);
+            let own =
+                threats.filter(|it| addressed(finding).any(|part| part.victims == [it.subject]));
+            target.saturating_sub(own.map(|it| it.amount).sum())
+        }
+        _ => finding.amount.saturating_sub(after.amount(symptom)),
+    };
     let left = 1.0 - saved.min(target) as f64 / target.max(1) as f64;
     match [before, after].map(|it| it.amounts.longest_delay(symptom, victims).as_seconds()) {
         [was, is] if was > 0.0 => left * is / was,

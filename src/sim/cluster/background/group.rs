@@ -112,6 +112,16 @@ impl GroupFlow {
         }
     }
 
+    /// The records below the high watermarks that it has not read; `None` before it has started.
+    pub(super) fn unread(&self, cluster: &Cluster) -> Option<u64> {
+        let positions = self.subscriptions.iter().flat_map(|it| &it.positions);
+        let unread = positions.map(|it| {
+            let partition = &cluster.partitions[it.partition.index()];
+            partition.high_watermark.saturating_sub(it.offset)
+        });
+        unread.reduce(|sum, records| sum + records)
+    }
+
     fn commit_interval(&self, config: &Config) -> SimSpan {
         let settings = &config.consumers[self.members[0].index()].settings;
         SimSpan::from_millis(settings.auto_commit_interval_ms.unwrap_or(MANUAL_COMMIT_MS))

@@ -286,6 +286,84 @@ fn each_group_that_falls_behind_gets_its_own_fix() {
     }
 }
 
+#[test]
+fn a_group_outside_the_focus_is_judged_too() {
+    for (rate, mark) in [(180, "problem"), (250, "ok")] {
+        let sandbox = shop(&format!(
+            "consumer = [{{ group = 'mail', topic = 'orders', rate = {rate} }}]"
+        ));
+        let web = "[[producer]]\nname = 'web'\nload = [{ topic = 'clicks', rate = 10 }]";
+        let scenario = sandbox.read("run.toml") + web;
+        sandbox.write(
+            "run.toml",
+            scenario.replace("topic = [", "topic = [{ name = 'clicks' }, "),
+        );
+
+        for options in ["--focus web", "--exact"] {
+            let row = &report(&sandbox, options)["summary"]["consumers"];
+            assert_eq!(row["mark"], mark, "{options}: {row}");
+        }
+    }
+}
+
+#[test]
+fn an_unfinished_ramp_is_undecided_and_a_rise_has_its_latest_growth() {
+    let sandbox = shop("consumer = [{ group = 'mail', topic = 'orders', rate = 300 }]");
+    let ramp = "rate = [{ from = '0s', rate = 100 }, { from = '20s', rate = 1100, ramp = '200s' }]";
+    sandbox.write(
+        "run.toml",
+        sandbox.read("run.toml").replace("rate = 200", ramp),
+    );
+    assert!(result(&report(&sandbox, "--until 50s")).contains("too short"));
+
+    // The deficit is 700 records/s at 200 s, and was 5 lower each second before. The last 5 s of
+    // traffic, at most 5,000 records, were gained in under 8 s, at a mean of 680 or more.
+    let row = &report(&sandbox, "--set scenario.duration=200s")["summary"]["consumers"];
+    let growth = number(&row["lag_growth_per_second"]);
+    assert!((665.0..=715.0).contains(&growth), "{row}");
+}
+
+#[test]
+fn a_group_behind_a_hot_partition_gets_a_fix_that_lasts() {
+    let sandbox =
+        shop("consumer = [{ group = 'mail', topic = 'orders', members = 2, rate = 110 }]");
+    let weights = "partition-weights = [45, 11, 11, 11, 11, 11]";
+    sandbox.write(
+        "run.toml",
+        sandbox
+            .read("run.toml")
+            .replace("key.uniform = 5000", weights),
+    );
+
+    let tested = sandbox.run("run.toml --format json", 0).json();
+    let problems = tested["replays"]["problems"].as_array().expect("a list");
+    let rising = problems.iter().find(|it| it["symptom"] == "rising lag");
+    let fix = &rising.expect("a problem")["fixes"][0];
+    assert_eq!(fix["verdict"], "helps", "{}", tested["answer"]);
+
+    let fixed = report(&sandbox, &format!("--until 10m --set {}", fix["set"][0]));
+    assert_eq!(fixed["summary"]["consumers"]["mark"], "ok");
+}
+
+#[test]
+fn a_fix_that_moves_a_backlog_to_a_producer_does_not_help() {
+    let sandbox = shop("broker = [{ id = 3, append-rate = '190kB/s' }]");
+    let options = "--set acks=1 --set topic.orders.partitions=3 --set topic.orders.leaders=[1,2]";
+    let tested = sandbox
+        .run(&format!("run.toml --format json {options}"), 0)
+        .json();
+    let problem = &tested["replays"]["problems"][0];
+    assert_eq!(problem["symptom"], "rising replica lag");
+
+    let mut fixes = problem["fixes"].as_array().expect("a list").iter();
+    let leaders = fixes.find(|it| it["set"].to_string().contains("leaders"));
+    assert_eq!(
+        leaders.expect("a trial")["verdict"],
+        "postpones",
+        "{problem}"
+    );
+}
+
 /// One record takes 120 ms on each of the three links, which makes it late.
 #[test]
 fn a_short_queue_on_narrow_links_is_only_a_cost() {

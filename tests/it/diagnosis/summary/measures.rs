@@ -158,6 +158,16 @@ fn pending_records_count_as_offered_only_if_they_do_not_settle() {
 }
 
 #[test]
+fn the_pending_records_of_a_fleet_are_not_followed() {
+    let sandbox = shop(&timeline(&[(4, "link delay shop-1 * 400ms")]));
+    for (count, settles) in [(100, true), (101, false)] {
+        let options = format!("--set producer.shop.count={count} --set rate=5 --until 6s");
+        let delivery = &report(&sandbox, &options)["summary"]["delivery"];
+        assert_eq!(delivery["records_unsettled"] == 0, settles, "{delivery}");
+    }
+}
+
+#[test]
 fn a_diff_has_one_p99_for_a_service_and_names_the_group_that_it_measures() {
     let groups = "consumer = [{ group = 'mail', topic = 'orders' }, \
                   { group = 'search', topic = 'orders', rate = 100 }]";
@@ -187,14 +197,14 @@ fn a_diff_shows_the_means_of_gauges_and_not_of_counters_or_client_rates() {
         ("--b buffer.memory=500000", "waiting-threads"),
         (
             "--set producer.shop.client=librdkafka --b message.timeout.ms=1000",
-            "kdrill-oldest-batch-age-ms",
+            "waitresp_cnt",
         ),
     ] {
         let text = sandbox.run(&format!("diff run.toml {options}"), 1).out;
         let (_, means) = text.split_once("metric means").expect("a table");
         let (means, _) = means.split_once("\n\n").expect("a later table");
         assert!(means.contains(gauge), "{means}");
-        for hidden in ["-total", "record-send-rate", "records-failed", "txmsgs"] {
+        for hidden in ["-total ", "record-send-rate", "records-failed", "rtt.sum"] {
             assert!(!means.contains(hidden), "{means}");
         }
     }
@@ -256,6 +266,10 @@ fn a_sweep_shows_measures_and_problems_and_leaves_them_empty_for_older_runs() {
         matches!(marked[..], [line] if line.starts_with("1GB")),
         "{text}"
     );
+
+    sandbox
+        .run("sweep run.toml --vary scenario.duration=1s", 0)
+        .has("undecided: buffer");
 
     // Keep one run, in the form that 0.6.0 wrote.
     let stored = sandbox.read("r");
