@@ -4,11 +4,11 @@
 pub(crate) mod disks;
 
 use super::hazard::{Hazard, Threat};
-use super::placing::placers;
+use super::metrics::reading::of_topic;
 use super::trend::curve::{Bucket, Curve};
 use super::trend::{Calm, Rise, Trend};
 use super::warning::Subject;
-use super::{Insight, names};
+use super::{Insight, names, skew};
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::sim::Simulation;
@@ -73,7 +73,13 @@ impl Ending {
                 continue;
             };
             let unchanged = calm.unchanged.min(simulation.now().since(joined_at));
-            let trend = of_group(view, &own.backlog, Calm { unchanged, ..calm }, simulation);
+            let trend = of_group(
+                view,
+                &own.backlog,
+                Calm { unchanged, ..calm },
+                simulation,
+                insight,
+            );
             let lag = view.lag().unwrap_or(0).max(own.backlog.last() as u64);
             ending.add(Subject::Group(view.index), lag, trend, simulation);
         }
@@ -224,7 +230,13 @@ fn scheduled_steps(load: &LoadConfig) -> &[RateStep] {
     }
 }
 
-fn of_group(view: &GroupView, curve: &Curve, calm: Calm, simulation: &Simulation) -> Trend {
+fn of_group(
+    view: &GroupView,
+    curve: &Curve,
+    calm: Calm,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Trend {
     let is_early = calm.unchanged < REACTION && curve.last() > view.partitions.len() as f32;
     // A constant backlog is steady only if records pass through it. A marker is never read.
     let recent = Bucket::of(curve.recent(calm.unchanged.as_seconds() / 4.0));
@@ -244,7 +256,7 @@ fn of_group(view: &GroupView, curve: &Curve, calm: Calm, simulation: &Simulation
                 Trend::Saturated
             }
         }
-        Trend::Rising(rise) if may_even_out(view, rise, simulation) => Trend::Undecided,
+        Trend::Rising(rise) if may_even_out(view, rise, simulation, insight) => Trend::Undecided,
         Trend::Steady if is_stuck || is_early => Trend::Undecided,
         trend => trend,
     }
@@ -286,7 +298,7 @@ fn is_saturated(view: &GroupView, curve: &Curve, simulation: &Simulation) -> boo
 
 /// Whether a group lags only because a sticky partitioner happens to have chosen the partitions of
 /// one member. Every member is then at work, and can process an even share of the traffic.
-fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation) -> bool {
+fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation, insight: &Insight) -> bool {
     let share = f64::from(rise.traffic) / view.partitions.len() as f64;
     let keeps_up = |member| {
         let owned = view.partitions.iter().filter(|it| it.owner == Some(member));
@@ -300,11 +312,11 @@ fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation) -> bool {
     let Some(topic) = view.partitions.first().map(|it| it.partition.name().topic) else {
         return false;
     };
-    let partitions = simulation.partitions_of(topic);
+    let partitions = of_topic(insight.partitions(), topic);
     view.members > 1
-        && partitions as usize == view.partitions.len()
+        && partitions.len() == view.partitions.len()
         && view.partitions.iter().all(|it| it.owner.is_some())
         && simulation.sources_of(view.index).next().is_none()
-        && placers(simulation.config(), topic).all(|it| it.is_free(partitions))
+        && skew::evens_out(simulation, partitions)
         && simulation.members_of(view.index).all(keeps_up)
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 
 use crate::compact::SortedSet;
 use crate::insight::obstacle::backed_up;
+use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::{LinkState, Node};
@@ -238,6 +239,21 @@ pub fn cause(
     } else {
         cause_without_keys(simulation, &loads, partitions, fullest)
     }
+}
+
+/// Whether only the random choices of sticky partitioners skew these partitions of one topic. Such
+/// a skew evens out, unlike that of a rack, a slow broker or the `RoundRobinPartitioner`.
+pub(crate) fn evens_out(simulation: &Simulation, partitions: &[PartitionView]) -> bool {
+    let Some(fullest) = partitions.iter().max_by_key(|it| it.records_in) else {
+        return false;
+    };
+    let is_random = |load: Placer<'_>| match load.current(simulation).placing {
+        Placing::Java(settings) if settings.class == PartitionerClass::RoundRobin => false,
+        _ => load.is_free(partitions.len() as u32),
+    };
+
+    placers(simulation.config(), fullest.topic).all(is_random)
+        && cause(simulation, partitions, fullest) == Cause::Chance
 }
 
 /// The cause if keys determine the partition.

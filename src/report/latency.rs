@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::model::rounded;
+use crate::insight::comparison::Measure;
 use crate::insight::delay::ServiceLatency;
 use crate::insight::events::message::count;
 use crate::insight::metrics::latency::by_record::Late;
@@ -74,7 +75,7 @@ pub(super) fn write(text: &mut String, services: &[ServiceLatency]) {
     for service in services.iter().take(ROWS_MAX) {
         let [p50, _, p99, max] = service.quantiles.map(|it| match service.records {
             0 => "-".to_owned(),
-            _ => number::span(it),
+            _ => Measure::Latency.text(Some(it.as_seconds())),
         });
         rows.push([
             p50,

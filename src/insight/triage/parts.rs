@@ -8,11 +8,11 @@ use super::symptom::Stalls;
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
 use crate::insight::hazard::Threat;
-use crate::insight::placing::placers;
+use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::insight::warning::{History, Standing, Subject, Total, Warning, WarningKind};
 use crate::insight::why::{self, Explanation, Link, Mechanism};
-use crate::insight::{Insight, names};
+use crate::insight::{Insight, names, skew};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
@@ -174,8 +174,7 @@ fn is_surge(
     };
     let is_sticky_skew = |mechanism| match mechanism {
         Mechanism::Condition(WarningKind::SkewedPartitions, Subject::Topic(topic)) => {
-            placers(simulation.config(), topic)
-                .all(|it| it.is_free(simulation.partitions_of(topic).max(1)))
+            skew::evens_out(simulation, of_topic(insight.partitions(), topic))
         }
         _ => false,
     };

@@ -158,6 +158,20 @@ fn pending_records_count_as_offered_only_if_they_do_not_settle() {
 }
 
 #[test]
+fn the_table_of_latencies_rounds_as_the_summary_does() {
+    let sandbox = shop("");
+    for linger in [1, 5, 50] {
+        let options = format!("--set scenario.duration=5s --set linger.ms={linger}");
+        let text = sandbox.run(&format!("run.toml {options}"), 0).out;
+        let (_, table) = text.split_once("Latency by record").expect("a table");
+        let row = table.lines().nth(2).expect("a service");
+        let cells: Vec<_> = row.split_whitespace().collect();
+        let quantiles = format!("p50 {} ms, p99 {} ms", cells[0], cells[2]);
+        assert!(text.contains(&quantiles), "{text}");
+    }
+}
+
+#[test]
 fn the_pending_records_of_a_fleet_are_not_followed() {
     let sandbox = shop(&timeline(&[(4, "link delay shop-1 * 400ms")]));
     for (count, settles) in [(100, true), (101, false)] {
