@@ -42,7 +42,7 @@ pub(crate) enum Trend {
 }
 
 impl Trend {
-    /// Whether the backlog is known not to drain by itself.
+    /// Whether the backlog grows, or has no capacity to drain.
     pub(crate) const fn persists(self) -> bool {
         matches!(self, Self::Rising(_) | Self::Creeping | Self::Saturated)
     }
