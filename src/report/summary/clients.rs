@@ -241,9 +241,14 @@ impl Source<'_> {
                 row.add(format!("peak {}", self.text(Measure::PeakLag)));
             }
         }
-        self.add_trend(row, |it| matches!(it, Subject::Group(_)), &|_| {
-            "the lag".to_owned()
-        });
+        let noun = |it: Subject| {
+            if self.summary.worst_group.map(Subject::Group) == Some(it) {
+                "the lag".to_owned()
+            } else {
+                format!("the lag of {}", it.label(self.simulation.config()))
+            }
+        };
+        self.add_trend(row, |it| matches!(it, Subject::Group(_)), &noun);
         row.add_counts();
 
         let unmeasured = groups.iter().filter(|it| it.joined_at.is_none()).count();
