@@ -161,8 +161,8 @@ impl RunSummary {
     }
 
     /// Lag is that of the worst group: one whose lag rises or has not settled, or else the one that
-    /// was behind by the most seconds of its own traffic. A group outside the focus is chosen before
-    /// one in it only if its lag rises.
+    /// was behind by the most seconds of its own traffic. A group outside the focus is chosen
+    /// before one in it only if its lag rises.
     fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
         for group in insight.groups() {
             let skipped = (Measure::OffsetsSkipped, simulation.offsets_skipped(group));
