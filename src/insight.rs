@@ -197,10 +197,12 @@ impl Insight {
         self.judge = Judge::new(expectations, &mut self.sampler, &self.config);
     }
 
-    /// Reads these measures from now on.
+    /// Reads these measures from now on, and then the first for the subjects that it compares.
     pub(crate) fn measure(&mut self, specs: &[GaugeSpec]) {
+        let compared = specs.first().and_then(|it| it.compared(&self.config));
+        let all = specs.iter().chain(compared.iter().flatten());
         let open = |spec| Gauge::new(spec, &mut self.sampler, &self.config);
-        self.gauges = specs.iter().map(open).collect();
+        self.gauges = all.map(open).collect();
     }
 
     /// Adopts the configuration after commands added producers or topics. The new producers'

@@ -1,6 +1,7 @@
 //! The table of remedies. Reports, warnings, `explain`, `lint` and the fault suite take their
 //! advice from it, and `session::fix` fits a remedy to a scenario so that it can be replayed.
 
+pub(crate) mod repair;
 pub(crate) mod typical;
 
 use crate::compact::push_new;
@@ -127,7 +128,7 @@ remedies! {
     }
     Replicate: Setting {
         advice: "Raise the replication factor above `min.insync.replicas`, to three or more.",
-        price: "An existing topic gets its new replicas through a reassignment.",
+        price: "An existing topic gets its new replicas only through a reassignment.",
     }
     SpreadRacks: Setting {
         advice: "Reassign each partition's replicas to different racks.",
@@ -176,6 +177,11 @@ remedies! {
         advice: "Let `send()` wait longer with `max.block.ms`.",
         price: "The calling thread is blocked meanwhile.",
         set: ["max.block.ms>=10000"],
+    }
+    KeepMetadata: Setting {
+        advice: "Let the client keep its metadata while no broker is reachable.",
+        price: "It then does not find brokers that return at new addresses.",
+        set: ["metadata.recovery.strategy=none"],
     }
     LongerRequests: Timer {
         advice: "Let requests wait longer for their response.",
@@ -363,12 +369,9 @@ remedies! {
         advice: "Add network bandwidth, or spread the load over more hosts.",
     }
     LimitRetention: Setting {
-        advice: "Limit each partition's size with `retention.bytes`.",
-        price: "Older records are deleted sooner, whether or not they were read.",
-    }
-    PlanRetention: Setting {
-        advice: "Decide how long records must be kept. Then lower `retention.ms`, set \
-            `retention.bytes` or add disk space.",
+        advice: "Decide how long records must be kept, and then set `retention.ms` or \
+            `retention.bytes`, or add disk space. Kafka frees the space of a deleted segment only \
+            after `file.delete.delay.ms`.",
     }
     LargerDisk: Hardware {
         advice: "Free or add disk space, and start a broker that has halted.",
@@ -393,8 +396,8 @@ remedies! {
         price: "Compaction keeps only the last record of each key, so use real keys.",
     }
     NoCompaction: Weaken {
-        advice: "Stop compacting a topic whose records have no key.",
-        price: "The topic then deletes records by age, not by key.",
+        advice: "Decide how long records must be kept, because a topic with \
+            `cleanup.policy=delete` accepts records without a key, but deletes them by age.",
     }
     SpreadKeyless: Setting {
         advice: "Let the partitioner spread records that need no key: send a null key, not an \

@@ -13,7 +13,9 @@ mod csv;
 mod details;
 mod diagnosis;
 mod exposition;
+mod fixes;
 mod focus;
+mod harms;
 mod json;
 pub(crate) mod junit;
 mod latency;
@@ -45,7 +47,7 @@ pub use model::{
     TransactionSummary, Warned,
 };
 pub(crate) use model::{FORMAT, rounded};
-pub(crate) use text::Order;
+pub(crate) use text::{Verbosity, text_so_far};
 
 /// The output format of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -113,13 +115,13 @@ pub fn render_session(session: &Session, format: Format) -> String {
         Details::of(session, Budget::default())
     };
     let outcome = Outcome::of(session, format);
-    render_detailed(&[outcome], &[details], format, Order::AnswerFirst)
+    render_detailed(&[outcome], &[details], format, Verbosity::Verbose)
 }
 
 /// Renders the outcomes of all scenarios of an invocation as one document. A [`Report`] has no
 /// answer, diagnosis or replays; [`render_session`] includes them.
 pub fn render(outcomes: &[Outcome], format: Format) -> String {
-    render_detailed(outcomes, &[], format, Order::AnswerFirst)
+    render_detailed(outcomes, &[], format, Verbosity::Verbose)
 }
 
 /// `details` has one element for each outcome, or none at all.
@@ -127,10 +129,10 @@ pub(crate) fn render_detailed(
     outcomes: &[Outcome],
     details: &[Details],
     format: Format,
-    order: Order,
+    verbosity: Verbosity,
 ) -> String {
     match format {
-        Format::Text => text::render(outcomes, details, order),
+        Format::Text => text::render(outcomes, details, verbosity),
         Format::Json => json::render(outcomes, details),
         Format::Junit => junit::render(outcomes, details),
         Format::Csv => csv::render(outcomes),

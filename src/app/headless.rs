@@ -17,7 +17,7 @@ pub use super::rehearse::attempts;
 pub use super::rehearse::picker as wheel;
 pub use crate::scenario::select;
 
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,13 +29,12 @@ use crate::insight::judge;
 use crate::report::backfill::Backfill;
 use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
-use crate::report::{Details, Format, Order, Outcome, Report, render_detailed};
+use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
 use crate::scenario::{Overrides, Problems};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::text::strings::escaped;
 
 use crate::os::{interrupt, open_output};
 
@@ -53,6 +52,8 @@ const EVENTS_PER_SLICE: u64 = 100_000;
 /// The maximum simulated time between two checks of the interrupt flag.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 
+/// Prints a report up to its summary, whose replays are still to come.
+type Preview<'a> = &'a mut dyn FnMut(&Report, &str);
 type Selected = Vec<Result<Placed, select::NothingThere>>;
 
 /// The scenarios and options of a headless run.
@@ -90,10 +91,27 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();
     let mut all_details = Vec::new();
+    let verbosity = options.verbosity().unwrap_or(Verbosity::of(&destination));
+    let is_watched = destination.is_terminal() && request.format == Format::Text;
+    let mut printed = 0;
     for wanted in scenarios {
+        let mut preview = |report: &Report, table: &str| {
+            let text = text_so_far((&outcomes, &all_details), verbosity, report, table);
+            let _reported_by_the_last_write =
+                std::io::stdout().write_all(&text.as_bytes()[printed..]);
+            printed = text.len();
+        };
+        let preview: Option<Preview<'_>> = is_watched.then_some(&mut preview);
         let (outcome, details) = match wanted {
-            Ok(placed) => one(placed, request, options, &mut outputs, &interrupted)
-                .map_err(|stopped| exit.merge(stopped))?,
+            Ok(placed) => one(
+                placed,
+                request,
+                options,
+                &mut outputs,
+                &interrupted,
+                preview,
+            )
+            .map_err(|stopped| exit.merge(stopped))?,
             Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
         exit = exit.merge(match &outcome {
@@ -125,10 +143,9 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     if request.output.is_none() && outputs::prints_trace(&request.outputs) {
         return Ok(exit);
     }
-    let order = Order::of(&destination);
-    let render = || render_detailed(&outcomes, &all_details, request.format, order);
+    let render = || render_detailed(&outcomes, &all_details, request.format, verbosity);
     let text = backfill.map_or_else(render, Backfill::text);
-    let written = destination.write(&text);
+    let written = destination.write(&text[printed..]);
     written.map_err(|error| exit.merge(unwritten(error)))?;
     Ok(exit)
 }
@@ -178,6 +195,7 @@ fn one(
     options: &RunOptions,
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
+    preview: Option<Preview<'_>>,
 ) -> Result<(Outcome, Details), Exit> {
     let name = select::shown(&placed.source);
     let overrides = overrides(request);
@@ -224,15 +242,12 @@ fn one(
     drop(progress);
 
     // Only a problem is replayed, so the rest of any other report follows at once.
-    let has_replays = budget != Budget::NONE && summary.triage.problems().next().is_some();
-    let mut stdout = std::io::stdout();
-    if has_replays
-        && request.format == Format::Text
-        && request.output.is_none()
-        && stdout.is_terminal()
-    {
-        let table = SummaryTable::of(&session, &summary).text(options.style);
-        let _repeated_in_report = writeln!(stdout, "{}\n{table}", escaped(&name));
+    let has_replays = budget != Budget::NONE && !summary.triage.problems.is_empty();
+    if has_replays && let (Some(preview), Outcome::Ran(report)) = (preview, &outcome) {
+        preview(
+            report,
+            &SummaryTable::of(&session, &summary).text(options.style),
+        );
     }
 
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));

@@ -22,7 +22,7 @@ use crate::insight::real_clients::TimelineStart;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
-use crate::report::{Details, Format, Order, Outcome, Report, render_detailed};
+use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
 use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
 use crate::scenario::{Clients, Loaded, Overrides, Source, select};
 use crate::session::replay::Budget;
@@ -173,13 +173,18 @@ const fn note_of(fault: ProducerFault) -> &'static str {
     }
 }
 
-fn render_report(report: Report, session: &Session, format: Format, order: Order) -> String {
+fn render_report(
+    report: Report,
+    session: &Session,
+    format: Format,
+    verbosity: Verbosity,
+) -> String {
     let outcomes = [Outcome::Ran(Box::new(report))];
     render_detailed(
         &outcomes,
         &[Details::of(session, Budget::NONE)],
         format,
-        order,
+        verbosity,
     )
 }
 
@@ -254,8 +259,8 @@ impl Headless<'_> {
         } else {
             Exit::of(&report)
         };
-        let order = Order::of(&destination);
-        let written = destination.write(&render_report(report, &session, self.format, order));
+        let verbosity = Verbosity::of(&destination);
+        let written = destination.write(&render_report(report, &session, self.format, verbosity));
         written
             .map(|()| exit)
             .map_err(|it| exit.merge(unwritten(it)))

@@ -147,6 +147,8 @@ pub(super) struct Number {
     pub(super) about: bool,
     /// The factor from the message's unit to the setting's.
     pub(super) scale: Option<u64>,
+    /// A later client's setting that this client lacks, and whose role `setting` has.
+    pub(super) replaces: Option<String>,
     pub(super) note: Option<String>,
 }
 

@@ -248,6 +248,7 @@ fn revealed(detection: &Detection, settings: Option<&Settings>) -> Vec<Revealed>
             is_default: value.is_some() && value == default,
             conflicts_with: configured.filter(|it| !fits(it)),
             note: number.note.as_deref(),
+            replaces: number.replaces.as_deref(),
         })
     };
     detection.error.numbers.iter().filter_map(read).collect()

@@ -59,6 +59,9 @@ pub(crate) struct Revealed {
     /// The value in the user's file, if it disagrees.
     pub(crate) conflicts_with: Option<u64>,
     pub(crate) note: Option<&'static str>,
+    /// A setting that this client lacks, and whose role this one has.
+    #[serde(skip)]
+    pub(super) replaces: Option<&'static str>,
 }
 
 /// What is known about one detection.

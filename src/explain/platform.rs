@@ -47,7 +47,8 @@ enum Kind {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Spelling {
-    /// By `name=value`, or else by `role:name`, or else by name.
+    /// By `role:name=value`, `name=value`, `role:name` or name, whichever is found first. `false`
+    /// says that the platform refuses the setting.
     #[serde(default)]
     names: toml::Table,
     /// For other settings.
@@ -277,13 +278,18 @@ impl Stack {
 
 impl Spelling {
     fn template_of(&self, setting: &str, role: &str, name: &str) -> Option<&str> {
-        let keys = [setting, &format!("{role}:{name}"), name];
+        let keys = [
+            &format!("{role}:{setting}"),
+            setting,
+            &format!("{role}:{name}"),
+            name,
+        ];
         let own = keys.iter().find_map(|it| self.names.get(*it));
         let is_listed = |keys: &Vec<String>| keys.iter().any(|it| it == name);
         let general = self
             .template
             .as_deref()
             .filter(|_| self.keys.as_ref().is_none_or(is_listed));
-        own.and_then(toml::Value::as_str).or(general)
+        own.map_or(general, toml::Value::as_str)
     }
 }

@@ -45,6 +45,13 @@ impl Known<'_> {
             None => Library::Java(KafkaVersion::DEFAULT),
         };
         let mut wanted = wanted.to_vec();
+        for setting in &mut wanted {
+            let older = self
+                .revealed
+                .iter()
+                .find(|it| it.replaces == Some(setting.name));
+            setting.name = older.map_or(setting.name, |it| it.name);
+        }
         wanted.retain(|&it| !self.is_shown(it));
         let set = match file {
             Some(_)

@@ -93,7 +93,7 @@ pub(super) fn authentication_failing(
     Some(Observed {
         at: None,
         message: Message::new(format!(
-            "{name} lost its InitProducerId request to a failed authentication, and sends \
+            "`{name}` lost its InitProducerId request to a failed authentication, and sends \
              nothing until it is restarted"
         )),
         seen: seen.max_by_key(|it| it.last).cloned(),
@@ -164,7 +164,7 @@ pub(super) fn transactional_id_expired(
     let id = simulation.client_settings(producer).transactional_id()?;
     let (at, after) = simulation.id_expiry(id)?;
     let headline = format!(
-        "transactional.id {} of producer {} has expired (transactional.id.expiration.ms={})",
+        "transactional.id `{}` of producer `{}` has expired (transactional.id.expiration.ms={})",
         names::shown(id),
         names::producer(simulation.config(), producer),
         after.as_millis()
@@ -181,7 +181,7 @@ pub(super) fn slow_callbacks(producer: ProducerIndex, simulation: &Simulation) -
     let share = saturated(simulation.thread_shares(producer).callbacks)?;
     let name = names::producer(simulation.config(), producer);
     Some(Observed::now(format!(
-        "{name} spends {share} of the time in delivery callbacks, which limits its rate and looks \
+        "`{name}` spends {share} of the time in delivery callbacks, which limits its rate and looks \
          like a slow broker"
     )))
 }
@@ -193,7 +193,7 @@ pub(super) fn compression_bound(
     let share = saturated(simulation.thread_shares(producer).compression)?;
     let name = names::producer(simulation.config(), producer);
     Some(Observed::now(format!(
-        "{name} spends {share} of its sending time on compression"
+        "`{name}` spends {share} of its sending time on compression"
     )))
 }
 
@@ -204,7 +204,7 @@ pub(super) fn host_bandwidth_bound(
     let share = saturated(simulation.client_utilization(ClientIndex::Producer(producer)))?;
     let name = names::producer(simulation.config(), producer);
     Some(Observed::now(format!(
-        "the host of {name} uses {share} of its network bandwidth"
+        "the host of `{name}` uses {share} of its network bandwidth"
     )))
 }
 
@@ -218,7 +218,7 @@ pub(super) fn socket_buffer_bound(
 pub(super) fn client_churn(producer: ProducerIndex, simulation: &Simulation) -> Option<Observed> {
     let clients = Some(simulation.clients_created(producer)).filter(|&it| it >= CLIENTS_MANY)?;
     let name = names::producer(simulation.config(), producer);
-    let headline = format!("{name} has created {} clients", count(clients));
+    let headline = format!("`{name}` has created {} clients", count(clients));
     let detail = "; each idempotent one leaves a producer id in the brokers' heaps";
     Some(Observed::now(Message::new(headline).and(detail)))
 }

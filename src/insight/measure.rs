@@ -171,7 +171,35 @@ impl Measure {
 
     /// Whether it counts records that are missing, repeated or misplaced.
     pub(crate) fn is_harm(self) -> bool {
-        self <= Self::SplitKeys || self == Self::Unsent
+        self <= Self::SplitKeys
+            || matches!(
+                self,
+                Self::Unsent | Self::NeverSent | Self::Unsettled | Self::OffsetsSkipped
+            )
+    }
+
+    /// What a sentence calls it.
+    pub(crate) fn noun(self) -> String {
+        let noun = match self {
+            Self::Refused => "refused send() calls",
+            Self::NeverSent => "unsent records",
+            Self::Unsettled => "pending records",
+            Self::Repeated => "repeated records",
+            Self::OutOfOrder => "reads out of order",
+            Self::Backlogged => "records that are late before send()",
+            Self::BacklogWait => "the wait before send()",
+            Self::Blocked | Self::SendBlocked => "the time blocked in send()",
+            Self::ReadersBlocked => "the readers' longest wait",
+            Self::Skew => "the skew",
+            Self::Latency => "p99 latency",
+            Self::Delivered => "the delivered share",
+            Self::OffsetsSkipped => "skipped offsets",
+            Self::Written => "the bytes written",
+            Self::Unsent | Self::Acked | Self::Late => return format!("{} records", self.label()),
+            _ if self <= Self::Reordered => return format!("{} records", self.label()),
+            _ => self.label(),
+        };
+        noun.to_owned()
     }
 
     pub(crate) fn is_count(self) -> bool {

@@ -37,7 +37,10 @@ pub(crate) fn simulated(simulation: &Simulation) -> impl Iterator<Item = Produce
 
 impl RunSummary {
     pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
-        let triage = Triage::of(simulation, insight, None);
+        Self::with(Triage::of(simulation, insight, None), simulation, insight)
+    }
+
+    pub(crate) fn with(triage: Triage, simulation: &Simulation, insight: &Insight) -> Self {
         let services = delay::by_service(simulation, &insight.latency().by_record);
         let mut summary = Self {
             measures: triage.amounts.summary.clone().with_services(&services),
@@ -50,6 +53,29 @@ impl RunSummary {
         summary.add_median();
         summary.add_clients(simulation, insight);
         summary.add_groups(simulation, insight);
+        summary
+    }
+
+    /// The measures by which a fix is shown and judged. Each has the summary's value, apart from
+    /// lag, which is by group.
+    pub(crate) fn comparable(&self) -> Summary {
+        use Measure as M;
+        let mut summary = self.triage.amounts.summary.clone();
+        for replaced in [M::Unsent, M::Blocked, M::OpenTime, M::Pending] {
+            summary.clear(replaced);
+        }
+        for measure in [
+            M::Latency,
+            M::Delivered,
+            M::NeverSent,
+            M::Unsettled,
+            M::SendBlocked,
+            M::MovedKeys,
+            M::ReadersBlocked,
+            M::OffsetsSkipped,
+        ] {
+            summary.adopt(&self.measures, measure);
+        }
         summary
     }
 

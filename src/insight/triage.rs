@@ -1,11 +1,12 @@
-//! The ranked findings of a run: each symptom with its victims, mechanism and root. Reports, the
-//! end card and `why` choose their problems from this list.
+//! The findings of a run, one for each symptom, and its problems, one for each root cause. Reports,
+//! the end card and `why` all use this list of problems.
 //!
 //! Invariant: a symptom's cause is what was observed while it occurred, never another warning.
 
 mod expectations;
 pub(crate) mod partition;
 mod parts;
+mod problem;
 mod rank;
 mod size;
 mod symptom;
@@ -20,32 +21,31 @@ use super::warning::{Subject, WarningKind};
 use super::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
 use super::{Insight, names};
 use crate::compact::{Sort, SortedSet};
-use crate::insight::events::message::count;
 use crate::sim::Simulation;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use expectations::Breaches;
 pub(crate) use parts::SymptomPart;
+pub(crate) use problem::{Problem, ProblemHarm};
 use rank::Severity;
 pub(crate) use symptom::{Amounts, Class, Symptom};
 
-/// A cause of less than 1/N of a symptom is no problem of its own.
-const PARTS: u64 = 10;
 /// The longest time between an event in the cluster and the recovery that it explains.
 const RECOVERY: SimSpan = SimSpan::from_seconds(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Role {
-    /// It stands for a problem, which gets its own cause and fix.
+    /// It describes a problem.
     Problem,
     /// Kafka works as designed.
     Intended,
-    /// It belongs to another problem, or is negligible.
+    /// It is a further harm of a problem, or is negligible.
     Secondary,
 }
 
+/// One symptom of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
     pub(crate) symptom: Symptom,
@@ -53,21 +53,36 @@ pub(crate) struct Finding {
     pub(crate) role: Role,
     /// Never empty.
     pub(crate) parts: Vec<SymptomPart>,
-    /// The index of the largest part that no earlier problem covers.
+    /// The index of the part that describes its first problem, or else of the worst part.
     pub(crate) main: usize,
-    /// Statements on how the problem spread or ended, without a full stop.
-    pub(crate) notes: Vec<String>,
 }
 
 pub(crate) struct Triage {
     pub(crate) amounts: Amounts,
-    /// The problems, the most harmful first, and then the other findings.
+    /// The most harmful first.
+    pub(crate) problems: Vec<Problem>,
+    /// Those that describe the problems, in that order, and then the others.
     pub(crate) findings: Vec<Finding>,
     /// The producers whose own load makes their records late, while others suffer from it.
     pub(crate) culprits: Vec<ProducerIndex>,
 }
 
 impl Finding {
+    fn new(symptom: Symptom, amount: u64, parts: Vec<SymptomPart>) -> Option<Self> {
+        let mut finding = Self {
+            symptom,
+            amount,
+            role: Role::Secondary,
+            parts,
+            main: 0,
+        };
+        finding.main = *finding.worst_first().first()?;
+        if finding.main().is_intended {
+            finding.role = Role::Intended;
+        }
+        Some(finding)
+    }
+
     pub(crate) fn main(&self) -> &SymptomPart {
         &self.parts[self.main]
     }
@@ -79,25 +94,19 @@ impl Finding {
             .position(|it| it.victims.contains(&victim))
     }
 
-    /// What happened to the records of a stall, such as `40 records late`.
-    pub(crate) fn stall_text(&self, records: u64) -> Option<String> {
-        let what = match self.symptom {
-            Symptom::Stuck => "stuck: pending for over 5 s at the end",
-            Symptom::Late => "late",
-            Symptom::Backlogged => "late before send()",
-            Symptom::Unsent => "due, but never sent",
-            _ => return None,
-        };
-        Some(format!("{} {what}", count(records, "record")))
-    }
-
-    /// That of its main part. A warning's amount is a time, so its measure gives the records.
-    fn severity(&self, amounts: &Amounts) -> Severity {
-        let records = match (self.symptom, self.symptom.measure()) {
-            (Symptom::Warning(_), Some(measure)) => amounts.total(measure),
-            _ => self.main().amount,
-        };
-        Severity::of(self.symptom, self.main(), records)
+    /// The indexes of its parts. Minor parts follow intended ones.
+    fn worst_first(&self) -> Vec<usize> {
+        let mut indexes: Vec<_> = (0..self.parts.len()).collect();
+        indexes.stable_sort_by_key(|&index| {
+            let part = &self.parts[index];
+            let severity = Severity::of(self.symptom, part, part.amount);
+            (
+                part.is_minor(),
+                part.is_intended,
+                Reverse((severity, part.amount)),
+            )
+        });
+        indexes
     }
 }
 
@@ -140,6 +149,7 @@ impl Triage {
             .stable_sort_by_key(|&it| (it.class(), it == Symptom::Warning(WarningKind::LagGrows)));
         let mut triage = Self {
             amounts,
+            problems: Vec::new(),
             findings: Vec::new(),
             culprits,
         };
@@ -153,121 +163,62 @@ impl Triage {
             let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
             // Every warning has a finding, which gives its advice.
             if matches!(symptom, Symptom::Warning(_)) || parts.iter().any(|it| !it.is_minor()) {
-                triage.add(symptom, parts, simulation.now());
+                let amount = triage.amounts.of(symptom);
+                triage.findings.extend(Finding::new(symptom, amount, parts));
             }
         }
-        triage.rank();
-        triage.merge();
-        for index in 0..triage.problems().count() {
-            let finding = &triage.findings[index];
-            triage.findings[index].notes = triage
-                .spread(finding)
+
+        triage.problems = problem::group(&triage.findings, simulation.now());
+        rank::sort(&mut triage.problems, &triage.amounts);
+        triage.assign_roles();
+        for index in 0..triage.problems.len() {
+            let lead = triage.problems[index].lead();
+            triage.problems[index].notes = triage
+                .spread(lead)
                 .filter(|_| simulation.config().brokers.len() > 1)
                 .into_iter()
-                .chain(recovery(finding, simulation, insight))
+                .chain(recovery(lead, simulation, insight))
                 .collect();
         }
         triage
     }
 
-    pub(crate) fn problems(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(|it| it.role == Role::Problem)
+    /// The harm that describes each problem.
+    pub(crate) fn leads(&self) -> impl Iterator<Item = &ProblemHarm> {
+        self.problems.iter().map(Problem::lead)
     }
 
-    fn add(&mut self, symptom: Symptom, parts: Vec<SymptomPart>, now: SimTime) {
-        let amount = self.amounts.of(symptom);
-        let is_covered = |part: &SymptomPart| self.problems().any(|it| it.covers(symptom, part));
-        let is_incidental = |part: &SymptomPart| {
-            self.findings
-                .iter()
-                .any(|it| match (symptom.class(), it.role) {
-                    // Beside a real problem, a risk that has passed is negligible.
-                    (Class::Risk, Role::Problem) => part.last < now,
-                    (Class::Sign, Role::Intended) => true,
-                    (Class::Expectation, _) => it.parts.iter().any(SymptomPart::fails_expectation),
-                    _ => false,
-                })
-        };
-        let notable = parts.iter().filter(|it| !it.is_intended && !it.is_minor());
-        let largest = notable.map(|it| it.amount).max();
-        let role = |part: &SymptomPart| {
-            let is_negligible =
-                part.is_minor() || Some(part.amount * PARTS) < largest || is_incidental(part);
-            if part.is_intended {
-                Role::Intended
-            } else if is_covered(part) || (is_negligible && !part.fails_expectation()) {
-                Role::Secondary
-            } else {
-                Role::Problem
-            }
-        };
-        let order = |part: &SymptomPart| {
-            (
-                role(part) != Role::Problem,
-                part.is_minor(),
-                part.is_intended,
-                Reverse(Severity::of(symptom, part, part.amount)),
-                Reverse(part.amount),
-            )
-        };
-        if let Some(main) = (0..parts.len()).min_by_key(|&it| order(&parts[it])) {
-            self.findings.push(Finding {
-                symptom,
-                amount,
-                role: role(&parts[main]),
-                parts,
-                main,
-                notes: Vec::new(),
-            });
-        }
+    /// The finding that one of its harms is a share of.
+    pub(crate) fn finding_of(&self, harm: &ProblemHarm) -> &Finding {
+        let finding = self.findings.iter().find(|it| it.symptom == harm.symptom);
+        finding.expect("every harm comes from a finding")
     }
 
-    /// A problem is as severe as the worst symptom that it accounts for.
-    fn rank(&mut self) {
-        let all = self.findings.clone();
-        self.findings.stable_sort_by_cached_key(|finding| {
-            let own = finding.severity(&self.amounts);
-            let secondary = all
-                .iter()
-                .filter(|it| it.role == Role::Secondary && !it.main().is_minor());
-            let covered = secondary.filter(|it| finding.covers(it.symptom, it.main()));
-            let worst = covered
-                .map(|it| it.severity(&self.amounts))
-                .fold(own, Ord::max);
-            let severity = (finding.role == Role::Problem).then_some([worst, own]);
-            (finding.role, Reverse(severity))
-        });
-    }
+    fn assign_roles(&mut self) {
+        let leads: Vec<_> = self.leads().map(|it| (it.symptom, it.index)).collect();
+        let rank = |finding: &Finding| leads.iter().position(|(it, _)| *it == finding.symptom);
 
-    /// Of the ranked problems that one command has caused, keeps the worst.
-    fn merge(&mut self) {
-        for index in 1..self.problems().count() {
-            let lesser = &self.findings[index];
-            let cause = &lesser.main().cause;
-            let mut worse = self.findings[..index]
-                .iter()
-                .filter(|it| it.role == Role::Problem);
-            if cause.command().is_some()
-                && worse.any(|it| it.main().cause.has_root_of(cause) && it.subsumes(lesser))
-            {
-                self.findings[index].role = Role::Secondary;
+        for finding in &mut self.findings {
+            if let Some(rank) = rank(finding) {
+                finding.role = Role::Problem;
+                (_, finding.main) = leads[rank];
             }
         }
-        self.findings.stable_sort_by_key(|it| it.role);
+        self.findings.stable_sort_by_key(|it| (it.role, rank(it)));
     }
 
     /// How an outage of some partitions came to block the others.
-    fn spread(&self, finding: &Finding) -> Option<String> {
+    fn spread(&self, harm: &ProblemHarm) -> Option<String> {
         let has = |kind| {
             self.findings.iter().any(|it| {
                 it.symptom == Symptom::Warning(kind)
-                    && it.main().cause.has_root_of(&finding.main().cause)
+                    && it.main().cause.has_root_of(&harm.main().cause)
             })
         };
-        let is_full = finding.main().cause.has_condition(WarningKind::BufferBound)
+        let is_full = harm.main().cause.has_condition(WarningKind::BufferBound)
             || has(WarningKind::BufferBound)
             || has(WarningKind::QueueFull);
-        (finding.symptom.class() == Class::Delivery
+        (harm.symptom.class() == Class::Delivery
             && is_full
             && has(WarningKind::PartitionsOffline)
             && has(WarningKind::DeadLeaderPinsPool))
@@ -316,13 +267,13 @@ fn find_culprits(
 }
 
 /// The event in the cluster that ended a delay.
-fn recovery(finding: &Finding, simulation: &Simulation, insight: &Insight) -> Option<String> {
-    let part = finding.main();
+fn recovery(harm: &ProblemHarm, simulation: &Simulation, insight: &Insight) -> Option<String> {
+    let part = harm.main();
     let last_late = part
         .producers()
         .filter_map(|it| insight.latency().by_record.producer(it)?.last_late)
         .max()?;
-    if finding.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY {
+    if harm.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY {
         return None;
     }
     let config = simulation.config();
@@ -359,8 +310,8 @@ pub(crate) fn explain(
     insight: &Insight,
 ) -> Vec<Chain> {
     let mut chains = why::with_diagnoses(question, simulation, insight);
-    for finding in Triage::of(simulation, insight, None).problems() {
-        let part = finding.main();
+    for harm in Triage::of(simulation, insight, None).leads() {
+        let part = harm.main();
         let is_selected = question
             .producer()
             .is_none_or(|selected| part.producers().any(|it| it == selected));
@@ -370,8 +321,9 @@ pub(crate) fn explain(
                 .all(|it| it.last() != part.cause.links().last()),
             None => chains.is_empty(),
         };
-        if let Some(text) = finding
-            .stall_text(finding.amount)
+        if let Some(text) = harm
+            .symptom
+            .stall_text(harm.amount)
             .filter(|_| is_selected && is_new && chains.len() < CHAINS_MAX)
         {
             chains.push(

@@ -1,293 +1,396 @@
-//! The opening of a run's report: its question and result, and the cause, replay evidence and best
-//! fix of its main problems. It selects whole sentences, and never cuts one.
+//! The answer of a run's report: its question and result, and the cause and best fix of each
+//! problem. It selects whole sentences, and never cuts one.
 
 use serde_json::{Value, json};
 
-use super::details::Details;
-use super::replays::{capitalized, command, unbound};
+use super::details::{Described, Details};
+use super::fixes::{self, Tried};
+use super::replays::{capitalized, command};
 use super::text::COLUMNS;
-use super::{Report, result};
-use crate::insight::triage::{Class, Role, Symptom};
+use super::{Report, harms, result};
+use crate::insight::events::message::count;
+use crate::insight::triage::Symptom;
+use crate::insight::why::Explanation;
 use crate::remedy::{self, Approach};
+use crate::session::faults::Fault;
 use crate::session::replay::causes::Conclusion;
-use crate::session::replay::findings::Problem;
+use crate::session::replay::findings::PROBLEMS_MAX;
+use crate::session::replay::fixes::FixVerdict;
+use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::{append, escaped};
+use crate::text::wrap;
 
-/// A further problem is explained only if the opening then has at most this many lines.
-const LINES_MAX: usize = 26;
-/// The most problems beyond those that are named with only their cause.
-const SUMMARIES_MAX: usize = 2;
 /// The width of the indentation and the label.
 const LABEL_COLUMNS: usize = 11;
 /// The most links of a chain that are stated: the direct cause, and those nearest to the root.
 const LINKS_MAX: usize = 4;
+/// The most commands that are named as the causes of one problem.
+const COMMANDS_MAX: usize = 3;
 
-/// Each part is escaped, and empty if there is nothing to say.
-pub(super) struct Answer {
-    question: String,
-    result: String,
-    /// The same with the figures that text leaves to the summary.
-    full_result: String,
-    /// Whole rows.
-    assumptions: String,
-    lesson: String,
-    pub(super) main: Section,
-    others: Vec<Section>,
+pub(super) struct Answer<'a> {
+    report: &'a Report,
+    details: &'a Details,
+    /// The most harmful first.
+    sections: Vec<Section<'a>>,
 }
 
-/// One problem.
+/// One problem, or a finding that the scenario intends. Its texts are escaped.
 #[derive(Default)]
-pub(super) struct Section {
-    /// Its symptom, as a clause.
-    symptom: String,
-    /// The same with its victims and its start.
-    headline: String,
-    /// Sentences, the root cause first.
-    pub(super) why: Vec<String>,
-    replay: String,
-    pub(super) fix: String,
+pub(super) struct Section<'a> {
+    problem: Option<Described<'a>>,
+    /// The sentence on the commands at its root, without a full stop.
+    root: Option<String>,
+    /// Sentences on the way from the harm to the root.
+    chain: Vec<String>,
+    replay: Option<String>,
+    fix: Advice<'a>,
 }
 
-impl Answer {
-    pub(super) fn of(report: &Report, details: &Details) -> Self {
+/// A trial, and the sentences before and after it.
+#[derive(Default)]
+struct Advice<'a> {
+    before: Option<String>,
+    tried: Option<Tried<'a>>,
+    after: Option<String>,
+}
+
+impl<'a> Answer<'a> {
+    pub(super) fn of(report: &'a Report, details: &'a Details) -> Self {
         let findings = &details.findings;
         // A failed expectation without a cause of its own is already in the result.
-        let is_explained = |it: &&Problem| {
-            !it.explained.cause.links().is_empty()
-                || it.finding.symptom != Symptom::Expectations
-                || findings.leading().count() == 1
+        let is_explained = |it: &Described<'_>| {
+            !it.tested.explained.cause.links().is_empty()
+                || it.tested.lead().symptom != Symptom::Expectations
+                || findings.problems.len() == 1
         };
-        let mut others: Vec<_> = findings
-            .leading()
-            .filter(is_explained)
-            .flat_map(Problem::with_sibling)
-            .map(|it| Section::of(it, details))
-            .collect();
-        let main = match findings.intended() {
-            Some(problem) => Section::of(problem, details),
-            None if others.is_empty() => Section::default(),
-            None => {
-                let mut main = others.remove(0);
-                // Otherwise the result leaves no doubt about what is explained.
-                let names_victim = findings
-                    .leading()
-                    .next()
-                    .is_some_and(|it| matches!(it.finding.symptom, Symptom::Ending(_)));
-                if !names_victim && (!others.is_empty() || details.services.len() > 1) {
-                    main.why.insert(0, format!("{}.", main.headline));
-                }
-                main
+        let problems = details.problems().filter(is_explained);
+        let mut sections: Vec<_> = problems.map(|it| Section::of(it, details)).collect();
+
+        sections.extend(findings.intended().map(|intended| {
+            let explained = &intended.explained;
+            let fault = explained
+                .attribution
+                .fault
+                .map(|it| findings.faults[it].clone());
+            let symptom = intended.finding.symptom;
+            Section {
+                root: root(symptom, &explained.cause, fault.as_slice()),
+                chain: chain(symptom, &explained.cause, &[]),
+                fix: Advice {
+                    before: Some(remedy::NONE_NEEDED.to_owned()),
+                    ..Advice::default()
+                },
+                ..Section::default()
             }
-        };
-        let one_line = |text: &str| escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "));
+        }));
         Self {
-            question: one_line(&details.question),
-            result: result::text(report, details),
-            full_result: result::with_counts(report, details, true),
-            assumptions: details.assumptions.text(),
-            lesson: one_line(details.conclusion.as_deref().unwrap_or_default()),
-            main,
-            others,
+            report,
+            details,
+            sections,
         }
     }
 
+    pub(super) fn main(&self) -> Option<&Section<'a>> {
+        self.sections.first()
+    }
+
     pub(super) fn json(&self) -> Value {
-        let part = |text: &str| (!text.is_empty()).then(|| unbound(text));
-        let others = self.others.iter().map(|it| {
+        let details = self.details;
+        let part = |text: String| (!text.is_empty()).then_some(text);
+        let others = self.sections.iter().skip(1).map(|section| {
+            let lead = section.problem.map(|it| it.tested.lead());
             json!({
-                "symptom": it.symptom,
-                "why": part(&it.why.join(" ")),
-                "replay": part(&it.replay),
-                "fix": part(&it.fix),
+                "symptom": lead.map(|it| harms::clause(it.symptom, it.amount)),
+                "why": part(section.why()),
+                "replay": section.replay,
+                "fix": part(section.fix()),
             })
         });
+
         json!({
-            "question": part(&self.question),
-            "result": self.full_result,
-            "lesson": part(&self.lesson),
-            "why": part(&self.main.why.join(" ")),
-            "replay": part(&self.main.replay),
-            "fix": part(&self.main.fix),
+            "question": part(one_line(&details.question)),
+            "result": result::with_counts(self.report, details, true),
+            "lesson": details.conclusion.as_deref().map(one_line),
+            "measured": details.measured,
+            "why": self.cause().and_then(part),
+            "replay": self.main().and_then(|it| it.replay.as_ref()),
+            "fix": self.main().map(Section::fix).and_then(part),
             "also": others.collect::<Vec<_>>(),
         })
     }
 
+    /// The cause of the main problem. It begins with its victims, unless they are beyond doubt.
+    pub(super) fn cause(&self) -> Option<String> {
+        let main = self.main()?;
+        let is_ambiguous = self.sections.len() > 1 || self.details.services.len() > 1;
+        let headline = main
+            .problem
+            .filter(|_| is_ambiguous)
+            .map_or("", |it| it.headline);
+        Some(format!("{headline} {}", main.why()).trim().to_owned())
+    }
+
     pub(super) fn write(&self, text: &mut String) {
-        let mut opening = [
-            row("Asked", &self.question),
-            row("Result", &self.result),
-            self.assumptions.clone(),
-            row("Lesson", &self.lesson),
-            self.main.rows(),
-        ]
-        .concat();
-        let mut unexplained = Vec::new();
-        for section in &self.others {
-            let rows = row("Also", &format!("{}.", section.headline)) + &section.rows();
-            if unexplained.is_empty() && opening.lines().count() + rows.lines().count() <= LINES_MAX
-            {
-                opening += &rows;
-            } else {
-                let root = section.why.first().map_or("", String::as_str);
-                unexplained.push(format!("{}. {root}", section.headline));
-            }
-        }
-        for (index, summary) in unexplained.iter().enumerate() {
-            if index == SUMMARIES_MAX {
-                opening += &row(
-                    "Also",
-                    &format!("{} more below.", unexplained.len() - index),
-                );
-                break;
-            }
-            opening += &row("Also", summary);
-        }
-        *text += &opening;
-    }
-}
+        let details = self.details;
+        let is_shown = |it: &&Section<'_>| it.problem.is_none_or(|it| !it.is_side_effect);
+        let shown: Vec<_> = self
+            .sections
+            .iter()
+            .filter(is_shown)
+            .take(PROBLEMS_MAX)
+            .collect();
+        let (headline, why) = shown.first().map(|it| it.opening()).unwrap_or_default();
 
-impl Section {
-    fn of(problem: &Problem, details: &Details) -> Self {
-        let replays = details.replays(problem);
-        Self {
-            symptom: replays.share(None),
-            headline: match replays.share(problem.victims.as_deref()) {
-                text if matches!(problem.finding.symptom, Symptom::Ending(_)) => capitalized(&text),
-                text => text,
-            },
-            why: why(problem, details),
-            replay: replays
-                .evidence()
-                .filter(|_| problem.finding.role == Role::Problem)
-                .unwrap_or_default(),
-            fix: fix(problem, details),
-        }
-    }
-
-    fn rows(&self) -> String {
-        [
-            row("Why", &self.why.join(" ")),
-            row("Replay", &self.replay),
-            row("Fix", &self.fix),
-        ]
-        .concat()
-    }
-}
-
-/// A labelled paragraph; nothing if it has no text.
-fn row(mut label: &str, words: &str) -> String {
-    let options = textwrap::Options::new(COLUMNS - LABEL_COLUMNS)
-        .word_splitter(textwrap::WordSplitter::NoHyphenation)
-        .wrap_algorithm(textwrap::WrapAlgorithm::FirstFit);
-    let width = LABEL_COLUMNS - 2;
-    let mut text = String::new();
-    for line in textwrap::wrap(words, options)
-        .iter()
-        .filter(|it| !it.is_empty())
-    {
-        append(
-            &mut text,
-            format_args!(
-                "  {:<width$}{}\n",
-                std::mem::take(&mut label),
-                unbound(line)
-            ),
+        row(text, "Asked", &one_line(&details.question));
+        let main = shown.first().and_then(|it| it.problem).map(|it| it.tested);
+        row(
+            text,
+            "Result",
+            &result::text(self.report, details, &headline, main),
         );
+        *text += &details.assumptions.text();
+        row(
+            text,
+            "Measured",
+            details.measured.as_deref().unwrap_or_default(),
+        );
+        row(
+            text,
+            "Lesson",
+            &one_line(details.conclusion.as_deref().unwrap_or_default()),
+        );
+
+        if let [main, others @ ..] = &shown[..] {
+            row(text, "Why", &why);
+            main.write_fix(text, details);
+            for (index, section) in others.iter().enumerate() {
+                section.write_briefly(text, &shown[..=index]);
+            }
+        }
+        if let omitted @ 1.. = self.sections.len() - shown.len() {
+            let noun = if shown.is_empty() {
+                "side effect"
+            } else {
+                "more problem"
+            };
+            let sentence = format!(
+                "The details (`--verbose`) describe {}.",
+                count(omitted as u64, noun)
+            );
+            row(text, "Also", &sentence);
+        }
     }
-    text
+
+    /// The trial that [`Answer::write`] shows with its table and arguments.
+    pub(super) fn shown_trial(&self) -> Option<Tried<'a>> {
+        let mut sections = self.sections.iter();
+        sections
+            .find(|it| it.problem.is_some_and(|it| !it.is_side_effect))?
+            .fix
+            .tried
+    }
 }
 
-fn why(problem: &Problem, details: &Details) -> Vec<String> {
-    let Problem {
-        explained, finding, ..
-    } = problem;
+impl<'a> Section<'a> {
+    fn of(problem: Described<'a>, details: &'a Details) -> Self {
+        let tested = problem.tested;
+        let symptom = tested.lead().symptom;
+        let cause = &tested.explained.cause;
+        let root = match tested.causes.conclusion {
+            Conclusion::Combined(_) if tested.faults.is_empty() => {
+                Some("Several commands of the timeline cause it together".to_owned())
+            }
+            _ => root(symptom, cause, &tested.faults),
+        };
+        let chain = chain(symptom, cause, &tested.problem.notes);
+
+        Self {
+            problem: Some(problem),
+            replay: details.replays(symptom, &tested.causes).evidence(tested),
+            fix: Advice::of(tested, root.is_some() || !chain.is_empty(), details),
+            root,
+            chain,
+        }
+    }
+
+    fn why(&self) -> String {
+        let root = self.root.iter().map(|it| format!("{it}."));
+        let sentences: Vec<_> = root.chain(self.chain.iter().cloned()).collect();
+        sentences.join(" ")
+    }
+
+    pub(super) fn fix(&self) -> String {
+        self.fix.text(self.fix.tried.map(Tried::paragraph))
+    }
+
+    /// The root with what the replays say about it. They get a sentence only if they add to it.
+    fn tested_root(&self) -> Option<String> {
+        let root = self.root.as_ref().map(|it| format!("{it}."));
+        let Some(Described { tested, .. }) = self.problem else {
+            return root;
+        };
+
+        let is_confirmed = tested.explained.attribution.is_confirmed && !tested.faults.is_empty();
+        let adds = match tested.causes.conclusion {
+            Conclusion::Together(_) | Conclusion::Enough(_) => true,
+            Conclusion::NoFault | Conclusion::Unrelated(_) => root.is_some() && !is_confirmed,
+            _ => !is_confirmed && (root.is_some() || self.chain.is_empty()),
+        };
+        match &self.replay {
+            Some(replay) if adds => Some(format!("{} {replay}", root.unwrap_or_default())),
+            _ if is_confirmed => Some(format!("{}, as a replay confirms.", self.root.as_ref()?)),
+            _ => root,
+        }
+    }
+
+    /// Its harm and its cause. The message of a warning is the harm, unless it is all there is.
+    fn opening(&self) -> (String, String) {
+        let mut headline = self.problem.map_or("", |it| it.headline).to_owned();
+        let root = self.tested_root();
+        let mut chain = self.chain.clone();
+        let is_warning = self
+            .problem
+            .is_some_and(|it| matches!(it.tested.lead().symptom, Symptom::Warning(_)));
+        if is_warning && headline.is_empty() && chain.len() + root.iter().count() > 1 {
+            headline = chain.remove(0);
+        }
+
+        let why: Vec<_> = root.into_iter().chain(chain).collect();
+        (headline, why.join(" ").trim().to_owned())
+    }
+
+    fn write_fix(&self, text: &mut String, details: &Details) {
+        let Some(tried) = self.fix.tried else {
+            return row(text, "Fix", &self.fix());
+        };
+        let table = tried.table(LABEL_COLUMNS);
+        let mut sentences = vec![tried.instruction()];
+        sentences.extend(tried.reservations());
+        let paragraph = if table.is_empty() {
+            tried.paragraph()
+        } else {
+            sentences.join(" ")
+        };
+        row(text, "Fix", &self.fix.text(Some(paragraph)));
+        *text += &table;
+
+        let words: Vec<_> = [details.command_line.clone()]
+            .into_iter()
+            .chain(tried.arguments())
+            .collect();
+        let command = wrap::wrapped_command(&words.join(" "), LABEL_COLUMNS);
+        append(text, format_args!("  Try it   {}\n", command.trim()));
+    }
+
+    /// A further problem: its harm, its root, and what to do.
+    fn write_briefly(&self, text: &mut String, earlier: &[&Self]) {
+        let headline = self.problem.map_or("", |it| it.headline);
+        // The last link is nearest to the root. A warning's first link is its harm.
+        let links = match (&self.chain[..], headline) {
+            ([first, .., last], "") => vec![first.clone(), last.clone()],
+            _ => Vec::from_iter(self.chain.last().cloned()),
+        };
+        let mut sentences = vec![headline.to_owned()];
+        sentences.extend(links);
+        sentences.extend(self.tested_root());
+        row(text, "Also", sentences.join(" ").trim());
+
+        let fix_of = |it: &Self| Some(it.fix.tried?.trial.fix.clone());
+        let fix = match self.fix.tried {
+            Some(tried) if earlier.iter().any(|it| fix_of(it) == fix_of(self)) => {
+                let helps = tried.trial.verdict == FixVerdict::Helps;
+                format!("The same fix {}.", if helps { "helps" } else { "may help" })
+            }
+            _ => self.fix(),
+        };
+        row(text, "Fix", &fix);
+    }
+}
+
+impl<'a> Advice<'a> {
+    fn of(tested: &'a TestedProblem, has_cause: bool, details: &Details) -> Self {
+        let advice = tested.advice.first();
+        let untested = advice.map(|it| format!("{} No replay can test that.", it.advice()));
+        let better = tested.better_advice();
+        let is_advised = details.real_clients.is_some() || advice.is_some_and(|it| it.approach() == Approach::Setting);
+
+        let (before, after) = match tested.proposed_fix() {
+            Some(trial) if trial.fix.is_last_resort() => (better.and(untested), None),
+            Some(_) => (None, better.map(|it| format!("Not replayed: {}", it.advice()))),
+            None if is_advised => (untested, None),
+            None if !has_cause => (Some("No cause was found, so no fix is proposed.".to_owned()), None),
+            None => (Some(fixes::failures(&tested.trials)), advice.map(|it| it.advice().to_owned())),
+        };
+        Self {
+            before,
+            tried: tested.proposed_fix().map(|it| details.tried(it)),
+            after,
+        }
+    }
+
+    fn text(&self, trial: Option<String>) -> String {
+        let all = [self.before.clone(), trial, self.after.clone()];
+        all.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+}
+
+fn one_line(text: &str) -> String {
+    escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+/// Appends a labelled paragraph, unless it is empty.
+fn row(text: &mut String, label: &str, paragraph: &str) {
+    wrap::labelled(
+        text,
+        &format!("  {label}"),
+        LABEL_COLUMNS..COLUMNS,
+        paragraph,
+    );
+}
+
+/// The sentence on the commands at the root of a chain, without a full stop.
+fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault]) -> Option<String> {
     // A fault only sets off what a setting allows.
-    let is_chance = finding.symptom.is_left_to_chance();
-    let is_outside_chain =
-        explained.cause.command().is_none() && explained.cause.summary().next().is_some();
-    let role = if is_chance || is_outside_chain {
+    let is_outside_chain = cause.command().is_none() && cause.summary().next().is_some();
+    let role = if symptom.is_left_to_chance() || is_outside_chain {
         "trigger"
     } else {
         "cause"
     };
-    let root = match &problem.faults[..] {
-        [] if matches!(problem.causes.conclusion, Conclusion::Combined(_)) => Some(format!(
-            "The {role}s are several commands of the timeline together."
-        )),
-        [] => explained
-            .cause
-            .command()
-            .and(explained.cause.links().last())
-            .map(|it| format!("The {role}: {}.", escaped(&it.text))),
-        [only] => Some(format!("The {role} is {}.", command(only))),
-        [one, other] => Some(format!(
-            "The {role}s are {} and {}.",
-            command(one),
-            command(other)
-        )),
-        [first, others @ ..] => Some(format!(
-            "The {role}s are {} and {} more commands.",
-            command(first),
-            others.len()
-        )),
-    };
-    let mut clauses: Vec<_> = explained.cause.summary().map(|it| &it.text).collect();
-    if is_chance && root.is_some() {
+
+    let mut commands: Vec<_> = faults.iter().map(command).collect();
+    if commands.len() > COMMANDS_MAX {
+        commands.splice(1.., [format!("{} more commands", faults.len() - 1)]);
+    }
+    Some(match &commands[..] {
+        [] => format!(
+            "The {role}: {}",
+            escaped(&cause.command().and(cause.links().last())?.text)
+        ),
+        [only] => format!("The {role} is {only}"),
+        _ => format!("The {role}s are {}", harms::joined(&commands)),
+    })
+}
+
+/// The links of a chain and the notes on it, as sentences.
+fn chain(symptom: Symptom, cause: &Explanation, notes: &[String]) -> Vec<String> {
+    let mut clauses: Vec<_> = cause.summary().map(|it| &it.text).collect();
+    if symptom.is_left_to_chance() && cause.command().is_some() {
         clauses.truncate(2);
     }
     if clauses.len() > LINKS_MAX {
         clauses.drain(1..=clauses.len() - LINKS_MAX);
     }
-    let sentences = clauses.into_iter().chain(&finding.notes).map(|clause| {
-        // Names, settings and metrics keep their case.
+
+    let sentence = |clause: &String| {
+        // Settings, metrics and partitions keep their case.
         let word = clause.split([' ', ',']).next().unwrap_or_default();
-        let is_plain = word.chars().all(|it| it.is_ascii_lowercase())
-            && details.names.iter().all(|it| it != word);
+        let is_plain = word.chars().all(|it| it.is_ascii_lowercase());
         escaped(&if is_plain {
             capitalized(clause)
         } else {
             clause.clone()
         }) + "."
-    });
-    root.into_iter().chain(sentences).collect()
-}
-
-fn fix(problem: &Problem, details: &Details) -> String {
-    if problem.finding.role == Role::Intended {
-        return remedy::NONE_NEEDED.to_owned();
-    }
-    let replays = details.replays(problem);
-    let advice = problem.advice.first();
-    let untested = advice.map(|it| format!("{} This advice is not replayed.", it.advice()));
-    let gains = usize::from(
-        !matches!(problem.finding.symptom, Symptom::Warning(_))
-            && problem.finding.symptom.class() >= Class::Delivery,
-    );
-    let sentences = match problem.proposed_fix() {
-        Some(trial) if !trial.fix.is_last_resort() => [
-            Some(replays.recommendation(trial, gains)),
-            problem
-                .better_advice()
-                .map(|it| format!("Not replayed: {}", it.advice())),
-        ],
-        Some(trial) => [
-            problem.better_advice().and(untested),
-            Some(replays.recommendation(trial, gains)),
-        ],
-        None if replays.is_live || advice.is_some_and(|it| it.approach() == Approach::Setting) => {
-            [untested, None]
-        }
-        None if why(problem, details).is_empty() => {
-            return "No cause was found, so no fix is proposed.".to_owned();
-        }
-        None => [
-            Some(replays.failures()),
-            advice.map(|it| it.advice().to_owned()),
-        ],
     };
-    sentences
-        .into_iter()
-        .flatten()
-        .collect::<Vec<_>>()
-        .join(" ")
+    clauses.into_iter().chain(notes).map(sentence).collect()
 }

@@ -2,13 +2,11 @@
 //! a lesson: the report's result and cause, and the fixes to try.
 
 use super::Report;
-use super::answer::Answer;
+use super::answer::{Answer, Section};
 use super::details::Details;
-use super::replays::unbound;
 use crate::compact::Sort;
 use crate::session::Session;
 use crate::session::fix::Fix;
-use crate::session::replay::findings::Problem;
 use crate::session::replay::fixes::FixVerdict;
 use crate::text::strings::escaped;
 
@@ -39,20 +37,20 @@ impl Assessment {
         let report = Report::without_producer_metrics(session);
         let answer = Answer::of(&report, &details);
         let mut trials = Vec::new();
-        for problem in details.findings.leading().flat_map(Problem::with_sibling) {
+        for problem in &details.findings.problems {
             let useful = problem
                 .trials
                 .iter()
                 .enumerate()
                 .filter(|(_, it)| it.verdict <= FixVerdict::Untested);
-            trials.extend(useful.map(|(rank, trial)| (rank, problem, trial)));
+            trials.extend(useful);
         }
-        trials.stable_sort_by_key(|&(rank, ..)| rank);
+        trials.stable_sort_by_key(|&(rank, _)| rank);
         let mut fixes: Vec<Proposal> = Vec::new();
-        for (_, problem, trial) in trials {
+        for (_, trial) in trials {
             let evidence = match trial.verdict {
                 FixVerdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
-                _ => unbound(&details.replays(problem).recommendation(trial, 1)),
+                _ => details.tried(trial).paragraph(),
             };
             if fixes.iter().all(|it| it.fix != trial.fix) {
                 fixes.push(Proposal {
@@ -62,14 +60,14 @@ impl Assessment {
                 });
             }
         }
-        let main = details.findings.leading().next();
+        let main = details.findings.problems.first();
         Self {
             result: super::result::with_counts(&report, &details, false),
-            cause: unbound(&answer.main.why.join(" ")),
+            cause: answer.cause().unwrap_or_default(),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {
                 Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),
-                None => Some(unbound(&answer.main.fix)),
+                None => answer.main().map(Section::fix),
             },
             counterfactual: main.and_then(|it| it.counterfactual.clone()),
         }

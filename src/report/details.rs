@@ -4,23 +4,28 @@
 use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
+use super::fixes::{self, Tried};
 use super::focus::FocusSummary;
-use super::latency;
-use super::replays::Replays;
+use super::replays::{Replays, capitalized, fault_json};
 use super::served::RealClients;
 use super::summary::{Style, SummaryTable};
 use super::warnings::{self, WarningDetails};
+use super::{harms, latency};
 use crate::insight::caveat::Caveat;
 use crate::insight::delay::ServiceLatency;
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::Symptom;
+use crate::insight::triage::{Class, Symptom};
 use crate::insight::why::{self, Mechanism};
 use crate::insight::{Judgement, names};
 use crate::session::Session;
 use crate::session::assumptions::Assumptions;
 use crate::session::replay::Budget;
-use crate::session::replay::findings::{Findings, Problem};
+use crate::session::replay::causes::Causes;
+use crate::session::replay::findings::Findings;
+use crate::session::replay::fixes::{FixVerdict, Trial};
+use crate::session::replay::problem::TestedProblem;
 use crate::sim::view::unsent::Unsent;
+use crate::text::strings::{append, escaped};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Details {
@@ -31,10 +36,14 @@ pub(crate) struct Details {
     pub(super) question: String,
     /// The closing caption of a lesson that ran as it is written.
     pub(super) conclusion: Option<String>,
-    /// The names of producers, which keep their case at the start of a sentence.
-    pub(super) names: Vec<String>,
+    /// The sentence on that lesson's measure, escaped.
+    pub(super) measured: Option<String>,
+    /// The command that repeats the run, escaped.
+    pub(super) command_line: String,
 
     pub(super) findings: Findings,
+    /// For each problem: its headline, and whether it is a side effect.
+    descriptions: Vec<(String, bool)>,
     /// How an application falls short of its rate by waiting for its own results.
     pub(super) own_waiting: Option<String>,
     pub(super) caveats: Vec<Caveat>,
@@ -55,6 +64,50 @@ pub(crate) struct Details {
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
     pub(super) real_clients: Option<RealClients>,
+}
+
+/// A problem with what only the run could say about it.
+#[derive(Clone, Copy)]
+pub(super) struct Described<'a> {
+    pub(super) tested: &'a TestedProblem,
+    /// Whom it harmed and how, escaped. It is empty if a warning's message says that.
+    pub(super) headline: &'a str,
+    /// Whether it is beside the point of a lesson.
+    pub(super) is_side_effect: bool,
+}
+
+/// A lesson is not about a problem that harms no record, unless one of its suggestions helps.
+fn is_side_effect(problem: &TestedProblem, session: &Session) -> bool {
+    let is_suggested = |trial: &Trial| {
+        let mut suggestions = session.lesson().suggestions.iter();
+        trial.verdict <= FixVerdict::Untested
+            && suggestions.any(|it| it.changes == trial.fix.changes)
+    };
+    session.follows_its_lesson()
+        && problem.lead().symptom.class() >= Class::Risk
+        && !problem.trials.iter().any(is_suggested)
+}
+
+/// A lesson's measure, and its values for the subjects that the lesson compares.
+fn measured(session: &Session) -> Option<String> {
+    let (own, compared) = session
+        .insight()
+        .gauges
+        .split_at_checked(session.lesson().measures.len())?;
+    let gauge = own.first().filter(|_| session.follows_its_lesson())?;
+    let compared = compared.iter().filter(|it| it.value().is_some());
+    let others: Vec<_> = compared
+        .map(|it| format!("`{}` has {}", it.label(), it.shown()))
+        .collect();
+
+    let mut text = format!("{}: {}.", capitalized(gauge.label()), gauge.shown());
+    if !others.is_empty() {
+        append(
+            &mut text,
+            format_args!(" By comparison, {}.", harms::joined(&others)),
+        );
+    }
+    Some(escaped(&text))
 }
 
 /// For the first such producer that has no rate limit, or misses over 1% of its rate.
@@ -89,7 +142,7 @@ impl Details {
 
     /// [`Details::of`], for a run whose summary is known.
     pub(crate) fn tested(session: &Session, summary: &RunSummary, budget: Budget) -> Self {
-        let findings = Findings::test(session, &summary.triage, budget);
+        let findings = Findings::test(session, summary, budget);
         Self::with(session, summary, findings)
     }
 
@@ -111,6 +164,13 @@ impl Details {
                 insight.plain_observed(index)?.to_owned(),
             ))
         };
+        let describe = |it: &TestedProblem| {
+            (
+                harms::headline(&it.problem, session, summary),
+                is_side_effect(it, session),
+            )
+        };
+
         Self {
             observed: insight
                 .judgements()
@@ -142,24 +202,97 @@ impl Details {
                 .closing_caption()
                 .filter(|_| session.follows_its_lesson())
                 .map(str::to_owned),
-            names: config.producers.iter().map(|it| it.name.clone()).collect(),
+            measured: measured(session),
+            command_line: fixes::command_line(session),
+            descriptions: findings.problems.iter().map(describe).collect(),
 
             question: session.scenario().asks().to_owned(),
             findings,
         }
     }
 
-    pub(super) fn replays<'a>(&'a self, problem: &'a Problem) -> Replays<'a> {
-        Replays {
-            problem,
-            faults: &self.findings.faults,
-            is_live: self.real_clients.is_some(),
+    /// The most harmful first.
+    pub(super) fn problems(&self) -> impl Iterator<Item = Described<'_>> {
+        let all = self.findings.problems.iter().zip(&self.descriptions);
+        all.map(|(tested, (headline, is_side_effect))| Described {
+            tested,
+            headline,
+            is_side_effect: *is_side_effect,
+        })
+    }
+
+    /// Why something is untested.
+    const fn obstacle(&self) -> &'static str {
+        match self.real_clients {
+            Some(_) => "a run with real clients cannot be replayed",
+            None => "raise --replay-budget",
         }
     }
 
-    pub(super) fn problem(&self, symptom: Symptom) -> Option<Replays<'_>> {
-        let mut problems = self.findings.problems.iter();
-        Some(self.replays(problems.find(|problem| problem.finding.symptom == symptom)?))
+    pub(super) fn replays<'a>(&'a self, symptom: Symptom, causes: &'a Causes) -> Replays<'a> {
+        Replays {
+            symptom,
+            total: self
+                .findings
+                .of_symptom(symptom)
+                .map_or(0, |it| it.finding.amount),
+            causes,
+            faults: &self.findings.faults,
+            obstacle: self.obstacle(),
+        }
+    }
+
+    pub(super) const fn tried<'a>(&self, trial: &'a Trial) -> Tried<'a> {
+        Tried {
+            trial,
+            obstacle: self.obstacle(),
+        }
+    }
+
+    /// The released list, which has one entry for each symptom, with its first problem's fixes.
+    fn symptoms_json(&self) -> Vec<Value> {
+        let all = self.findings.symptoms.iter().map(|tested| {
+            let symptom = tested.finding.symptom;
+            let mut problems = self.findings.problems.iter();
+            let first = problems.find(|it| {
+                it.lead().symptom == symptom
+                    || it.trials.iter().any(|trial| trial.symptom == symptom)
+            });
+            let trials = first
+                .iter()
+                .flat_map(|it| &it.trials)
+                .filter(|it| it.symptom == symptom);
+
+            let mut value = self.replays(symptom, &tested.causes).json();
+            value["role"] = json!(tested.finding.role);
+            value["fixes"] = trials.map(|it| self.tried(it).json()).collect();
+            value
+        });
+        all.collect()
+    }
+
+    fn problem_json(&self, problem: &TestedProblem) -> Value {
+        let harm = |symptom, amount| json!({ "symptom": harms::name(symptom), "amount": amount });
+        let harms = problem
+            .problem
+            .harms
+            .iter()
+            .map(|it| harm(it.symptom, it.amount));
+        let fix = problem.proposed_fix().map(|trial| {
+            let mut value = self.tried(trial).json();
+            value["leaves"] = trial
+                .leaves
+                .iter()
+                .map(|&(symptom, amount)| harm(symptom, amount))
+                .collect();
+            value
+        });
+
+        json!({
+            "causes": problem.faults.iter().map(fault_json).collect::<Vec<_>>(),
+            "harms": harms.collect::<Vec<_>>(),
+            "fix": fix,
+        })
     }
 
     pub(super) fn unsent(&self) -> Unsent {
@@ -170,15 +303,12 @@ impl Details {
     pub(super) fn extend(&self, report: &mut Value) {
         report["summary"] = self.summary.json();
         report["diagnosis"] = json!(self.diagnosis);
-        let problems = self
-            .findings
-            .problems
-            .iter()
-            .map(|it| self.replays(it).json());
+        let problems = self.findings.problems.iter();
+        report["problems"] = problems.map(|it| self.problem_json(it)).collect();
         report["replays"] = json!({
             "count": self.findings.replays,
             "events": self.findings.events,
-            "problems": problems.collect::<Vec<_>>(),
+            "problems": self.symptoms_json(),
         });
         report["totals"]["records_aborted_acknowledged"] = json!(self.records_aborted);
         latency::extend_json(report, &self.services);

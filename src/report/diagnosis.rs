@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
-use super::Details;
 use super::model::rounded;
 use super::text::line;
+use super::{Details, harms};
 use crate::compact::Sort;
 use crate::insight::names;
 use crate::insight::triage::{Class, Role, Symptom};
@@ -15,6 +15,7 @@ use crate::insight::why::Link;
 use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::chains::{Explained, Revised};
 use crate::session::replay::findings::Findings;
+use crate::session::replay::fixes::{FixVerdict, Trial};
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
 use crate::text::strings::escaped;
@@ -58,11 +59,7 @@ pub(super) enum Status {
 
 impl Status {
     pub(super) fn of(attribution: Attribution, symptom: Symptom, findings: &Findings) -> Self {
-        let problem = findings
-            .problems
-            .iter()
-            .find(|problem| problem.finding.symptom == symptom);
-        let Some(causes) = problem.map(|problem| &problem.causes) else {
+        let Some(causes) = findings.of_symptom(symptom).map(|it| &it.causes) else {
             return Self::Untested;
         };
         match causes.conclusion {
@@ -141,8 +138,8 @@ struct Group<'a> {
     headlines: Vec<Step>,
     explained: &'a Explained,
     status: Status,
-    /// The index of the problem that it belongs to.
-    problem: usize,
+    /// The index of its symptom.
+    symptom: usize,
 }
 
 impl Group<'_> {
@@ -150,7 +147,7 @@ impl Group<'_> {
         match [self, other].map(|it| it.explained.attribution.fault) {
             // Two services can each have a setting of the same kind.
             [None, None] => {
-                self.problem != other.problem
+                self.symptom != other.symptom
                     && self.explained.cause.has_root_of(&other.explained.cause)
             }
             [one, two] => one == two,
@@ -197,43 +194,40 @@ impl Group<'_> {
 
 /// One group for each chain of a finding, the largest first.
 fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
-    let problem = &details.findings.problems[index];
-    let finding = &problem.finding;
+    let tested = &details.findings.symptoms[index];
+    let finding = &tested.finding;
     let group = |headline, explained| Group {
         headlines: vec![headline],
         explained,
         status: Status::of(explained.attribution, finding.symptom, &details.findings),
-        problem: index,
+        symptom: index,
     };
-    // The result has the late records, which need a chain only if none fared worse.
-    let is_shown = finding.role == Role::Problem || finding.symptom.class() < Class::Delay;
-    if is_shown && Symptom::STALLS.contains(&finding.symptom) {
-        let stalls = problem.with_sibling().filter_map(|it| {
-            let amount = problem
-                .sibling
-                .as_ref()
-                .map_or(finding.amount, |_| it.amount());
-            let text = finding.stall_text(amount)?;
-            Some(group(
-                Step {
-                    seconds: None,
-                    text,
-                },
-                &it.explained,
-            ))
-        });
-        return stalls.collect();
-    }
-    if matches!(finding.symptom, Symptom::Ending(_)) && finding.role == Role::Problem {
-        let headline = |it| Step {
-            seconds: None,
-            text: details.replays(it).share(None),
-        };
-        return problem
-            .with_sibling()
-            .map(|it| group(headline(it), &it.explained))
+    let undated = |amount, explained| {
+        let stall = finding.symptom.stall_text(amount);
+        let text = stall.unwrap_or_else(|| harms::clause(finding.symptom, amount));
+        group(
+            Step {
+                seconds: None,
+                text,
+            },
+            explained,
+        )
+    };
+
+    let is_stall = Symptom::STALLS.contains(&finding.symptom);
+    if finding.role == Role::Problem && (is_stall || matches!(finding.symptom, Symptom::Ending(_)))
+    {
+        let problems = details.findings.problems.iter();
+        let own = problems.filter(|it| it.lead().symptom == finding.symptom);
+        return own
+            .map(|it| undated(it.lead().amount, &it.explained))
             .collect();
     }
+    // The summary has the late records, which need a chain only if none fared worse.
+    if is_stall && finding.symptom.class() < Class::Delay {
+        return vec![undated(finding.amount, &tested.explained)];
+    }
+
     let mut chains: Vec<_> = details.diagnosis.iter().collect();
     chains.retain(|it| it.symptom == finding.symptom);
     chains.stable_sort_by_key(|it| Reverse(it.records));
@@ -244,12 +238,12 @@ fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
 }
 
 /// The chains, replays and fixes of each problem. The lesser outcomes of a root share its chain.
-pub(super) fn text(details: &Details) -> String {
-    let problems = &details.findings.problems;
+pub(super) fn text(details: &Details, shown: Option<&Trial>) -> String {
+    let symptoms = &details.findings.symptoms;
     let mut groups: Vec<Group<'_>> = Vec::new();
-    for (index, problem) in problems.iter().enumerate() {
+    for (index, tested) in symptoms.iter().enumerate() {
         for (rank, chain) in chains_of(index, details).into_iter().enumerate() {
-            let is_lesser = rank > 0 || problem.finding.role != Role::Problem;
+            let is_lesser = rank > 0 || tested.finding.role != Role::Problem;
             match groups
                 .iter_mut()
                 .find(|it| is_lesser && it.has_root_of(&chain))
@@ -260,7 +254,7 @@ pub(super) fn text(details: &Details) -> String {
         }
     }
     let mut text = String::new();
-    for own in groups.chunk_by(|a, b| a.problem == b.problem) {
+    for own in groups.chunk_by(|a, b| a.symptom == b.symptom) {
         for (rank, group) in own.iter().enumerate().take(CHAINS_MAX) {
             let mut links = group.explained.cause.links();
             if own[..rank].iter().any(|it| group.repeats(it)) {
@@ -271,8 +265,45 @@ pub(super) fn text(details: &Details) -> String {
         if let Some(more @ 1..) = own.len().checked_sub(CHAINS_MAX) {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");
         }
-        let replays = details.replays(&problems[own[0].problem]);
-        replays.write(&mut text, |label| format!("  {label:>11}  "));
+        let symptom = symptoms[own[0].symptom].finding.symptom;
+        write_replays(&mut text, details, (symptom, shown), |label| {
+            format!("  {label:>11}  ")
+        });
     }
     text
+}
+
+/// Writes the causes of a symptom, and the trials of the problems that it describes, apart from the
+/// one that the answer has `shown`. `head` formats a label as a line prefix.
+pub(super) fn write_replays(
+    text: &mut String,
+    details: &Details,
+    (symptom, shown): (Symptom, Option<&Trial>),
+    head: impl Fn(&str) -> String,
+) {
+    let findings = &details.findings;
+    let causes = findings
+        .of_symptom(symptom)
+        .map(|it| details.replays(symptom, &it.causes).causes());
+    let mut label = "Replays";
+    for sentence in causes.unwrap_or_default() {
+        line(text, &head(std::mem::take(&mut label)), &sentence);
+    }
+
+    let problems = findings
+        .problems
+        .iter()
+        .filter(|it| it.lead().symptom == symptom);
+    let trials = problems.flat_map(|it| &it.trials);
+    label = "Fixes";
+    for trial in trials.filter(|&it| shown.is_none_or(|shown| !std::ptr::eq(shown, it))) {
+        let tried = details.tried(trial);
+        line(text, &head(std::mem::take(&mut label)), &tried.paragraph());
+        if trial.verdict == FixVerdict::Helps {
+            // Not wrapped, so that they can be copied.
+            for argument in tried.arguments() {
+                let _written = writeln!(text, "{}  {argument}", head(""));
+            }
+        }
+    }
 }

@@ -71,7 +71,10 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         let status = skipped(served::COMMAND_IS_DOWN);
         suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));
     }
-    if let Some(text) = details.map(diagnosis::text).filter(|text| !text.is_empty()) {
+    if let Some(text) = details
+        .map(|it| diagnosis::text(it, None))
+        .filter(|text| !text.is_empty())
+    {
         suite.set_system_out(text.trim_start());
     }
     suite

@@ -2,44 +2,39 @@
 
 use super::details::Details;
 use super::replays::capitalized;
-use super::{Report, latency};
+use super::{Report, harms, latency};
 use crate::insight::caveat::CaveatKind;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::monitor::and_more;
-use crate::insight::triage::{Class, Finding, Symptom};
+use crate::insight::triage::{Symptom, SymptomPart};
 use crate::session::replay::findings::Findings;
+use crate::session::replay::problem::TestedProblem;
 use crate::sim::time::SimTime;
-use crate::text::number;
-use crate::text::strings::{escaped, listed};
+use crate::text::number::{self, plural};
+use crate::text::strings::escaped;
 
 /// The most warnings that are named.
 const WARNINGS_MAX: usize = 3;
 
-/// The result below a summary, which has the figures.
-pub(super) fn text(report: &Report, details: &Details) -> String {
-    let main = details
-        .findings
-        .leading()
-        .find_map(|it| match it.finding.symptom {
-            Symptom::Expectations => None,
-            Symptom::Warning(kind) => {
-                let [first, last] =
-                    [it.finding.main().first, it.finding.main().last].map(SimTime::as_seconds);
-                Some(format!(
-                    "from {first:.0} s to {last:.0} s, {}",
-                    kind.definition().summary
-                ))
-            }
-            _ => Some(details.replays(it).share(None)),
-        });
+/// The result below a summary. `headline` is that of the `main` problem.
+pub(super) fn text(
+    report: &Report,
+    details: &Details,
+    headline: &str,
+    main: Option<&TestedProblem>,
+) -> String {
+    let mut harms = main.iter().flat_map(|it| &it.problem.harms);
+    let error = harms.find_map(|it| error_of(it.symptom, it.main(), &details.findings));
 
     let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
-    sentences.extend(main.as_deref().map(capitalized));
-    sentences.extend(main_error(&details.findings));
+    sentences.extend(headline.strip_suffix('.').map(str::to_owned));
+    sentences.extend(error.map(|(name, _)| format!("The main error was {name}")));
     sentences.extend(conclusions(report, details));
     if sentences.is_empty() {
-        let reason = if !details.summary.is_clear() {
+        let reason = if main.is_some() {
+            "The run has a problem"
+        } else if !details.summary.is_clear() {
             "Not every row of the summary is clear"
         } else if report.ended {
             "The scenario has no expectations"
@@ -53,13 +48,13 @@ pub(super) fn text(report: &Report, details: &Details) -> String {
 
 /// The result for JSON and the end card, which is complete without a summary.
 pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances: bool) -> String {
-    let harms = harms(details);
+    let harms = harm_counts(details);
     let warned = details
         .findings
-        .problems
+        .symptoms
         .iter()
         .filter_map(|it| match it.finding.symptom {
-            Symptom::Warning(kind) => Some(kind.name()),
+            Symptom::Warning(kind) => Some(format!("`{}`", kind.name())),
             _ => None,
         });
     let mut warnings: Vec<_> = warned.collect();
@@ -67,9 +62,10 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
     if harms.is_empty() && !warnings.is_empty() {
         let more = format!("{} more", warnings.len().saturating_sub(WARNINGS_MAX));
         if warnings.len() > WARNINGS_MAX {
-            warnings.splice(WARNINGS_MAX.., [more.as_str()]);
+            warnings.splice(WARNINGS_MAX.., [more]);
         }
-        sentences.push(format!("Warned of {}", listed(&warnings, "and")));
+        let noun = plural(warnings.len() as u64, "warning was", "warnings were");
+        sentences.push(format!("The {noun} {}", harms::joined(&warnings)));
     }
     match unmet(report) {
         Some(unmet) => sentences.insert(0, unmet),
@@ -78,25 +74,23 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
 
     sentences.extend(circumstances(details).filter(|_| has_circumstances));
     sentences.extend(latency::sentences(&details.services));
-    let hazards = details
-        .findings
-        .leading()
-        .filter(|it| matches!(it.finding.symptom, Symptom::Ending(_)));
-    sentences.extend(hazards.map(|it| capitalized(&details.replays(it).share(None))));
+    let leads = details.findings.problems.iter().map(TestedProblem::lead);
+    let hazards = leads.filter(|it| matches!(it.symptom, Symptom::Ending(_)));
+    sentences.extend(hazards.map(|it| capitalized(&harms::clause(it.symptom, it.amount))));
     sentences.extend(conclusions(report, details));
     sentences.join(". ") + "."
 }
 
 /// The sentences on what the run leaves open, or else that it needs no change.
 fn conclusions(report: &Report, details: &Details) -> Vec<String> {
-    let is_troubled = details.findings.leading().next().is_some();
+    let is_troubled = !details.findings.problems.is_empty();
     let mut sentences = Vec::new();
     if !is_troubled {
         sentences.extend(details.own_waiting.as_deref().map(escaped));
     }
     sentences.extend(details.summary.conclusions());
     sentences.extend(untested(details));
-    if !is_troubled && harms(details).is_empty() && is_conclusive(report, details) {
+    if !is_troubled && harm_counts(details).is_empty() && is_conclusive(report, details) {
         sentences.push("No change is needed".to_owned());
     }
     sentences
@@ -109,7 +103,7 @@ fn held(report: &Report) -> Option<String> {
 
 /// What happened to the records.
 fn records(report: &Report, details: &Details, harms: &[String]) -> String {
-    let is_troubled = details.findings.leading().next().is_some();
+    let is_troubled = !details.findings.problems.is_empty();
     let at_risk = details.summary.count(Measure::AtRisk);
     let mut records = vec![format!(
         "{} acknowledged",
@@ -117,22 +111,7 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
     )];
     // Brokers cannot see the records that a real client drops.
     if harms.is_empty() && details.real_clients.is_none() && at_risk == 0 {
-        let is_delayed = details
-            .services
-            .iter()
-            .any(|it| it.late.records + it.backlog.records > 0);
-        let clause = if is_delayed
-            || !details.summary.is_clear()
-            || details
-                .findings
-                .leading()
-                .any(|it| !matches!(it.finding.symptom.class(), Class::Risk | Class::Sign))
-        {
-            "none failed or lost"
-        } else {
-            "none harmed"
-        };
-        records.push(clause.to_owned());
+        records.push("none failed, lost or duplicated".to_owned());
     }
     records.extend(harms.iter().cloned());
     if at_risk > 0 {
@@ -207,12 +186,12 @@ fn circumstances(details: &Details) -> impl Iterator<Item = String> {
     let findings = &details.findings;
     let full = findings
         .buffer_full
-        .filter(|_| findings.leading().next().is_some())
+        .filter(|_| !findings.problems.is_empty())
         .map(|it| format!("A producer's buffer was first full at {it:.1} s"));
     let peak_lag = details.summary.count(Measure::PeakLag);
     let is_lagging = peak_lag > 0
         && findings
-            .problems
+            .symptoms
             .iter()
             .any(|it| it.finding.symptom.measure() == Some(Measure::PeakLag));
     let lag = is_lagging.then(|| format!("Consumer lag peaked at {}", count(peak_lag, "record")));
@@ -220,36 +199,38 @@ fn circumstances(details: &Details) -> impl Iterator<Item = String> {
 }
 
 fn main_error(findings: &Findings) -> Option<String> {
-    findings
-        .problems
-        .iter()
-        .find_map(|it| error_of(&it.finding, findings))
+    let mut all = findings.symptoms.iter().map(|it| &it.finding);
+    let (name, first) = all.find_map(|it| error_of(it.symptom, it.main(), findings))?;
+    Some(format!(
+        "The main error was {name}, from {:.1} s",
+        first.as_seconds()
+    ))
 }
 
-/// The error of a finding's main part, and when it first occurred.
-fn error_of(finding: &Finding, findings: &Findings) -> Option<String> {
+/// The name of the error behind a part of a symptom, and when it first occurred.
+fn error_of(
+    symptom: Symptom,
+    part: &SymptomPart,
+    findings: &Findings,
+) -> Option<(&'static str, SimTime)> {
     let all = findings.diagnoses.iter().map(|it| &it.harm);
     let own = all.filter(|it| {
-        Symptom::Records(it.harm.measure()) == finding.symptom
-            && finding
-                .main()
+        Symptom::Records(it.harm.measure()) == symptom
+            && part.first <= it.last
+            && part
                 .producers()
                 .any(|victim| it.producers.contains(&victim))
     });
     let harm = own.clone().rev().max_by_key(|it| it.records)?.harm;
     let first = own.filter(|it| it.harm == harm).map(|it| it.first).min()?;
-    Some(format!(
-        "The main error was {}, from {:.1} s",
-        harm.error()?.name(),
-        first.as_seconds()
-    ))
+    Some((harm.error()?.name(), first))
 }
 
-fn harms(details: &Details) -> Vec<String> {
+fn harm_counts(details: &Details) -> Vec<String> {
     let mut harms = Vec::new();
 
-    for problem in &details.findings.problems {
-        if let Symptom::Records(measure) = problem.finding.symptom {
+    for tested in &details.findings.symptoms {
+        if let Symptom::Records(measure) = tested.finding.symptom {
             let amount = details.summary.count(measure);
             harms.push(match measure {
                 Measure::Refused => format!("{} refused", count(amount, "send() call")),

@@ -235,11 +235,9 @@ impl Source<'_> {
         }
 
         // The figures need not show why a warning is a problem.
-        for problem in self
-            .summary
-            .triage
-            .problems()
-            .filter(|it| row_of(it.symptom) == Some(kind))
+        let findings = self.summary.triage.findings.iter();
+        for problem in
+            findings.filter(|it| it.role == Role::Problem && row_of(it.symptom) == Some(kind))
         {
             if let Symptom::Warning(warning) = problem.symptom
                 && !matches!(
@@ -259,7 +257,7 @@ impl Source<'_> {
     /// A finding marks its row as a problem if it is one, or is a notable part of one.
     fn mark_of_findings(self, kind: RowKind) -> Mark {
         let triage = &self.summary.triage;
-        let has_problem = triage.problems().next().is_some();
+        let has_problem = !triage.problems.is_empty();
         let mut own = triage
             .findings
             .iter()

@@ -10,6 +10,7 @@ use crate::insight::judge;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::triage::Symptom;
 use crate::os::output::Destination;
+use crate::session::replay::fixes::Trial;
 use crate::text::number::{self, plural};
 use crate::text::strings::escaped;
 
@@ -21,42 +22,61 @@ const STORIES_MAX: usize = 3;
 const HAPPENINGS_MAX: usize = 24;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Order {
-    AnswerFirst,
-    /// For a terminal, where only the end stays visible.
-    AnswerLast,
+pub(crate) enum Verbosity {
+    /// The summary, the answer, the caveats and the expectations that did not hold.
+    Brief,
+    /// The details too.
+    Verbose,
 }
 
-impl Order {
+impl Verbosity {
     pub(crate) fn of(destination: &Destination) -> Self {
         if destination.is_terminal() {
-            Self::AnswerLast
+            Self::Brief
         } else {
-            Self::AnswerFirst
+            Self::Verbose
         }
     }
 }
 
 /// All outcomes, with a summary line when there are several.
-pub(super) fn render(outcomes: &[Outcome], details: &[Details], order: Order) -> String {
+pub(super) fn render(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> String {
+    let mut text = reports(outcomes, details, verbosity);
+    if 1 < outcomes.len() {
+        summary(&mut text, outcomes);
+    }
+    text
+}
+
+/// The start of the final text: the finished outcomes, and the `next` one up to its summary.
+pub(crate) fn text_so_far(
+    (outcomes, details): (&[Outcome], &[Details]),
+    verbosity: Verbosity,
+    next: &Report,
+    table: &str,
+) -> String {
+    let mut text = reports(outcomes, details, verbosity);
+    if !outcomes.is_empty() {
+        text.push('\n');
+    }
+    heading(&mut text, next);
+    text + "\n" + table
+}
+
+fn reports(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> String {
     let mut text = String::new();
-    for (place, outcome) in outcomes.iter().enumerate() {
-        if 0 < place {
+    let none = Details::default();
+    for (index, outcome) in outcomes.iter().enumerate() {
+        if 0 < index {
             text.push('\n');
         }
         match outcome {
-            Outcome::Ran(report) => {
-                let none = Details::default();
-                let details = details.get(place).unwrap_or(&none);
-                heading(&mut text, report);
-                if order == Order::AnswerFirst {
-                    answer(&mut text, report, details);
-                }
-                sections(&mut text, report, details);
-                if order == Order::AnswerLast {
-                    answer(&mut text, report, details);
-                }
-            }
+            Outcome::Ran(report) => one(
+                &mut text,
+                report,
+                details.get(index).unwrap_or(&none),
+                verbosity,
+            ),
             Outcome::Unloadable { scenario, .. } => {
                 line(
                     &mut text,
@@ -65,9 +85,6 @@ pub(super) fn render(outcomes: &[Outcome], details: &[Details], order: Order) ->
                 );
             }
         }
-    }
-    if 1 < outcomes.len() {
-        summary(&mut text, outcomes);
     }
     text
 }
@@ -90,29 +107,46 @@ fn heading(text: &mut String, report: &Report) {
     line(text, "  ", &run);
 }
 
-fn answer(text: &mut String, report: &Report, details: &Details) {
+fn one(text: &mut String, report: &Report, details: &Details, verbosity: Verbosity) {
+    let answer = Answer::of(report, details);
+    heading(text, report);
     if details.is_known {
         text.extend(["\n", &details.summary.text(details.style), "\n"]);
-        Answer::of(report, details).write(text);
+        answer.write(text);
     }
     if let Some(focus) = &details.focus {
         line(text, "  ", &focus.text());
     }
-}
 
-fn sections(text: &mut String, report: &Report, details: &Details) {
     if !details.caveats.is_empty() {
         text.push_str("\nCaveats\n");
     }
     for caveat in &details.caveats {
         line(text, "  - ", &caveat.text());
     }
-    text.push_str(&diagnosis::text(details));
-    warnings::write(text, &report.warnings, details);
-    expectations(text, report);
-    if let Some(problem) = details.problem(Symptom::Expectations) {
-        problem.write(text, |label| format!("  {label:<12}  "));
+
+    if verbosity == Verbosity::Verbose {
+        return sections(
+            text,
+            report,
+            details,
+            answer.shown_trial().map(|it| it.trial),
+        );
     }
+    expectations(text, report, |it| it.held != Some(true));
+    not_applicable(text, details);
+    if let Some(real) = &details.real_clients {
+        real_records(text, real);
+    }
+}
+
+/// The details. They leave out the trial that the answer has `shown`.
+fn sections(text: &mut String, report: &Report, details: &Details, shown: Option<&Trial>) {
+    text.push_str(&diagnosis::text(details, shown));
+    warnings::write(text, &report.warnings, details, shown);
+    expectations(text, report, |_| true);
+    let head = |label: &str| format!("  {label:<12}  ");
+    diagnosis::write_replays(text, details, (Symptom::Expectations, shown), head);
     not_applicable(text, details);
     happenings(text, report);
     skew(text, report);
@@ -271,8 +305,8 @@ fn repetition(happening: &Happening) -> String {
     }
 }
 
-fn expectations(text: &mut String, report: &Report) {
-    if report.expectations.is_empty() {
+fn expectations(text: &mut String, report: &Report, is_listed: fn(&Expected) -> bool) {
+    if !report.expectations.iter().any(is_listed) {
         return;
     }
     let count = |held| {
@@ -289,7 +323,7 @@ fn expectations(text: &mut String, report: &Report) {
         text,
         "\nExpectations: {held} held, {failed} failed, {open} inconclusive"
     );
-    for expected in &report.expectations {
+    for expected in report.expectations.iter().filter(|it| is_listed(it)) {
         expectation(text, expected);
     }
 }

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Details;
-use super::diagnosis::Status;
+use super::diagnosis::{Status, write_replays};
 use super::model::{Warned, rounded};
 use super::replays::command;
 use super::text::line;
@@ -16,6 +16,7 @@ use crate::insight::warning::{Standing, Subject, Total, Warning, WarningKind};
 use crate::session::Session;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::fixes::Trial;
+use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 
 /// The data on a warning that the public [`Warned`] has no field for.
@@ -56,6 +57,18 @@ impl WarningDetails {
             && self.fault == other.fault
             && self.service.is_some()
             && self.service == other.service
+    }
+
+    /// Whether a problem's fix relieves it, or was proposed for its fault or for its harm.
+    fn has_listed_fix(&self, findings: &Findings) -> bool {
+        let symptom = self.kind.map(Symptom::Warning);
+        let mut fixed = findings.problems.iter().filter(|it| it.proposed_fix().is_some());
+        let is_owner = |tested: &TestedProblem| {
+            let mut harms = tested.problem.harms.iter();
+            self.fault == tested.explained.attribution.fault
+                && (self.fault.is_some() || harms.any(|it| Some(it.symptom) == symptom))
+        };
+        symptom.is_some_and(|it| tested_fix(it, findings).is_some()) || fixed.any(is_owner)
     }
 
     /// In the order of the report's warnings.
@@ -105,11 +118,7 @@ impl WarningDetails {
 /// The tested fix of the problem that a warning belongs to, or else advice for its own cause.
 fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<String> {
     let symptom = Symptom::Warning(warning.kind()?);
-    let own = &findings
-        .problems
-        .iter()
-        .find(|it| it.finding.symptom == symptom)?
-        .finding;
+    let own = &findings.of_symptom(symptom)?.finding;
     let part = own.part_of(warning.subject)?;
     Some(tested_fix(symptom, findings).map_or_else(
         || session.advice(own, part, &findings.faults),
@@ -118,7 +127,7 @@ fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<Stri
 }
 
 fn tested_fix(symptom: Symptom, findings: &Findings) -> Option<&Trial> {
-    findings.leading().find_map(|it| {
+    findings.problems.iter().find_map(|it| {
         it.tested_fix()
             .filter(|fix| fix.relieved.contains(&symptom))
             .filter(|trial| !trial.fix.is_last_resort() || it.better_advice().is_none())
@@ -136,7 +145,7 @@ pub(super) fn extend_json(report: &mut Value, details: &[WarningDetails]) {
 }
 
 /// Writes the text report's Warnings section, grouped by cause.
-pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
+pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown: Option<&Trial>) {
     if !warnings.is_empty() {
         text.push_str("\nWarnings\n");
     }
@@ -180,22 +189,24 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details) {
                 line(
                     text,
                     &indent,
-                    &format!("Also raised for {more} of {}.", escaped(service)),
+                    &format!("Also raised for {more} of `{}`.", escaped(service)),
                 );
             }
-            // A fleet has the same warning many times, and a tested fix is listed with its problem.
-            let tested = details
-                .kind
-                .and_then(|it| tested_fix(Symptom::Warning(it), &all.findings));
-            if tested.is_none() && !fixes.contains(&&details.fix) {
+            // A fleet has the same warning many times, and a fix is listed with its problem.
+            if !details.has_listed_fix(&all.findings) && !fixes.contains(&&details.fix) {
                 fixes.push(&details.fix);
                 line(text, &indent, &format!("Fix: {}", details.fix));
             }
             let kind = details.kind.filter(|kind| !kinds.contains(kind));
             kinds.extend(kind);
-            let problem = kind.and_then(|kind| all.problem(Symptom::Warning(kind)));
-            if let Some(problem) = problem.filter(|it| it.problem.finding.role == Role::Problem) {
-                problem.write(text, |label| format!("{indent}{label:<9}"));
+            let finding = kind.and_then(|kind| all.findings.of_symptom(Symptom::Warning(kind)));
+            if let Some(finding) = finding
+                .map(|it| &it.finding)
+                .filter(|it| it.role == Role::Problem)
+            {
+                write_replays(text, all, (finding.symptom, shown), |label| {
+                    format!("{indent}{label:<9}")
+                });
             }
         }
     }

@@ -237,6 +237,15 @@ impl Document {
         Some(written(&node.as_table()?.get(key)?.value))
     }
 
+    /// Whether a load of this producer table has `key`.
+    pub(crate) fn has_load_key(&self, producer: &str, key: &str) -> bool {
+        let tables = children(self.0.get("producer")).unwrap_or_default();
+        let own = tables.into_iter().filter(|(name, _)| name == producer);
+        own.filter_map(|(_, node)| node.as_table()?.get("load")?.as_array())
+            .flatten()
+            .any(|load| load.as_table().is_some_and(|it| it.get(key).is_some()))
+    }
+
     /// The number of tables of one kind.
     pub(crate) fn count(&self, kind: &str) -> usize {
         self.0

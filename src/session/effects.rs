@@ -1,9 +1,13 @@
 //! The effects of a change, in the order of the before-and-after table: the problem that it
-//! addressed, new harm to records, its largest price, and the rest.
+//! addressed, new harm to records, its largest price, and the rest. Reports, the end card and
+//! recordings all show these rows.
+
+use std::cell::LazyCell;
 
 use super::Session;
 use crate::compact::Sort;
-use crate::insight::comparison::{Change, Measure, brief_changes};
+use crate::insight::comparison::{Change, Measure, Summary, brief_changes};
+use crate::insight::hazard::Hazard;
 use crate::insight::judge::gauge::Gauge;
 use crate::insight::triage::{Amounts, Symptom};
 use crate::insight::warning::WarningKind;
@@ -12,6 +16,9 @@ use crate::text::strings::escaped;
 
 /// An effect is large from this ratio between its two values on.
 const LARGE: f64 = 1.5;
+
+/// The rescued records can make this many times their own number late, because they take time too.
+const RESCUED_MARGIN: f64 = 1.25;
 
 /// A value in two runs.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +41,8 @@ pub(crate) enum Role {
     /// Records fare worse. This is never left out.
     Harm,
     Price,
+    /// A further gain in a measure of the problem.
+    Gain,
     Other,
     /// It is small, or mostly follows from another effect.
     Detail,
@@ -51,7 +60,8 @@ pub(crate) struct Aim<'a> {
 impl MeasuredChange {
     fn of(change: &Change) -> Self {
         use Measure::{
-            Blocked, BufferFull, Commits, Consumed, Lag, Pending, Requests, Skew, Written,
+            Blocked, BufferFull, Commits, Consumed, Delivered, Lag, Pending, Requests, Skew,
+            Written,
         };
         let measure = change.measure();
         let amounts = change
@@ -68,6 +78,8 @@ impl MeasuredChange {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
                 Some(BufferFull | Pending | Consumed | Commits) => Role::Detail,
                 Some(Blocked) if change.is_better() => Role::Detail,
+                Some(Delivered) if change.is_worse() => Role::Detail,
+                Some(Delivered) => Role::Gain,
                 Some(Lag | Requests | Written) if !is_large(amounts) => Role::Detail,
                 Some(Skew) if change.is_better() && !is_large(amounts) => Role::Detail,
                 _ => Role::Other,
@@ -105,41 +117,111 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> 
     )
 }
 
+/// [`between`] for two finished runs, by the measures of their summaries.
+pub(crate) fn at_end(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
+    let [before, after] = runs.map(|it| it.run_summary().comparable());
+    of_changes(brief_changes(&before, &after), runs, aim)
+}
+
 /// [`between`] for a caller that has the [`brief_changes`] of the runs.
 pub(crate) fn of_changes(
     mut changes: Vec<Change>,
     runs: [&Session; 2],
     aim: Aim<'_>,
 ) -> Vec<MeasuredChange> {
-    let mut lead = of_lesson(runs, aim.promised, &mut changes);
-    let mut take_gain = |is_wanted: &dyn Fn(&MeasuredChange) -> bool| {
-        let index = changes
-            .iter()
-            .position(|it| it.is_better() && is_wanted(&MeasuredChange::of(it)))?;
-        Some(MeasuredChange {
-            role: Role::Aim,
-            ..MeasuredChange::of(&changes.remove(index))
-        })
+    let lead = of_lesson(runs, aim.promised, &mut changes);
+    let amounts = LazyCell::new(|| runs.map(|it| Amounts::new(it.simulation(), it.insight())));
+    let of_both = |symptom| amounts.each_ref().map(|it| it.of(symptom));
+    let is_lesson = !runs[0].lesson().measures.is_empty();
+    ordered(&changes, lead, aim.problems, &of_both, is_lesson)
+}
+
+/// The effects of a replayed fix on these symptoms. Its expectations are reported apart.
+pub(super) fn of_replay(
+    [before, after]: [&Summary; 2],
+    amounts: [&Amounts; 2],
+    symptoms: &[Symptom],
+) -> Vec<MeasuredChange> {
+    let of_both = |symptom| amounts.map(|it| it.of(symptom));
+    ordered(
+        &brief_changes(before, after),
+        None,
+        symptoms,
+        &of_both,
+        true,
+    )
+}
+
+/// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
+pub(crate) fn chosen(effects: &[MeasuredChange], rows: usize) -> &[MeasuredChange] {
+    let main = effects.partition_point(|it| it.role < Role::Detail);
+    &effects[..main.max(1).min(rows).min(effects.len())]
+}
+
+/// The measures that show a symptom, the most telling first.
+fn measures_of(symptom: Symptom) -> impl Iterator<Item = Measure> {
+    let first = match symptom {
+        Symptom::Unsent => Some(Measure::NeverSent),
+        Symptom::Stuck | Symptom::Ending(Hazard::RisingBacklog) => Some(Measure::Unsettled),
+        Symptom::Late => Some(Measure::Latency),
+        Symptom::Ending(Hazard::RisingLag) => Some(Measure::Lag),
+        Symptom::Ending(Hazard::MovedKeys) => Some(Measure::MovedKeys),
+        Symptom::Warning(WarningKind::BufferBound) => Some(Measure::SendBlocked),
+        Symptom::Warning(WarningKind::OffsetsSkipped) => Some(Measure::OffsetsSkipped),
+        Symptom::Warning(WarningKind::ReadersWaitForTransaction) => Some(Measure::ReadersBlocked),
+        _ => None,
     };
-    for &problem in aim.problems {
-        lead = lead
-            .or_else(|| take_gain(&|it| it.measure == problem.measure()))
-            .or_else(|| of_symptom(runs, problem));
-    }
-    lead = lead.or_else(|| take_gain(&|it| it.role == Role::Other));
-    let mut effects: Vec<_> = lead
-        .into_iter()
-        .chain(changes.iter().map(MeasuredChange::of))
-        .collect();
-    // The expectations of a lesson describe its fault.
-    for effect in &mut effects {
-        if effect.role == Role::Other
-            && effect.measure.is_none()
-            && !runs[0].lesson().measures.is_empty()
+    first.into_iter().chain(symptom.measure())
+}
+
+fn ordered(
+    changes: &[Change],
+    lead: Option<MeasuredChange>,
+    symptoms: &[Symptom],
+    amounts: &dyn Fn(Symptom) -> [u64; 2],
+    hides_expectations: bool,
+) -> Vec<MeasuredChange> {
+    let mut effects: Vec<_> = changes.iter().map(MeasuredChange::of).collect();
+    excuse_rescued(&mut effects);
+    let has_share = effects
+        .iter()
+        .any(|it| it.measure == Some(Measure::Delivered));
+    for effect in effects.iter_mut().filter(|it| it.role == Role::Other) {
+        // The expectations of a lesson describe its fault.
+        if effect
+            .measure
+            .map_or(hides_expectations, |it| has_share && it == Measure::Acked)
         {
             effect.role = Role::Detail;
         }
     }
+
+    let gain_in = |measure| {
+        changes
+            .iter()
+            .position(|it| it.is_better() && it.measure() == Some(measure))
+    };
+    let gains: Vec<_> = symptoms
+        .iter()
+        .filter_map(|&it| measures_of(it).find_map(gain_in))
+        .collect();
+    for &index in &gains {
+        effects[index].role = Role::Gain;
+    }
+
+    let lead = lead
+        .or_else(|| Some(effects.remove(*gains.first()?)))
+        .or_else(|| symptoms.iter().find_map(|&it| of_symptom(it, amounts)))
+        .or_else(|| {
+            let is_gain = |&it: &usize| changes[it].is_better() && effects[it].role < Role::Detail;
+            let index = (0..effects.len()).find(is_gain)?;
+            Some(effects.remove(index))
+        });
+    effects.extend(lead.map(|it| MeasuredChange {
+        role: Role::Aim,
+        ..it
+    }));
+
     let prices = effects
         .iter_mut()
         .filter(|it| it.is_worse && it.role == Role::Other);
@@ -148,6 +230,45 @@ pub(crate) fn of_changes(
     }
     effects.stable_sort_by_key(|it| it.role);
     effects
+}
+
+/// Records that a change rescues are late and add to the lag, which is no price.
+fn excuse_rescued(effects: &mut [MeasuredChange]) {
+    use Measure as M;
+    let increase = |measures: &[Measure]| -> f64 {
+        let own = effects.iter().filter(|it| {
+            it.measure
+                .is_some_and(|measure| measures.contains(&measure))
+        });
+        own.filter_map(|it| Some(it.amounts[1]? - it.amounts[0]?))
+            .sum()
+    };
+    let undelivered = increase(&[
+        M::Failed,
+        M::Abandoned,
+        M::Unsent,
+        M::NeverSent,
+        M::Unsettled,
+    ]);
+    let rescued = -undelivered
+        - increase(&[M::Refused])
+            .max(increase(&[M::Dropped]))
+            .min(0.0);
+    let rescued = rescued.max(increase(&[M::Acked]));
+    let are_late = |measure| (1.0..=RESCUED_MARGIN * rescued).contains(&increase(&[measure]));
+    let [late, backlogged] = [M::Late, M::Backlogged].map(are_late);
+
+    for effect in effects.iter_mut().filter(|it| it.is_worse) {
+        let role = match effect.measure {
+            Some(M::Late) if late => Role::Detail,
+            Some(M::Latency) if late => Role::Other,
+            Some(M::Backlogged | M::BacklogWait) if backlogged => Role::Detail,
+            Some(M::Lag | M::PeakLag) if rescued > 0.0 => Role::Detail,
+            _ => continue,
+        };
+        effect.role = role;
+        effect.is_worse = false;
+    }
 }
 
 /// A measure of the lesson in both runs. A change that repeats its values is removed.
@@ -174,17 +295,20 @@ fn of_lesson(
 }
 
 /// A symptom that no measure shows, if it has at least halved.
-fn of_symptom(runs: [&Session; 2], symptom: Symptom) -> Option<MeasuredChange> {
+fn of_symptom(symptom: Symptom, amounts: &dyn Fn(Symptom) -> [u64; 2]) -> Option<MeasuredChange> {
     let (label, unit) = match symptom {
         Symptom::Stuck => ("stuck".to_owned(), ""),
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offsets skipped".to_owned(), ""),
         Symptom::Warning(WarningKind::ReadersWaitForTransaction) => {
             ("readers blocked".to_owned(), " s")
         }
-        Symptom::Warning(kind) if kind.is_timed() => (format!("time with {}", kind.name()), " s"),
+        Symptom::Warning(kind) if kind.is_timed() => (format!("warning `{}`", kind.name()), " s"),
+        Symptom::Ending(hazard @ (Hazard::RisingBacklog | Hazard::RisingReplicaLag)) => {
+            (<&str>::from(hazard).to_owned(), "")
+        }
         _ => return None,
     };
-    let amounts = runs.map(|run| Amounts::new(run.simulation(), run.insight()).of(symptom));
+    let amounts = amounts(symptom);
     let shown = amounts.map(|it| number::count(it) + unit);
     (0 < amounts[0] && 2 * amounts[1] <= amounts[0])
         .then(|| MeasuredChange::aim(label, shown, amounts.map(|it| Some(it as f64))))

@@ -5,17 +5,18 @@ mod pairing;
 use std::sync::Arc;
 
 use crate::command::render_action;
-use crate::compact::{Sort, SortedMap};
+use crate::compact::{Sort, SortedMap, push_new};
 use crate::insight::events::action;
-use crate::insight::triage::{Finding, Symptom, SymptomPart};
+use crate::insight::triage::ProblemHarm;
 use crate::rehearsal::log::Scheduled;
 use crate::remedy::Remedy;
+use crate::remedy::repair::repair_of;
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy};
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{Operation, Step};
-use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault, Reassign};
+use crate::sim::command::{Command, Reassign};
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -192,11 +193,7 @@ impl Session {
                 end: command.operation.duration.map(|span| command.at + span),
                 commands: vec![command],
             };
-            if self.has_rejected_records(&fault) {
-                pairing.add_fault(fault, steps);
-            } else {
-                pairing.add(fault, steps);
-            }
+            pairing.add(fault, steps);
         }
         pairing.faults().filter(|it| it.at <= end).collect()
     }
@@ -205,20 +202,6 @@ impl Session {
         let groups = self.simulation.config().group_indices();
         let mut sources = groups.flat_map(|it| self.simulation.sources_of(it));
         !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))
-    }
-
-    /// Whether it gives a topic or broker a limit that has harmed records. It is then no repair,
-    /// even if the scenario began with that limit.
-    fn has_rejected_records(&self, fault: &Fault) -> bool {
-        let [step @ Step::Command(Command::SetTopic { .. } | Command::SetBroker { .. })] =
-            fault.steps()
-        else {
-            return false;
-        };
-        let diagnoses = self.insight.diagnoses().all();
-        diagnoses
-            .iter()
-            .any(|it| it.cause.command() == Some((fault.at, step)))
     }
 
     /// A command with a name such as `coordinator:GROUP` has its steps only once it is applied.
@@ -269,82 +252,13 @@ impl Session {
     }
 }
 
-/// The remedy that a replay without this step tests.
-pub(super) fn repair_of(step: &Step) -> Remedy {
-    match step {
-        Step::Command(command) => match command {
-            Command::SetClient { .. }
-            | Command::SetTopic { .. }
-            | Command::SetBroker { .. }
-            | Command::SetQuota { .. } => Remedy::RollBack,
-            Command::Broker(_, BrokerFault::DiskRate(_)) => Remedy::RepairDisk,
-            Command::Broker(_, BrokerFault::DiskFull) => Remedy::LargerDisk,
-            Command::Broker(_, BrokerFault::Slow(_) | BrokerFault::Pause) => Remedy::RepairBroker,
-            Command::Broker(..) | Command::KillCoordinator(_) => Remedy::RestoreBroker,
-            Command::Link(..) | Command::SwallowResponses { .. } => Remedy::RepairNetwork,
-            Command::Producer(_, ProducerFault::Restart)
-            | Command::Consumer(_, ConsumerFault::Restart)
-            | Command::Group(_, ConsumerFault::Restart) => Remedy::StopGracefully,
-            Command::Producer(..) | Command::Consumer(..) | Command::Group(..) => {
-                Remedy::RestoreProcess
-            }
-            Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
-                Remedy::RewindOffsets
-            }
-            Command::Inject { .. } => Remedy::RemoveError,
-            Command::SetRate { .. } => Remedy::LowerRate,
-            Command::SetConsumerRate { .. } => Remedy::FasterConsumers,
-            _ if command.growth().is_some() => Remedy::KeepPartitions,
-            _ => Remedy::AvoidCommand,
-        },
-        Step::Deploy(it) if it.application.rate.is_some() && it.settings.is_empty() => {
-            Remedy::LowerRate
-        }
-        Step::Deploy(_) | Step::ResizeHeap(..) => Remedy::RollBack,
-        Step::ResizeDisk(..) => Remedy::LargerDisk,
-        Step::AddAcls(_) => Remedy::RemoveDenial,
-        Step::ResetGroups(_) => Remedy::RewindOffsets,
-        Step::RemoveAcls(_) => Remedy::GrantAccess,
-        Step::Credential(..) => Remedy::RenewCredentials,
-        Step::Address(..) => Remedy::CorrectAddress,
-        Step::Restart(_) => Remedy::RestoreBroker,
-        Step::DelayRequest(_) | Step::IdleTimeout(..) => Remedy::RepairNetwork,
-        _ => Remedy::AvoidCommand,
-    }
-}
-
-/// The parts of a finding that one fix can address: those with the main part's mechanism.
-pub(crate) fn addressed(finding: &Finding) -> impl Iterator<Item = &SymptomPart> {
-    let main = finding.main();
-    let is_direct = finding.symptom.is_left_to_chance();
-    let repair = |it: &SymptomPart| it.cause.command().map(|(_, step)| repair_of(step));
-    finding.parts.iter().filter(move |it| {
-        let is_like = if is_direct {
-            it.cause.mechanisms().next() == main.cause.mechanisms().next()
-        } else if finding.symptom.has_separate_victims() {
-            it.victims == main.victims
-                || (repair(it).is_some() && it.cause.has_root_of(&main.cause))
-        } else {
-            let root = it.cause.mechanisms().next_back();
-            it.cause.has_root_of(&main.cause)
-                || (repair(it).is_none() && root.is_some_and(|root| main.cause.has(root)))
-                || (repair(it) == repair(main)
-                    && (repair(it).is_some() || matches!(finding.symptom, Symptom::Warning(_))))
-        };
-        is_like && it.is_intended == main.is_intended && it.size == main.size
-    })
-}
-
-/// The faults at which the [`addressed`] chains end, that of the main part first.
-pub(super) fn behind<'a>(faults: &'a [Fault], finding: &Finding) -> Vec<&'a Fault> {
+/// The faults at which the chains of a harm end, that of the main part first.
+pub(super) fn behind<'a>(faults: &'a [Fault], harm: &ProblemHarm) -> Vec<&'a Fault> {
     let mut found = Vec::new();
-    for part in [finding.main()].into_iter().chain(addressed(finding)) {
-        let fault = part
-            .cause
-            .command()
-            .and_then(|it| find(faults, it))
-            .map(|it| &faults[it]);
-        found.extend(fault.filter(|it| !found.contains(it)));
+    for command in harm.parts.iter().filter_map(|it| it.cause.command()) {
+        if let Some(index) = find(faults, command) {
+            push_new(&mut found, &faults[index]);
+        }
     }
     found
 }

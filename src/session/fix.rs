@@ -1,4 +1,4 @@
-//! Chooses the remedies for a finding by its cause, and fits each to the scenario as a [`Fix`].
+//! Chooses the remedies for a harm by its cause, and fits each to the scenario as a [`Fix`].
 //!
 //! A fix is a guess until a replay has tested it.
 
@@ -15,11 +15,11 @@ mod timeouts;
 mod transactions;
 
 use super::Session;
-use super::faults::{Fault, addressed};
+use super::faults::Fault;
 use crate::compact::{Sort, push_new};
 use crate::insight::hazard::Hazard;
-use crate::insight::triage::{Class, Finding, Symptom, Triage};
-use crate::insight::warning::{Warning, WarningKind};
+use crate::insight::triage::{Class, Finding, ProblemHarm, Symptom, Triage};
+use crate::insight::warning::Warning;
 use crate::insight::why::Mechanism;
 use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::Loaded;
@@ -172,23 +172,16 @@ impl Fix {
 impl Session {
     /// Untested advice for one part of a finding: the first remedies that apply to its cause.
     pub(crate) fn advice(&self, finding: &Finding, part: usize, faults: &[Fault]) -> String {
-        let finding = Finding {
-            symptom: finding.symptom,
-            amount: finding.amount,
-            role: finding.role,
-            parts: vec![finding.parts[part].clone()],
-            main: 0,
-            notes: Vec::new(),
-        };
-        if finding.main().is_intended {
+        let harm = ProblemHarm::of(finding, part);
+        if harm.main().is_intended {
             return remedy::NONE_NEEDED.to_owned();
         }
         let mut remedies = Vec::new();
-        let proposals = self.proposals(&finding, &super::faults::behind(faults, &finding));
+        let proposals = self.proposals(&harm, &super::faults::behind(faults, &harm));
         // A tuning hint gets no replay that would give its values.
         if let Some(hint) = proposals
             .first()
-            .filter(|it| finding.main().is_minor() && !it.changes.is_empty())
+            .filter(|it| harm.main().is_minor() && !it.changes.is_empty())
         {
             return format!("{} Untested: {}.", hint.advice(), escaped(&hint.label()));
         }
@@ -224,31 +217,28 @@ impl Session {
         ))
     }
 
-    /// The fixes for a finding, by [`Approach`]. `causes` are the faults behind it.
-    pub(super) fn proposals(&self, finding: &Finding, causes: &[&Fault]) -> Vec<Fix> {
-        // Only the user knows for how long records must be kept.
-        if finding.symptom == Symptom::Ending(Hazard::FillingDisk) {
+    /// The fixes for a harm, by [`Approach`]. `causes` are the faults behind it.
+    pub(super) fn proposals(&self, harm: &ProblemHarm, causes: &[&Fault]) -> Vec<Fix> {
+        // A larger disk would only fill later, so no replay could confirm it.
+        if harm.symptom == Symptom::Ending(Hazard::FillingDisk) {
             return vec![Fix {
-                remedies: vec![Remedy::PlanRetention],
+                remedies: vec![Remedy::LimitRetention],
                 ..Fix::default()
             }];
         }
 
-        let mut part = finding.main().clone();
-        addressed(finding).for_each(|it| part.absorb(it));
-        let class = finding.symptom.class();
-        let is_direct = finding.symptom.is_left_to_chance();
+        let part = harm.whole();
+        let class = harm.symptom.class();
+        let is_direct = harm.symptom.is_left_to_chance();
         let mut mechanisms: Vec<_> = part.cause.mechanisms().collect();
         mechanisms.truncate(if is_direct { 1 } else { usize::MAX });
-        // Not every skew can be removed, but the member that reads a hot partition can keep up.
-        let is_hot_partition = finding.symptom == Symptom::Ending(Hazard::RisingLag)
-            && part.cause.has_condition(WarningKind::SkewedPartitions);
 
         let mut fixes = Vec::new();
         for &mechanism in mechanisms.iter().rev() {
             // The load is the last link of many chains. It matters only where records wait.
             let is_incidental = matches!(mechanism, Mechanism::Overload(_)) && class > Class::Risk;
-            let is_explained = mechanisms.last() != Some(&mechanism) && !is_hot_partition;
+            let has_specific_remedy = !fixes.is_empty() || !causes.is_empty();
+            let is_explained = mechanisms.last() != Some(&mechanism) && has_specific_remedy;
             if is_incidental || (mechanism.is_general() && is_explained) {
                 continue;
             }
@@ -301,6 +291,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::Retry => durability::retry,
         Remedy::OutlastOutage => timeouts::outlast_outage,
         Remedy::LargerBuffer => timeouts::larger_buffer,
+        Remedy::KeepMetadata => timeouts::keep_metadata,
         Remedy::LongerBlock => timeouts::longer_block,
         Remedy::ShorterRequests => timeouts::shorter_requests,
         Remedy::FasterFailover => timeouts::faster_failover,
@@ -335,7 +326,6 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::SpreadLeaders => capacity::spread_leaders,
         Remedy::FasterDisks => capacity::faster_disks,
         Remedy::MoreBandwidth => capacity::more_bandwidth,
-        Remedy::LimitRetention => capacity::limit_retention,
         Remedy::LargerDisk => capacity::larger_disk,
         Remedy::LargerHeap => capacity::larger_heap,
         Remedy::LargerRecords => records::larger_records,
@@ -389,8 +379,9 @@ fn fit_of(remedy: Remedy) -> Fit {
         | Remedy::FenceInstances
         | Remedy::AbortHanging
         | Remedy::FewerConsumers
-        | Remedy::PlanRetention
         | Remedy::LongerRequests => |draft| draft.advise(),
+        // Only the user knows for how long records must be kept.
+        Remedy::LimitRetention => |draft| draft.advise(),
         // These leave out a fault, so they apply only where one is the cause.
         Remedy::RollBack
         | Remedy::RepairDisk

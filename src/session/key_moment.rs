@@ -4,7 +4,7 @@
 use super::Session;
 use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
-use crate::insight::triage::{Class, Finding, Symptom, SymptomPart, Triage};
+use crate::insight::triage::{Class, ProblemHarm, Symptom, SymptomPart, Triage};
 use crate::insight::warning::Subject;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -41,7 +41,7 @@ impl Session {
             return Some(KeyMoment::at(at));
         }
         let triage = Triage::of(&self.simulation, &self.insight, None);
-        let problem = triage.problems().next()?;
+        let problem = triage.leads().next()?;
         let victim = problem
             .main()
             .victims
@@ -60,15 +60,16 @@ impl Session {
         })
     }
 
-    /// The symptoms of the problems so far, the worst first.
+    /// The symptoms of the problems so far, those of the worst problem first.
     pub(crate) fn problems(&self) -> Vec<Symptom> {
         let triage = Triage::of(&self.simulation, &self.insight, None);
-        triage.problems().map(|it| it.symptom).collect()
+        let harms = triage.problems.iter().flat_map(|it| &it.harms);
+        harms.map(|it| it.symptom).collect()
     }
 
     /// When a delay or lag was near its peak, and otherwise when the harm last occurred. A stall
     /// is shown before the repair of its fault.
-    fn height(&self, problem: &Finding, victim: Subject) -> SimTime {
+    fn height(&self, problem: &ProblemHarm, victim: Subject) -> SimTime {
         let part = problem.main();
         let near_peak = |series| near_peak(series, part);
         let at = match (problem.symptom, victim) {

@@ -11,10 +11,10 @@ pub(crate) mod fixes;
 pub(super) mod lookahead;
 pub(crate) mod offers;
 mod outcome;
+pub(crate) mod problem;
 mod suggestions;
 #[cfg(test)]
 mod tests;
-mod victims;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -25,6 +25,7 @@ use super::snapshot::Effort;
 use super::until::Stride;
 use super::{Memory, Session};
 use crate::compact::Sort;
+use crate::insight::run_summary::RunSummary;
 use crate::insight::triage::{Symptom, Triage};
 use crate::os::interrupt;
 use crate::os::task::{Task, cores};
@@ -145,14 +146,18 @@ struct Replayer<'a> {
 }
 
 impl<'a> Replayer<'a> {
-    fn new(run: &'a Session, triage: &'a Triage, budget: Budget) -> Self {
+    fn new(run: &'a Session, summary: &'a RunSummary, budget: Budget) -> Self {
         Self {
             run,
-            triage,
+            triage: &summary.triage,
             faults: run.suspect_faults(),
             outcomes: vec![(
                 Variation::default(),
-                Rc::new(ReplayOutcome::of(run, triage)),
+                Rc::new(ReplayOutcome::of(
+                    run,
+                    &summary.triage,
+                    summary.comparable(),
+                )),
             )],
             invalid: Vec::new(),
             cut_off: Vec::new(),

@@ -12,6 +12,7 @@ use crate::app::rehearse::ClusterOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
+use crate::report::Verbosity;
 use crate::report::summary::Style;
 use crate::session::replay::Budget;
 use crate::sim::fact::symptom::SymptomKind;
@@ -70,8 +71,22 @@ pub struct RunOptions {
     /// 0 or unlimited. By default, a run of up to 12M events is tested. Implies --headless.
     #[arg(long, value_name = "EVENTS")]
     pub(crate) replay_budget: Option<Budget>,
+    /// Print only the summary and the answer, as on a terminal. Implies --headless.
+    #[arg(long, short = 'q', conflicts_with = "verbose")]
+    brief: bool,
+    /// Print the details after the answer, as in a pipe or file. Implies --headless.
+    #[arg(long, short = 'v')]
+    verbose: bool,
     #[arg(skip)]
     pub(crate) style: Style,
+}
+
+impl RunOptions {
+    /// `None` if the destination decides.
+    pub(crate) fn verbosity(&self) -> Option<Verbosity> {
+        let verbose = self.verbose.then_some(Verbosity::Verbose);
+        verbose.or(self.brief.then_some(Verbosity::Brief))
+    }
 }
 
 /// Parses a socket address. A port alone, or `localhost:PORT`, means the loopback interface.

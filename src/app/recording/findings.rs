@@ -86,7 +86,7 @@ impl DryRun {
             return Ok(stops);
         }
         let triage = Triage::of(session.simulation(), session.insight(), None);
-        if let Some(problem) = triage.problems().next() {
+        if let Some(problem) = triage.leads().next() {
             let mut then = session.clone();
             then.approach(self.key.at);
             then.run_to("planning", self.key.at)?;

@@ -20,7 +20,7 @@ use crate::command::{CommandProblem, Kind};
 use crate::insight::real_clients::TimelineStart;
 use crate::os::Exit;
 use crate::report::serve::http::{self, Response, Status};
-use crate::report::{Format, Order, Report};
+use crate::report::{Format, Report, Verbosity};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::simulation::settling::Unsettled;
@@ -229,6 +229,6 @@ fn report_so_far(session: &Session, server: &Server) -> Response {
         report,
         &copy,
         Format::Json,
-        Order::AnswerFirst,
+        Verbosity::Verbose,
     ))
 }

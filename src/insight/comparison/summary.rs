@@ -9,7 +9,7 @@ use crate::insight::expect::spec::Spec;
 use crate::insight::measure::{Measure, Pair};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::{consumed, total_unread};
-use crate::insight::{Insight, names};
+use crate::insight::{Insight, names, warning};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
@@ -98,6 +98,26 @@ impl Summary {
             .reduce(|one, other| measure.combine(one, other))
     }
 
+    /// The value of one producer or group; `None` if it has none.
+    pub(crate) fn value_of(&self, measure: Measure, victim: warning::Subject) -> Option<f64> {
+        let mut values = self.values[measure as usize].iter();
+        values.find_map(|(subject, value)| match (subject, victim) {
+            (&Subject::Producer(own), warning::Subject::Producer(it)) if own == it => *value,
+            (&Subject::Group(own), warning::Subject::Group(it)) if own == it => *value,
+            _ => None,
+        })
+    }
+
+    /// The sum of a count over these ascending producers.
+    pub(crate) fn sum_of(&self, measure: Measure, producers: &[ProducerIndex]) -> f64 {
+        let values = self.values[measure as usize].iter();
+        let own = values.filter_map(|(subject, value)| match subject {
+            Subject::Producer(it) if producers.binary_search(it).is_ok() => *value,
+            _ => None,
+        });
+        own.sum()
+    }
+
     /// Whether the scenario has something for this measure to measure.
     pub(crate) fn has(&self, measure: Measure) -> bool {
         !self.values[measure as usize].is_empty()
@@ -157,6 +177,11 @@ impl Summary {
             };
             (name, *value)
         })
+    }
+
+    /// Takes over the values of a measure.
+    pub(in crate::insight) fn adopt(&mut self, other: &Self, measure: Measure) {
+        self.values[measure as usize].clone_from(&other.values[measure as usize]);
     }
 
     pub(in crate::insight) fn clear(&mut self, measure: Measure) {

@@ -20,6 +20,7 @@ mod settlement;
 mod track;
 mod wording;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::expectation::Check;
@@ -476,8 +477,8 @@ impl Judge {
         simulation: &Simulation,
         ledger: &Ledger,
     ) -> Vec<(ProducerIndex, u64)> {
-        let all = self.unfinished.clone();
-        let all = all.unwrap_or_else(|| settlement::follow(producers, simulation, ledger));
+        let follow = || Cow::Owned(settlement::follow(producers, simulation, ledger));
+        let all = self.unfinished.as_ref().map_or_else(follow, Cow::Borrowed);
         all.iter()
             .filter(|it| producers.binary_search(&it.producer).is_ok())
             .map(|it| (it.producer, it.undelivered()))

@@ -53,7 +53,7 @@ impl Obstacle {
                 .to_owned(),
             Self::Linger => format!("its batches wait for {}", names::linger_setting(client)),
             Self::NoMetadata => "it waits for metadata".to_owned(),
-            Self::NoTopic(it) => format!("topic {} does not exist", names::topic(config, it)),
+            Self::NoTopic(it) => format!("topic `{}` does not exist", names::topic(config, it)),
             Self::NoLeader(it) => format!("{} has no leader", names::partition(config, it)),
             Self::Broker(state) => format!("{at} {}", state_words(state).replacen("is", is, 1)),
             Self::Link(LinkState::Cut, _) => format!("the link{s} to {at} {is} cut"),

@@ -202,7 +202,7 @@ impl Reason {
             }
             (Cause::Hashing | Cause::Chance, Some((producer, known))) => {
                 let name = names::producer(config, producer);
-                let brief = format!("{name} knows {known} of {count} partitions");
+                let brief = format!("`{name}` knows {known} of {count} partitions");
                 (format!("producer {brief}"), brief)
             }
             (Cause::Hashing, None) => match salted_key(simulation, hot) {

@@ -55,10 +55,10 @@ pub(in crate::insight) fn find(
         let is_long =
             LONG_RUN.0 <= records.min(total as f64) && 0.0 < rate && LONG_RUN.1 <= records / rate;
         (is_long || (is_backlogged && BACKLOG_RECORDS <= records as u64)).then(|| {
-            let headline = format!("topic {} is skewed", names::topic(config, topic));
+            let headline = format!("topic `{}` is skewed", names::topic(config, topic));
             let detail = format!(
                 ": {} has {} of its {} records, because the sticky partitioner of producer \
-                     {} sends about {} records in a row to one partition ({setting})",
+                     `{}` sends about {} records in a row to one partition ({setting})",
                 names::partition(config, fullest.index),
                 count(fullest.records_in),
                 count(total),

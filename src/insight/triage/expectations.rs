@@ -142,7 +142,7 @@ fn steady_wait(
     };
     if latency < client.linger().times(2) {
         let text = format!(
-            "the batches of {service} wait for {}",
+            "the batches of `{service}` wait for {}",
             names::linger_setting(client)
         );
         return Some(because(Mechanism::Linger, text));
@@ -162,7 +162,7 @@ fn steady_wait(
     (latency.as_seconds() < 2.0 * seconds_between_polls.reduce(f64::min)?).then(|| {
         let unpolled =
             Mechanism::Condition(WarningKind::ReportsUnpolled, Subject::Producer(producer));
-        let text = format!("the delivery reports of {service} wait for its next call of poll()");
+        let text = format!("the delivery reports of `{service}` wait for its next call of poll()");
         because(unpolled, text)
     })
 }

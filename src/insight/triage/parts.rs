@@ -51,6 +51,10 @@ impl SymptomPart {
         })
     }
 
+    pub(crate) fn shares_victim(&self, other: &Self) -> bool {
+        self.victims.iter().any(|it| other.victims.contains(it))
+    }
+
     /// Adds another part, and keeps this one's cause.
     pub(crate) fn absorb(&mut self, other: &Self) {
         self.amount += other.amount;
@@ -415,11 +419,18 @@ fn mark_minor(
         .map(|it| it.amount)
         .sum();
     let others = stalls.of(symptom).saturating_sub(own);
+    let largest = parts
+        .iter()
+        .filter(|it| !is_own(it))
+        .map(|it| it.amount)
+        .max();
+
     for part in parts {
         part.size = Size::minor_if(if is_own(part) {
             is_unpaced || traffic.is_minor_wait(own)
         } else {
             traffic.is_minor(others, stalls.excess(symptom))
+                || traffic.is_minor_share(part.amount, largest.unwrap_or(0))
         });
     }
 }

@@ -1,21 +1,28 @@
-//! Which problem accounts for a symptom, and which of two problems is worse.
+//! Which harm describes a problem, and which of two problems is worse.
 
-use super::{Class, Finding, Symptom, SymptomPart};
+use std::cmp::Reverse;
+
+use super::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::why::Mechanism;
+use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
 
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Severity {
     fails_expectation: bool,
-    harm: Harm,
+    level: Level,
     records: u64,
 }
 
 /// The kinds of harm, the worst last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Harm {
+enum Level {
     None,
+    /// Within a problem: the work that a process had in hand when it was stopped.
+    Unfinished,
     /// Records are written or read late.
     Delay,
     /// Records are not where readers expect them, or did not arrive although no error was reported.
@@ -28,92 +35,75 @@ enum Harm {
 
 impl Severity {
     pub(super) fn of(symptom: Symptom, part: &SymptomPart, records: u64) -> Self {
-        let harm = match (symptom, symptom.class()) {
-            (_, Class::Loss) => Harm::Loss,
-            _ if part.cause.has(Mechanism::Hanging) => Harm::Loss,
-            (Symptom::Records(Measure::Reordered), _) => Harm::Shortfall,
+        let level = match (symptom, symptom.class()) {
+            (_, Class::Loss) => Level::Loss,
+            _ if part.cause.has(Mechanism::Hanging) => Level::Loss,
+            (Symptom::Records(Measure::Reordered), _) => Level::Shortfall,
             (Symptom::Records(Measure::Failed | Measure::Refused), _) | (_, Class::Integrity) => {
-                Harm::Failure
+                Level::Failure
             }
             // A process that was stopped on purpose is not expected to send.
             (Symptom::Unsent | Symptom::Stuck, _)
                 if part.cause.mechanisms().eq([Mechanism::Stopped]) =>
             {
-                Harm::None
+                Level::None
             }
-            (_, Class::Delivery | Class::Keys) => Harm::Shortfall,
-            (_, Class::Blocked | Class::Delay) => Harm::Delay,
-            (_, Class::Risk | Class::Expectation | Class::Sign) => Harm::None,
+            (_, Class::Delivery | Class::Keys) => Level::Shortfall,
+            (_, Class::Blocked | Class::Delay) => Level::Delay,
+            (_, Class::Risk | Class::Expectation | Class::Sign) => Level::None,
         };
         Self {
             fails_expectation: part.fails_expectation(),
-            harm,
-            records: if harm == Harm::None { 0 } else { records },
+            level,
+            records: if level == Level::None { 0 } else { records },
         }
     }
 }
 
-impl Finding {
-    /// Whether a less severe finding with the same root belongs to this problem. A fault only
-    /// triggers loss and duplicates, so their fix differs from that of failures.
-    pub(crate) fn subsumes(&self, lesser: &Self) -> bool {
-        let [own, other] = [self, lesser].map(|it| it.symptom.class());
-        let has_own_fix = own.min(other) <= Class::Integrity && other <= Class::Delivery;
-        !has_own_fix && !lesser.main().fails_expectation()
+impl ProblemHarm {
+    /// A warning's amount is a time, so its measure gives the records.
+    fn severity(&self, amounts: &Amounts) -> Severity {
+        let records = match (self.symptom, self.symptom.measure()) {
+            (Symptom::Warning(_), Some(measure)) => amounts.total(measure),
+            _ => self.main().amount,
+        };
+        Severity::of(self.symptom, self.main(), records)
     }
 
-    /// Whether this problem accounts for a part of a symptom of the same or a later class.
-    pub(crate) fn covers(&self, symptom: Symptom, part: &SymptomPart) -> bool {
-        let main = self.main();
-        let own_class = self.symptom.class();
-        let shares_victim = part.victims.iter().any(|it| main.victims.contains(it));
-        // Its explanation would not say why the expectation has failed.
-        if part.fails_expectation()
-            && !main.fails_expectation()
-            && !(own_class == Class::Delivery && shares_victim)
-        {
-            return false;
-        }
-        // A client's rising backlog and its other delays at that time are one problem.
-        if [symptom, self.symptom]
-            .iter()
-            .any(|it| matches!(it, Symptom::Ending(_)))
-            && symptom.class() == Class::Delay
-            && matches!(own_class, Class::Delivery | Class::Blocked | Class::Delay)
-            && self.parts.iter().any(|it| {
-                it.victims.contains(&part.victims[0])
-                    && part.first <= it.last
-                    && it.first <= part.last
-            })
-        {
-            return true;
-        }
-        // A process that has ended by itself did so at an error.
-        let is_effect = |it| {
-            main.cause.has(it)
-                || (it == Mechanism::Stopped && matches!(self.symptom, Symptom::Records(_)))
-        };
-        let is_related = main.cause.has_root_of(&part.cause)
-            || (part.cause.command().is_none()
-                && part.cause.mechanisms().next_back().is_none_or(is_effect));
-        match symptom.class() {
-            Class::Sign => self.symptom != Symptom::Expectations,
-            Class::Loss | Class::Expectation => false,
-            // Keys that are misplaced also skew their partitions.
-            Class::Keys | Class::Risk if own_class == Class::Keys => {
-                is_related || symptom.class() == Class::Keys || part.victims == main.victims
-            }
-            Class::Delay | Class::Risk => is_related,
-            // Between other classes, the severity decides which one describes the problem.
-            class => is_related && class == own_class,
+    /// Whether it counts records that a running producer did not deliver.
+    pub(crate) fn is_undelivered(&self) -> bool {
+        self.symptom.class() == Class::Delivery && Level::Unfinished < self.level()
+    }
+
+    /// What a crash finds in flight depends on the instant, so it describes a problem last.
+    fn level(&self) -> Level {
+        match (self.symptom, self.main().cause.command()) {
+            (
+                Symptom::Records(Measure::Abandoned | Measure::Aborted),
+                Some((_, Step::Command(Command::Producer(..)))),
+            ) => Level::Unfinished,
+            _ => Severity::of(self.symptom, self.main(), 0).level,
         }
     }
+}
+
+/// Puts the worst first, among the problems and among the harms of each.
+pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
+    for problem in &mut *problems {
+        problem
+            .harms
+            .stable_sort_by_key(|it| Reverse((it.main().fails_expectation(), it.level())));
+    }
+
+    problems.stable_sort_by_cached_key(|problem| {
+        let worst = problem.harms.iter().map(|it| it.severity(amounts)).max();
+        Reverse((worst, problem.lead().severity(amounts)))
+    });
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::triage::Role;
     use crate::insight::triage::size::Size;
     use crate::insight::warning::WarningKind;
     use crate::insight::why::{Explanation, Link};
@@ -157,36 +147,5 @@ mod tests {
             Severity::of(Symptom::Unsent, &part(Mechanism::Stopped), 9_000_000),
         ];
         assert!(worst_first.is_sorted_by(|a, b| a > b), "{worst_first:#?}");
-    }
-
-    #[test]
-    fn a_problem_covers_the_lesser_symptoms_of_its_root() {
-        let same = part(Mechanism::SharedId);
-        let other = part(Mechanism::Linger);
-        for (first, later, its_part, is_covered) in [
-            (FAILED, Symptom::Records(Measure::Aborted), &same, true),
-            (FAILED, Symptom::Late, &same, true),
-            (FAILED, LAG, &same, true),
-            (FAILED, Symptom::Unsent, &part(Mechanism::Stopped), true),
-            (FAILED, Symptom::Unsent, &other, false),
-            (FAILED, Symptom::Late, &other, false),
-            (LOST, FAILED, &same, false),
-            (LOST, Symptom::Late, &same, true),
-            (LOST, Symptom::Late, &expected(Mechanism::SharedId), false),
-        ] {
-            let problem = Finding {
-                symptom: first,
-                amount: 1,
-                role: Role::Problem,
-                parts: vec![same.clone()],
-                main: 0,
-                notes: Vec::new(),
-            };
-            assert_eq!(
-                problem.covers(later, its_part),
-                is_covered,
-                "{first:?}, {later:?}"
-            );
-        }
     }
 }

@@ -49,6 +49,11 @@ impl Traffic {
         excess < STALL && (records < RECORDS_MIN || (records as f64) < share * self.records as f64)
     }
 
+    /// For the estimated share of one cause in a stall, beside the `largest` share.
+    pub(super) fn is_minor_share(self, records: u64, largest: u64) -> bool {
+        (records as f64) < SHARE * largest as f64 && self.is_minor(records, SimSpan::ZERO)
+    }
+
     /// For records that are unsent because the application awaits acknowledgements or commits.
     pub(super) const fn is_minor_wait(self, unsent: u64) -> bool {
         unsent * OWN_WAITS_PARTS < self.records

@@ -2,6 +2,7 @@
 
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::ending::Ending;
+use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
 use crate::insight::judge::STUCK;
 use crate::insight::metrics::reading::{Spread, of_topic};
@@ -34,7 +35,7 @@ pub(crate) enum Symptom {
     Warning(WarningKind),
 }
 
-/// Symptoms of one class and root are one problem. Earlier classes describe it better.
+/// The kind of a symptom. Earlier classes describe a problem better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Class {
     /// Acknowledged records are gone, or will never be read.
@@ -109,10 +110,16 @@ impl Symptom {
         )
     }
 
-    /// Whether its victims share no resource, so that only a command can be their common cause.
-    /// Each group has its own members.
-    pub(crate) const fn has_separate_victims(self) -> bool {
-        matches!(self, Self::Ending(Hazard::RisingLag))
+    /// What happened to the records of a stall, such as `40 records late`.
+    pub(crate) fn stall_text(self, records: u64) -> Option<String> {
+        let what = match self {
+            Self::Stuck => "stuck: pending for over 5 s at the end",
+            Self::Late => "late",
+            Self::Backlogged => "late before send()",
+            Self::Unsent => "due, but never sent",
+            _ => return None,
+        };
+        Some(format!("{} {what}", count(records, "record")))
     }
 
     /// The least amount with which a run can still end. It is zero for an amount that can fall, as

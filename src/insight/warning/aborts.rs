@@ -107,7 +107,7 @@ pub(super) fn transaction_timed_out(
         timeouts => format!("; {timeouts} transactions have timed out in total"),
     };
     let headline = format!(
-        "the coordinator aborted a transaction of producer {name} at {}",
+        "the coordinator aborted a transaction of producer `{name}` at {}",
         moment(at)
     );
     let detail = format!(

@@ -133,7 +133,7 @@ pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     let records = batches.records;
     if batches.is_awaited {
         let headline = format!(
-            "producer {name} sends {records:.1} records per batch because it waits for every \
+            "producer `{name}` sends {records:.1} records per batch because it waits for every \
              acknowledgement, which limits it to {}",
             super::records_per_second(batches.per_second * records)
         );
@@ -144,7 +144,7 @@ pub(super) fn tiny_batches(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         return None;
     }
     Some(Checked::raised(format!(
-        "producer {name} loads the brokers with {:.0} batches/s of {records:.1} records",
+        "producer `{name}` loads the brokers with {:.0} batches/s of {records:.1} records",
         batches.per_second
     )))
 }
@@ -155,7 +155,7 @@ pub(super) fn linger_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     match Batches::of(producer, checkup) {
         Ok(it) if it.is_awaited && BOUND_SHARE * it.latency < it.lingered => {
             Some(Checked::raised(format!(
-                "producer {name} waits for batches that linger ({})",
+                "producer `{name}` waits for batches that linger ({})",
                 linger_setting(checkup.client(producer))
             )))
         }

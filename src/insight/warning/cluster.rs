@@ -57,7 +57,7 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Checked> {
         };
         (PINNED_SHARE <= share).then(|| {
             let headline = format!(
-                "{subject} records hold {:.0}% of {limit} of producer {} until {timeout}",
+                "{subject} records hold {:.0}% of {limit} of producer `{}` until {timeout}",
                 share * 100.0,
                 names::producer(config, view.index)
             );

@@ -32,7 +32,7 @@ pub(super) fn compressed_in_vain(
         Some(rate) if rate < INEFFECTIVE_RATIO => None,
         Some(rate) => Some(Checked::Raised(
             Message::new(format!(
-                "producer {name} gains little from {}",
+                "producer `{name}` gains little from {}",
                 codec.name()
             ))
             .and(format!(
@@ -72,7 +72,7 @@ pub(super) fn compressed_twice(topic: TopicIndex, checkup: &Checkup<'_>) -> Opti
         codec => codec.name(),
     };
     let headline = format!(
-        "brokers recompress every batch from producer {} for topic {}",
+        "brokers recompress every batch from producer `{}` for topic `{}`",
         producer.name,
         names::topic(config, topic)
     );

@@ -69,7 +69,7 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Chec
     } else {
         format!("{} consumed over {GROWS_SECONDS} s", rate(arrived - grown))
     };
-    let headline = format!("group {name} has growing lag");
+    let headline = format!("group `{name}` has growing lag");
     let detail = format!(
         ": {} produced, {consumed}, lag {}{hot}",
         rate(arrived),
@@ -94,7 +94,7 @@ pub(super) fn more_members_than_partitions(
     let are = plural(view.idle, "is", "are");
     let they = plural(view.idle, "it takes", "they take");
     let headline = format!(
-        "group {name} has {} members for {} partitions",
+        "group `{name}` has {} members for {} partitions",
         view.members,
         view.partitions.len()
     );
@@ -112,7 +112,7 @@ pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Opti
         return None;
     }
     let headline = format!(
-        "group {name} has been rebalancing for {} s ({})",
+        "group `{name}` has been rebalancing for {} s ({})",
         evidence.unstable_seconds,
         view.state.name()
     );
@@ -159,7 +159,7 @@ pub(super) fn offsets_skipped(group: GroupIndex, checkup: &Checkup<'_>) -> Optio
     let (view, _, name) = view_of(group, checkup)?;
     checkup.occasionally(|| {
         Some(Message::new(format!(
-            "group {name} has {}",
+            "group `{name}` has {}",
             skipped_text(view, checkup.simulation)?
         )))
     })
@@ -225,7 +225,7 @@ impl PollTimeouts {
             (view.state == ProcessState::Running && is_recent).then(|| Observed {
                 at: Some(last),
                 message: Message::new(format!(
-                    "{} has left the group {} for exceeding max.poll.interval.ms ({limit_ms} \
+                    "consumer `{}` has left the group {} for exceeding max.poll.interval.ms ({limit_ms} \
                      ms)",
                     names::consumer(config, member),
                     plural(times, "once", &count(times, "time"))

@@ -21,7 +21,7 @@ pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Che
         count => format!(", and {} more keys are split", count - 1),
     };
     let headline = format!(
-        "key {} of topic {} has records on partitions {}{others}",
+        "key {} of topic `{}` has records on partitions {}{others}",
         names::key(key),
         names::topic(checkup.config(), topic),
         names::numbers(&numbers)
@@ -36,7 +36,7 @@ pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Op
     let first = reads.first?;
     let config = checkup.config();
     let headline = format!(
-        "group {} consumed {} of {} out of order, starting with key {}",
+        "group `{}` consumed {} of {} out of order, starting with key {}",
         names::group(config, group),
         count(reads.records, "record"),
         count(reads.keys, "key"),
@@ -82,7 +82,7 @@ pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
             checkup,
         )?;
         Some(Message::new(format!(
-            "producers {} and {} use different serializers for key {key} of topic {}, so Kafka \
+            "producers `{}` and `{}` use different serializers for key {key} of topic `{}`, so Kafka \
              partitions and compacts it as different keys",
             names::producer(config, one.producer),
             names::producer(config, other.producer),
@@ -101,9 +101,9 @@ pub(super) fn not_co_partitioned(group: GroupIndex, checkup: &Checkup<'_>) -> Op
         let (_, topics) = join(config).filter(|(reader, _)| *reader == group)?;
         let key = key_with(|it| it == KeyStatus::Unaligned, None, checkup)?;
         let [one, other] = topics.map(|it| names::topic(config, it));
-        let headline = format!("topics {one} and {other} are not co-partitioned");
+        let headline = format!("topics `{one}` and `{other}` are not co-partitioned");
         let detail = format!(
-            ": their producers put key {key} on different partitions, so a join in group {} \
+            ": their producers put key {key} on different partitions, so a join in group `{}` \
                  would miss it",
             names::group(config, group)
         );
@@ -127,7 +127,7 @@ pub(super) fn salted_compacted(topic: TopicIndex, checkup: &Checkup<'_>) -> Opti
             checkup,
         )?;
         let headline = format!(
-            "key {key} of compacted topic {} is salted",
+            "key {key} of compacted topic `{}` is salted",
             names::topic(checkup.config(), topic)
         );
         let detail = ": compaction keeps a value for each salt, and readers cannot tell which is \
@@ -152,7 +152,7 @@ pub(super) fn repeated_records(checkup: &Checkup<'_>) -> Option<Checked> {
         });
         let repeat = all.find(|it| it.has_value && it.is_new_session)?;
         let headline = format!(
-            "{} sent key {} with a value that {} already had at offset {}",
+            "producer `{}` sent key {} with a value that {} already had at offset {}",
             names::producer(config, repeat.producer),
             skew::shown(repeat.key),
             names::partition(config, repeat.partition),

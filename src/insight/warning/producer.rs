@@ -27,7 +27,7 @@ pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -
         ClientConfig::Rdkafka(_) => "message.timeout.ms",
     };
     let headline = format!(
-        "producer {name} has expired {}{}",
+        "producer `{name}` has expired {}{}",
         count(evidence.counts.records_expired, "record"),
         recently(expired, evidence.counts.records_expired)
     );
@@ -58,7 +58,7 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
         limit => format!("up to {limit} requests in flight"),
     };
     let headline = format!(
-        "producer {name} has retried {}{} without idempotence and with {in_flight}",
+        "producer `{name}` has retried {}{} without idempotence and with {in_flight}",
         batches(evidence.counts.batches_retried),
         recently(retried, evidence.counts.batches_retried)
     );
@@ -77,7 +77,7 @@ pub(super) fn handover_loss_risk(
     let is_unharmed = checkup.ledger.of(producer).acknowledged_lost == 0;
     (is_recent && is_unharmed && checkup.client(producer).acks() == Some(Acks::Leader)).then(|| {
         let headline = format!(
-            "producer {} wrote with acks=1 while the leader of {} changed",
+            "producer `{}` wrote with acks=1 while the leader of {} changed",
             names::producer(checkup.config(), producer),
             names::partition(checkup.config(), partition)
         );
@@ -101,7 +101,7 @@ pub(super) fn lost_at_exit(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         "was killed or failed"
     };
     Some(Checked::raised(format!(
-        "producer {name} {how} and lost {} in its buffer",
+        "producer `{name}` {how} and lost {} in its buffer",
         count(lost, "record")
     )))
 }
@@ -126,7 +126,7 @@ pub(super) fn exited_on_failed_send(
     let failure = checkup.evidence.fatal_send(producer, checkup.simulation)?;
     let (_, _, name) = checkup.producer(producer)?;
     let failure = sentence(&failure.fact, checkup.config());
-    let headline = format!("producer {name} exited at its first failed send");
+    let headline = format!("producer `{name}` exited at its first failed send");
     let detail = format!(": {}", failure.trim_end_matches('.'));
     Some(Checked::Raised(Message::new(headline).and(detail)))
 }

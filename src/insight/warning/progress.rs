@@ -120,7 +120,7 @@ pub(super) fn no_progress(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opt
         None => "",
     };
     let headline = format!(
-        "producer {name} has made no progress for {}{restart}",
+        "producer `{name}` has made no progress for {}{restart}",
         number::seconds(stall.as_seconds())
     );
     let detail = format!(": {}", reason(view, &evidence.progress, checkup.simulation));

@@ -23,7 +23,7 @@ pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Optio
         return Some(Checked::Unsure);
     }
     let headline = format!(
-        "producer {name} exceeds its producer_byte_rate quota of {}",
+        "producer `{name}` exceeds its producer_byte_rate quota of {}",
         byte_rate(quota as f64)
     );
     let detail = format!(": brokers throttle it for up to {throttle_ms} ms");

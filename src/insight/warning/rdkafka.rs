@@ -19,7 +19,7 @@ pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -
     if share < UNPOLLED_SHARE {
         return None;
     }
-    let headline = format!("producer {name} does not poll");
+    let headline = format!("producer `{name}` does not poll");
     let detail = format!(
         ": the delivery reports of {} occupy {:.0}% of {limit} until it calls \
              rd_kafka_poll()",
@@ -39,7 +39,7 @@ pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opti
         return None;
     }
     let message = Message::new(format!(
-        "producer {name} has a full queue ({limit}) of {}, so produce() blocks or fails with \
+        "producer `{name}` has a full queue ({limit}) of {}, so produce() blocks or fails with \
          _QUEUE_FULL",
         count(pending, "undelivered message")
     ));

@@ -86,7 +86,7 @@ pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> O
         return None;
     }
     let headline = format!(
-        "group {} rebalanced {rebalances} times for {restarts} restarts within {} s",
+        "group `{}` rebalanced {rebalances} times for {restarts} restarts within {} s",
         names::group(config, group),
         WINDOW.as_seconds()
     );

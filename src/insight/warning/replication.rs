@@ -119,7 +119,7 @@ pub(super) fn reassignment_stalled(topic: TopicIndex, checkup: &Checkup<'_>) -> 
     let progress = checkup.evidence.moves.0.get(&topic)?;
     (progress.lag > 0 && MOVE_STALLED <= checkup.now().since(progress.since)).then(|| {
         let headline = format!(
-            "the reassignment of topic {} does not catch up",
+            "the reassignment of topic `{}` does not catch up",
             names::topic(checkup.config(), topic)
         );
         let detail = format!(

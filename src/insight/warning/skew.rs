@@ -35,7 +35,7 @@ pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
         names::partition(config, hot.partition)
     );
     let detail = format!(
-        ": it received {:.1} times the mean of topic {} {} because {}",
+        ": it received {:.1} times the mean of topic `{}` {} because {}",
         hot.factor,
         names::topic(config, topic),
         load.window_text(),
@@ -65,12 +65,12 @@ pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<
         for other in &writers[at + 1..] {
             if let Some(key) = key_mapped_differently(one, other, count) {
                 let headline = format!(
-                    "key {} of topic {} is on several partitions",
+                    "key {} of topic `{}` is on several partitions",
                     skew::shown(key),
                     names::topic(config, topic)
                 );
                 let detail = format!(
-                    ": producer {} {}, producer {} {}; per-key ordering is lost",
+                    ": producer `{}` {}, producer `{}` {}; per-key ordering is lost",
                     names::producer(config, one.producer),
                     one.placing.words(key, count),
                     names::producer(config, other.producer),

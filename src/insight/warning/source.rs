@@ -8,7 +8,7 @@ use crate::sim::ids::GroupIndex;
 pub(super) fn source_duplicates(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     match checkup.simulation.source_totals(group) {
         Some(totals) if totals.duplicates > 0 => Some(Checked::raised(format!(
-            "group {} sent {} again after returning to its committed offsets",
+            "group `{}` sent {} again after returning to its committed offsets",
             names::group(checkup.config(), group),
             count(totals.duplicates, "source record")
         ))),

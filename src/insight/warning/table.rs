@@ -101,7 +101,7 @@ warnings! {
         check: Producer(waiting::metadata_blocked),
         summary: "producers are blocked on metadata",
         trigger: "`send()` has waited at least 1 s for metadata.",
-        remedies: [CreateTopic, LongerBlock],
+        remedies: [CreateTopic, KeepMetadata, LongerBlock],
     }
     MetricLies {
         check: Producer(waiting::metric_lies),
@@ -415,7 +415,7 @@ warnings! {
         summary: "producers had a transaction time out",
         trigger: "A coordinator aborted a transaction for `transaction.timeout.ms`, and the id has \
             not committed since.",
-        remedies: [CommitSooner, LongerTransactions],
+        remedies: [CommitSooner, LongerTransactions, ShorterTransactions],
     }
     TransactionalIdExpired {
         check: ProducerCondition(condition::transactional_id_expired),

@@ -17,14 +17,18 @@ const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 
 /// A `read_committed` group is blocked by an open transaction.
 pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
-    let view = stuck_at(group, checkup)?;
+    let mut partitions = stuck_at(group, checkup);
+    partitions.find_map(|view| blocked_on(group, view, checkup))
+}
+
+fn blocked_on(group: GroupIndex, view: &PartitionView, checkup: &Checkup<'_>) -> Option<Checked> {
     let (offset, owner) = checkup
         .simulation
         .partition_log(view.index)
         .transactions()?
         .first_records_from(view.last_stable_offset)?;
     let blocked = format!(
-        "group {} is blocked on {} at last stable offset {offset} (high watermark {})",
+        "group `{}` is blocked on {} at last stable offset {offset} (high watermark {})",
         names::group(checkup.config(), group),
         names::partition(checkup.config(), view.index),
         view.high_watermark,
@@ -32,22 +36,28 @@ pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<C
     blocking_transaction(&blocked, view.index, owner, checkup).map(Checked::Raised)
 }
 
-/// The first partition in which a `read_committed` group has reached the last stable offset, while
+/// The partitions in which a `read_committed` group has reached the last stable offset, while
 /// the high watermark is beyond it.
-fn stuck_at<'a>(group: GroupIndex, checkup: &Checkup<'a>) -> Option<&'a PartitionView> {
+fn stuck_at<'a>(
+    group: GroupIndex,
+    checkup: &Checkup<'a>,
+) -> impl Iterator<Item = &'a PartitionView> {
     let mut members = checkup.config().consumers.iter();
     let is_committed = members.any(|member| {
         member.group == group && member.settings.fetch.isolation == IsolationLevel::ReadCommitted
     });
-    let of_group = checkup.groups.get(group.index()).filter(|_| is_committed)?;
-    of_group.partitions.iter().find_map(|read| {
-        let mut all = checkup.partitions.iter();
-        let view = all.find(|view| view.index == read.partition)?;
-        let has_all = read
-            .position
-            .is_some_and(|at| at >= view.last_stable_offset);
-        (has_all && view.last_stable_offset < view.high_watermark).then_some(view)
-    })
+    let of_group = checkup.groups.get(group.index()).filter(|_| is_committed);
+    of_group
+        .into_iter()
+        .flat_map(|it| &it.partitions)
+        .filter_map(|read| {
+            let mut all = checkup.partitions.iter();
+            let view = all.find(|view| view.index == read.partition)?;
+            let has_all = read
+                .position
+                .is_some_and(|at| at >= view.last_stable_offset);
+            (has_all && view.last_stable_offset < view.high_watermark).then_some(view)
+        })
 }
 
 /// Adds the transaction to `blocked`; `None` if it is still young or already being completed.
@@ -75,7 +85,7 @@ fn blocking_transaction(
     }
     let due = started + SimSpan::from_millis(id.timeout_ms);
     let headline = format!(
-        "{blocked} by transaction {}, opened at {}{}",
+        "{blocked} by transaction `{}`, opened at {}{}",
         names::shown(&id.transactional_id),
         moment(started),
         owner(id, checkup)
@@ -97,9 +107,9 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
     let name = names::producer(checkup.config(), client.producer);
     let view = checkup.producers.get(client.producer.index());
     match view.map(|view| view.state) {
-        Some(ProcessState::Paused) => format!(" by {name}, which is paused"),
-        Some(ProcessState::Running) | None => format!(" by {name}"),
-        Some(_) => format!(" by {name}, which has exited"),
+        Some(ProcessState::Paused) => format!(" by `{name}`, which is paused"),
+        Some(ProcessState::Running) | None => format!(" by `{name}`"),
+        Some(_) => format!(" by `{name}`, which has exited"),
     }
 }
 

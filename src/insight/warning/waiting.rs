@@ -48,7 +48,7 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
         Some(end) => format!("was buffer-bound until {}", moment(end.at)),
         None => "is buffer-bound".to_owned(),
     };
-    let headline = format!("producer {name} {state}");
+    let headline = format!("producer `{name}` {state}");
     let detail = format!(
         ": its threads spent {:.0}% of the last {SECONDS} s waiting for {what} ({} in \
              total) and sent {}",
@@ -82,7 +82,7 @@ pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> 
         return None;
     }
     let headline = format!(
-        "producer {name} is filling its buffer at {}/s",
+        "producer `{name}` is filling its buffer at {}/s",
         bytes(growth as u64)
     );
     let detail = format!(
@@ -117,7 +117,7 @@ pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -
     // librdkafka's calls never wait for metadata.
     let max_block_ms = checkup.client(producer).java()?.max_block_ms;
     let headline = format!(
-        "producer {name} has waited for metadata of topic {} since {since}",
+        "producer `{name}` has waited for metadata of topic `{}` since {since}",
         names::topic(config, topic)
     );
     let detail = format!(": send() blocks for up to {max_block_ms} ms (max.block.ms)");
@@ -137,7 +137,7 @@ pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opt
     match (before.wait_ratio, latest.wait_ratio) {
         (Some(before), Some(latest)) if latest < before || latest == 0.0 => {
             let headline = format!(
-                "producer {name} under-reports bufferpool-wait-ratio ({})",
+                "producer `{name}` under-reports bufferpool-wait-ratio ({})",
                 ratio(latest)
             );
             let detail = format!(

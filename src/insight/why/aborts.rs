@@ -142,7 +142,7 @@ impl Context<'_> {
         let group = self.config().group_indices().find(feeds)?;
         let at =
             self.last(|it| matches!(it, Fact::GroupRebalancing { group: it, .. } if *it == group));
-        let text = format!("group {} rebalanced", names::group(self.config(), group));
+        let text = format!("group `{}` rebalanced", names::group(self.config(), group));
         let link = Link::since(at.filter(|&at| since <= at)?, text);
         Some(
             self.follow(self.member_change(group))
@@ -167,7 +167,7 @@ impl Context<'_> {
             .filter_map(|it| later(it).or_else(|| is_starting(&it)))
             .max_by_key(|it| it.1)?;
         let text = format!(
-            "{} initialized the same transactional.id, {}, which fenced {}",
+            "`{}` initialized the same transactional.id, `{}`, which fenced `{}`",
             names::producer(config, fencer),
             names::shown(id),
             names::producer(config, producer)

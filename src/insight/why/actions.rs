@@ -7,7 +7,7 @@ use crate::insight::names;
 use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::command::effects::Aspect;
 use crate::sim::command::operation::Step;
-use crate::sim::command::property::Property;
+use crate::sim::command::property::{Property, PropertyOwner, RATE};
 use crate::sim::command::{Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
@@ -49,6 +49,25 @@ impl<'a> Context<'a> {
     /// The latest step that broke or restored a property.
     fn last_assignment(self, property: &Property, aspect: Aspect) -> Option<Change<'a>> {
         self.last_change(|it| it.breaks(property, aspect))
+    }
+
+    /// The steps that assigned a matching setting, the latest first. One that restores the
+    /// scenario's own value is no fault.
+    pub(super) fn setting_changes(
+        self,
+        is_match: impl Fn(PropertyOwner, &str) -> bool,
+    ) -> impl Iterator<Item = Change<'a>> {
+        self.insight
+            .history
+            .steps()
+            .rev()
+            .filter_map(move |applied| {
+                let assignment = applied.assignments.iter().find(|it| {
+                matches!(&it.property, Property::Setting(owner, key) if is_match(*owner, key))
+            })?;
+                let is_fault = !assignment.is_healthy(self.config(), applied.at);
+                Some(Change { applied, is_fault })
+            })
     }
 
     /// The latest matching command, as the end of a chain.
@@ -208,17 +227,12 @@ impl<'a> Context<'a> {
         }))
     }
 
-    /// The latest command that set the send rate of one of these producers, or this group's rate.
+    /// The latest command that gave one of these producers or groups another rate than its own.
     pub(super) fn rate_change(self, is_affected: impl Fn(Peer) -> bool) -> Cause {
-        attribute_to(self.last_change(|it| {
-            let peers = match &it.step {
-                &Step::Command(Command::SetRate { producer, .. }) => vec![Peer::Producer(producer)],
-                &Step::Command(Command::SetConsumerRate { group, .. }) => vec![Peer::Group(group)],
-                Step::Deploy(deploy) if deploy.application.rate.is_some() => deploy.target.hosts(),
-                _ => return None,
-            };
-            peers.into_iter().any(&is_affected).then_some(true)
-        }))
+        let mut changes = self.setting_changes(|owner, key| {
+            key == RATE && matches!(owner, PropertyOwner::Host(peer) if is_affected(peer))
+        });
+        attribute_to(changes.find(|it| it.is_fault))
     }
 
     /// The command or start time that added a producer to a run in progress.
@@ -231,7 +245,10 @@ impl<'a> Context<'a> {
                 return Cause::Unknown;
             }
             let name = names::producer(self.config(), producer);
-            Cause::Root(Link::since(config.start, format!("producer {name} starts")))
+            Cause::Root(Link::since(
+                config.start,
+                format!("producer `{name}` starts"),
+            ))
         })
     }
 

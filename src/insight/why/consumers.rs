@@ -89,7 +89,7 @@ impl<'a> Context<'a> {
         let name = names::group(self.config(), group);
         let Some(view) = self.insight.groups().get(group.index()) else {
             return (
-                Link::now(format!("group {name} has no lag data")),
+                Link::now(format!("group `{name}` has no lag data")),
                 Cause::Unknown,
             );
         };
@@ -98,7 +98,7 @@ impl<'a> Context<'a> {
             .iter()
             .filter_map(GroupPartitionView::lag)
             .sum();
-        let text = format!("group {name} has a lag of {}", count(lag, "record"));
+        let text = format!("group `{name}` has a lag of {}", count(lag, "record"));
         (Link::now(text), self.lag_cause(view, lag))
     }
 
@@ -120,7 +120,7 @@ impl<'a> Context<'a> {
             cause
         } else if let Some(member) = paused {
             let text = format!(
-                "consumer {} is paused",
+                "consumer `{}` is paused",
                 names::consumer(self.config(), member.index)
             );
             Cause::Via(
@@ -348,7 +348,7 @@ impl<'a> Context<'a> {
             return (Link::now(text), Cause::Effect(cause));
         };
         let shown = names::shown(&id.transactional_id);
-        let text = format!("{held}: transaction {shown} is {}", id.state.name());
+        let text = format!("{held}: transaction `{shown}` is {}", id.state.name());
         let link = Link {
             at: id.started,
             text,
@@ -454,7 +454,7 @@ impl<'a> Context<'a> {
             ))
         });
         let Some((view, coordinator)) = known.and_then(|id| Some((id, id.coordinator?))) else {
-            let text = format!("the coordinator of {shown} is unavailable");
+            let text = format!("the coordinator of `{shown}` is unavailable");
             let cause = obstacle
                 .unwrap_or_else(|| self.held_request(producer, None))
                 .or_else(|| {
@@ -464,7 +464,7 @@ impl<'a> Context<'a> {
         };
         let broker = names::broker(self.config(), coordinator);
         let text = format!(
-            "the coordinator of {shown}, broker {broker}, reports state {}",
+            "the coordinator of `{shown}`, broker {broker}, reports state {}",
             view.state.name()
         );
         let cause = obstacle.unwrap_or(match view.state.prepared() {

@@ -69,9 +69,9 @@ impl Diagnosis {
         let first = self.producers.first().copied();
         let name = first.map_or("", |it| names::producer(config, it));
         let owner = match self.producers.len() {
-            0 | 1 => name.to_owned(),
-            2 => format!("{name} and 1 other producer"),
-            count => format!("{name} and {} other producers", count - 1),
+            0 | 1 => format!("`{name}`"),
+            2 => format!("`{name}` and 1 other producer"),
+            count => format!("`{name}` and {} other producers", count - 1),
         };
         let text = self
             .harm

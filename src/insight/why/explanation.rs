@@ -21,6 +21,21 @@ pub(crate) struct Explanation {
 }
 
 impl Explanation {
+    /// A chain that has nothing but its command.
+    #[cfg(test)]
+    pub(crate) fn of_step(at: SimTime, step: Step) -> Self {
+        let applied = Applied {
+            at,
+            step,
+            assignments: Arc::default(),
+            operation: None,
+        };
+        Self {
+            command: Some(Arc::new(applied)),
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn links(&self) -> &[Link] {
         &self.chain
     }

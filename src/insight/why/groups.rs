@@ -20,7 +20,7 @@ impl Context<'_> {
         let generation = self.simulation.group(group).generation;
         let link = Link {
             at: self.last(|it| matches!(it, Fact::GroupStable { group: of, .. } if *of == group)),
-            text: format!("group {name} keeps rebalancing, and is in generation {generation}"),
+            text: format!("group `{name}` keeps rebalancing, and is in generation {generation}"),
         };
         (link, Cause::Effect(Effect::Restarts(group)))
     }
@@ -104,7 +104,7 @@ impl Context<'_> {
         })?;
         let settings = &self.config().consumers[absent.consumer.index()].settings;
         Some(Link::now(format!(
-            "{} has exited, but keeps its partitions for session.timeout.ms ({} ms)",
+            "consumer `{}` has exited, but keeps its partitions for session.timeout.ms ({} ms)",
             names::consumer(self.config(), absent.consumer),
             settings.session_timeout_ms,
         )))
@@ -121,7 +121,7 @@ impl Context<'_> {
         let link = Link {
             at: totals.and_then(|it| it.last_duplicate),
             text: format!(
-                "group {} sent {} again",
+                "group `{}` sent {} again",
                 names::group(self.config(), group),
                 count(totals.map_or(0, |it| it.duplicates), "source record"),
             ),
@@ -159,7 +159,8 @@ impl Context<'_> {
             }
         };
         let name = names::producer(self.config(), producer);
-        let text = format!("{name} {what} after sending records whose offsets were not committed");
+        let text =
+            format!("`{name}` {what} after sending records whose offsets were not committed");
         (Link::since(interruption.at, text), cause)
     }
 

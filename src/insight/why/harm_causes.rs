@@ -1,5 +1,6 @@
 //! The causal chain from each kind of harm to the fault or setting behind it.
 
+use super::actions::attribute_to;
 use super::error_family::{Family, code_of};
 use super::evidence::{Evidence, Interruption};
 use super::harm::{Harm, Incident};
@@ -12,12 +13,16 @@ use crate::insight::warning::WarningKind;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass as Java;
 use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
-use crate::kafka::settings::{Acks, CleanupPolicy};
+use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
-use crate::sim::config::ClientConfig;
+use crate::sim::command::property::PropertyOwner;
+use crate::sim::config::{ClientConfig, Peer};
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
+
+/// More than the headers of a batch and of its only record.
+const OVERHEAD_BYTES: u32 = 128;
 
 impl Context<'_> {
     /// Also notes a failure's fault in `evidence`, for the errors that follow from it.
@@ -222,16 +227,19 @@ impl Context<'_> {
                     ),
                 };
                 let name = names::topic(self.config(), topic);
-                let text = format!("topic {name} accepts batches of {}={limit}", keys[0]);
-                let cause = self.topic_change(topic, keys);
+                let text = format!("topic `{name}` accepts batches of {}={limit}", keys[0]);
                 let largest = self
                     .insight
                     .demand(self.simulation, incident.producer, Some(topic))
                     .largest;
-                let batch_size = self
-                    .simulation
-                    .client_settings(incident.producer)
-                    .batch_size();
+                let client = self.simulation.client_settings(incident.producer);
+                let batch_size = client.batch_size();
+                // The Java client splits a batch that is too large.
+                let needed = client
+                    .java()
+                    .map_or(batch_size, |_| 0)
+                    .max(largest + OVERHEAD_BYTES);
+                let cause = self.topic_change(topic, keys, limit < needed);
                 if (1..limit).contains(&largest) && limit < batch_size {
                     let text =
                         format!("{text}, which each record fits, but batch.size={batch_size}");
@@ -275,29 +283,45 @@ impl Context<'_> {
 
     fn missing_key(self, incident: &Incident) -> Option<Explanation> {
         let topic = incident.topic?;
-        if self.simulation.topic_settings(topic)?.cleanup_policy == CleanupPolicy::Delete {
+        let is_compacted = self
+            .simulation
+            .topic_settings(topic)?
+            .cleanup_policy
+            .compacts();
+        let cause = self.topic_change(
+            topic,
+            ["cleanup.policy", "log.cleanup.policy"],
+            is_compacted,
+        );
+        if !is_compacted && matches!(cause, Cause::Unknown) {
             return None;
         }
+
         let text = format!(
-            "topic {} is compacted (cleanup.policy), so it rejects a batch in which a record has \
+            "topic `{}` is compacted (cleanup.policy), so it rejects a batch in which a record has \
              no key",
             names::topic(self.config(), topic)
         );
-        let cause = self.topic_change(topic, ["cleanup.policy", "log.cleanup.policy"]);
         Some(
             self.follow(cause)
                 .after(Mechanism::MissingKey, Link::now(text)),
         )
     }
 
-    /// The latest command that changed a setting of a topic, or the brokers' default for it.
-    fn topic_change(self, topic: TopicIndex, [key, broker_key]: [&str; 2]) -> Cause {
-        let sets = |changes: &[(String, _)], key| changes.iter().any(|it| it.0 == key);
-        self.caused_by(|command| match command {
-            Command::SetTopic { topic: it, changes } => *it == topic && sets(changes, key),
-            Command::SetBroker { changes, .. } => sets(changes, broker_key),
-            _ => false,
-        })
+    /// The fault behind a setting of a topic, or the brokers' default for it, that has rejected
+    /// records. If its present value would accept them, they were rejected before its last change.
+    fn topic_change(
+        self,
+        topic: TopicIndex,
+        [topic_key, broker_key]: [&str; 2],
+        still_rejects: bool,
+    ) -> Cause {
+        let mut changes = self.setting_changes(|owner, key| match owner {
+            PropertyOwner::Topic(it) => it == topic && key == topic_key,
+            PropertyOwner::Cluster | PropertyOwner::Host(Peer::Broker(_)) => key == broker_key,
+            PropertyOwner::Host(_) => false,
+        });
+        attribute_to(changes.nth(usize::from(!still_rejects)))
     }
 
     /// The latest fault that left the client in a state from which further errors follow.

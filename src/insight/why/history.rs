@@ -40,9 +40,9 @@ pub(in crate::insight) struct History {
 pub(super) struct Applied {
     pub(super) at: SimTime,
     pub(super) step: Step,
-    assignments: Arc<[Assignment]>,
+    pub(super) assignments: Arc<[Assignment]>,
     /// `None` for a `Step::Command`, which has a fact of its own.
-    operation: Option<Arc<Operation>>,
+    pub(super) operation: Option<Arc<Operation>>,
 }
 
 impl Insight {

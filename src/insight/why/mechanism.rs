@@ -130,7 +130,7 @@ impl Mechanism {
         }
     }
 
-    /// Whether it has so many causes that its remedies apply only where none of them is known.
+    /// Whether it has so many causes that its remedies apply only where no specific one does.
     pub(crate) const fn is_general(self) -> bool {
         use WarningKind::{LagGrows, LostAtExit, NoProgress, ReadersWaitForTransaction};
         matches!(

@@ -66,7 +66,7 @@ impl<'a> Context<'a> {
         let view = self.simulation.producer(producer);
         let name = names::producer(self.config(), producer);
         let Some((on, since)) = view.longest_wait() else {
-            return (Link::now(format!("{name} was blocked")), Cause::Unknown);
+            return (Link::now(format!("`{name}` was blocked")), Cause::Unknown);
         };
         let (what, cause) = match on {
             BlockedOn::Memory { .. } => ("on buffer.memory in send()", Effect::Full(producer)),
@@ -78,14 +78,14 @@ impl<'a> Context<'a> {
             BlockedOn::Reports => ("on delivery reports", Effect::Unfinished(producer)),
             BlockedOn::Transaction(_) => ("in a transactional call", Effect::Coordinator(producer)),
         };
-        let text = format!("a thread of {name} is blocked {what}");
+        let text = format!("a thread of `{name}` is blocked {what}");
         (Link::since(since, text), Cause::Effect(cause))
     }
 
     pub(super) fn restarting(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
         let text = restart_text(self.simulation, &self.simulation.producer(producer));
-        let link = Link::now(format!("{name} is {}", text.unwrap_or_default()));
+        let link = Link::now(format!("`{name}` is {}", text.unwrap_or_default()));
         (link, Cause::Effect(Effect::Unfinished(producer)))
     }
 
@@ -94,10 +94,10 @@ impl<'a> Context<'a> {
         let name = names::producer(self.config(), producer);
         let text = match view.queue {
             Some(queue) => {
-                format!("the queue of {name} is full: {} messages", queue.messages)
+                format!("the queue of `{name}` is full: {} messages", queue.messages)
             }
             None => format!(
-                "buffer.memory of {name} is full: {} batches hold {} of {}",
+                "buffer.memory of `{name}` is full: {} batches hold {} of {}",
                 view.buffer.batches,
                 bytes(view.buffer.total_bytes - view.buffer.available_bytes),
                 bytes(view.buffer.total_bytes),
@@ -133,11 +133,11 @@ impl<'a> Context<'a> {
             .collect();
         let reports = view.queue.map_or(0, |queue| queue.reported);
         let text = if held.is_empty() && reports > 0 {
-            format!("{name} holds {}", count(reports, "delivery report"))
+            format!("`{name}` holds {}", count(reports, "delivery report"))
         } else if held.is_empty() {
-            format!("{name} has no records to send")
+            format!("`{name}` has no records to send")
         } else {
-            format!("{name} has unacknowledged records: {}", held.join(", "))
+            format!("`{name}` has unacknowledged records: {}", held.join(", "))
         };
         let age = view.oldest_age();
         let at =
@@ -157,7 +157,7 @@ impl<'a> Context<'a> {
             {
                 let topic = names::topic(self.config(), load.topic);
                 let text =
-                    format!("{name} sends to partition {number}, which {topic} does not have");
+                    format!("`{name}` sends to partition {number}, which `{topic}` does not have");
                 return (Link::now(text), Cause::Unknown);
             }
         }
@@ -165,10 +165,10 @@ impl<'a> Context<'a> {
         let forgot = self.last(|fact| *fact == rebootstrapped);
         let text = match forgot {
             Some(_) => format!(
-                "{name} could not reach any known broker: it dropped its metadata and returned \
+                "`{name}` could not reach any known broker: it dropped its metadata and returned \
                  to bootstrap.servers"
             ),
-            None => format!("{name} has no metadata for its topics"),
+            None => format!("`{name}` has no metadata for its topics"),
         };
         let at = forgot.or_else(|| view.longest_wait().map(|(_, since)| since));
         let cause = self.producer_condition(producer).unwrap_or_else(|| {
@@ -218,7 +218,7 @@ impl<'a> Context<'a> {
         });
         let limit = match other {
             Some(it) => format!(
-                "{limit}, and {} has the same client.id as {}",
+                "{limit}, and `{}` has the same client.id as `{}`",
                 service(producer),
                 service(it)
             ),
@@ -233,7 +233,7 @@ impl<'a> Context<'a> {
         let name = names::producer(self.config(), producer);
         if let Some(failure) = self.insight.evidence.fatal_send(producer, self.simulation) {
             let text =
-                format!("producer {name} exited at its first failed send (on-failed = \"exit\")");
+                format!("producer `{name}` exited at its first failed send (on-failed = \"exit\")");
             let error = sentence(&failure.fact, self.config());
             let root = Link::since(failure.at, error.trim_end_matches('.').to_owned());
             let finding = self.producer_condition(producer);
@@ -248,7 +248,7 @@ impl<'a> Context<'a> {
             ProcessState::Closed => "has closed its client",
             ProcessState::Exited => "has exited",
         };
-        let link = Link::now(format!("producer {name} {state}"));
+        let link = Link::now(format!("producer `{name}` {state}"));
         let command = if self.simulation.has_failed_to_construct(producer) {
             Cause::Unknown
         } else {

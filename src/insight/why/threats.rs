@@ -60,7 +60,7 @@ impl Context<'_> {
         let queue = self.simulation.producer(producer).queue;
         if queue.is_some_and(|it| it.messages < 2 * it.reported) {
             let name = names::producer(self.config(), producer);
-            let text = format!("the delivery reports of {name} wait for its next call of poll()");
+            let text = format!("the delivery reports of `{name}` wait for its next call of poll()");
             let unpolled = Mechanism::of_producer(WarningKind::ReportsUnpolled, producer);
             let cause = self.producer_condition(producer);
             return self.follow(cause.unwrap_or_else(|| Cause::setting(unpolled, text)));

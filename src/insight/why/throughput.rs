@@ -39,12 +39,12 @@ impl<'a> Context<'a> {
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
         if let Some(fault) = self.draining(producer) {
-            let text = format!("{name} is still draining the backlog from an earlier fault");
+            let text = format!("`{name}` is still draining the backlog from an earlier fault");
             return (Link::now(text), Cause::Command(fault.clone()));
         }
         let name = match self.instances(producer) {
-            1 => name.to_owned(),
-            count => format!("{name}, one of {count} instances,"),
+            1 => format!("`{name}`"),
+            count => format!("`{name}`, one of {count} instances,"),
         };
         let series = self
             .insight
@@ -245,7 +245,7 @@ impl<'a> Context<'a> {
             .simulation
             .producer_metric(producer, ProducerMetric::BatchSplitRate)?;
         let text = format!(
-            "{} splits and resends batches that exceed the topic's max.message.bytes \
+            "`{}` splits and resends batches that exceed the topic's max.message.bytes \
              (batch.size={})",
             names::producer(self.config(), producer),
             self.simulation.client_settings(producer).batch_size()
@@ -363,5 +363,5 @@ pub(crate) fn own_waiting(producer: ProducerIndex, simulation: &Simulation) -> O
         return None;
     };
     let service = names::service_of(simulation, producer);
-    Some(format!("{service} waits for {awaited} its rate"))
+    Some(format!("`{service}` waits for {awaited} its rate"))
 }

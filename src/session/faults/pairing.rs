@@ -37,19 +37,6 @@ impl<'a> Pairing<'a> {
         self.entries.into_iter().map(|it| it.fault)
     }
 
-    /// Adds the next command in time order, which is known to be a fault.
-    pub(super) fn add_fault(&mut self, fault: Fault, steps: Vec<Step>) {
-        let changes = steps
-            .iter()
-            .flat_map(|it| it.effects(self.config).assignments)
-            .collect();
-        self.entries.push(Entry {
-            fault,
-            steps,
-            changes,
-        });
-    }
-
     /// Adds the next command in time order, as a fault of its own unless it is a repair.
     pub(super) fn add(&mut self, fault: Fault, steps: Vec<Step>) {
         let at = fault.at;

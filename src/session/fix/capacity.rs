@@ -11,9 +11,6 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
 
-/// The shortest time between two checks of the retention limits.
-const RETENTION_CHECK_SECONDS: u64 = 5;
-
 /// The bytes per second that the busiest broker appends, if every load is at its peak.
 fn disk_load(draft: &Draft<'_>) -> f64 {
     let mut loads = vec![0.0; draft.config.brokers.len()];
@@ -203,50 +200,6 @@ fn smallest(draft: &Draft<'_>, of: fn(BrokerHost) -> Capacity) -> Option<Capacit
         .map(|it| of(environment.broker(it)));
     all.filter(|it| it.size.is_some())
         .min_by_key(|it| it.size.map(|size| size.saturating_sub(it.used)))
-}
-
-/// Divides half of the free space among the partitions, by their rates. Retention deletes only
-/// whole segments and only when it is checked, so both are made to fit.
-pub(super) fn limit_retention(draft: &mut Draft<'_>) {
-    let Some(Capacity {
-        size: Some(size),
-        used,
-    }) = smallest(draft, |it| it.disk)
-    else {
-        return;
-    };
-    let seconds = size.saturating_sub(used) as f64 / 2.0 / disk_load(draft).max(1.0);
-    // A topic that takes little space keeps its records.
-    let inflows: Vec<_> = draft
-        .config
-        .topic_indices()
-        .map(|it| draft.inflow(it).bytes)
-        .collect();
-    let largest = inflows.iter().copied().fold(0.0, f64::max);
-    draft
-        .topics
-        .retain(|it| largest <= 4.0 * inflows[it.index()]);
-    for index in draft.topics.clone() {
-        let Some(topic) = draft
-            .existing(index)
-            .filter(|it| !it.settings.cleanup_policy.compacts())
-        else {
-            continue;
-        };
-        let bytes = (seconds * draft.inflow(index).bytes / topic.replicas.len() as f64) as u64;
-        let bytes = (bytes / MIB).max(1) * MIB;
-        let segment = (bytes / MIB / 4).max(1) * MIB;
-        if topic.settings.retention_bytes.is_none_or(|it| bytes < it) {
-            draft.topic(index, "config.retention.bytes", bytes);
-        }
-        if segment < topic.settings.segment_bytes.into() {
-            draft.topic(index, "config.segment.bytes", segment);
-        }
-    }
-    let interval = (seconds as u64 / 4).max(RETENTION_CHECK_SECONDS) * 1_000;
-    if interval < draft.config.brokers[0].settings.retention_check_interval_ms {
-        draft.brokers("log.retention.check.interval.ms", interval);
-    }
 }
 
 pub(super) fn larger_disk(draft: &mut Draft<'_>) {

@@ -316,6 +316,7 @@ impl<'a> Draft<'a> {
             for (number, load) in (1..).zip(&service.config.loads) {
                 if self.topics.contains(&load.topic)
                     && let Some((key, value)) = change(&service.config.client, load)
+                    && !(key.starts_with("key") && self.has_partition_weights(service.name))
                 {
                     self.set(
                         &format!("producer.{}.load.{number}", service.name),
@@ -325,6 +326,11 @@ impl<'a> Draft<'a> {
                 }
             }
         }
+    }
+
+    /// The keys of such a load are generated, and a scenario cannot replace them.
+    fn has_partition_weights(&self, service: &str) -> bool {
+        self.document().has_load_key(service, "partition-weights")
     }
 
     pub(super) fn topics(&mut self, change: impl Fn(&ExistingTopic) -> Setting) {

@@ -1,6 +1,7 @@
 //! Fits the remedies for lost, duplicated and reordered records, and for missing replicas.
 
 use super::draft::{Draft, Service, setting};
+use super::target::{Kind, Target};
 use crate::compact::SortedSet;
 use crate::kafka::settings::Acks;
 use crate::sim::config::{AtEnd, Config, ExistingTopic};
@@ -87,16 +88,42 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
     }
     let settings = &config.brokers[0].settings;
     let least = brokers.min(3) as u16;
-    if draft.topics.iter().any(|&it| draft.existing(it).is_none())
-        && settings.default_replication_factor < least
-    {
-        draft.brokers("default.replication.factor", least);
-    }
-    if settings.groups.offsets_replication_factor < least {
-        draft.brokers("offsets.topic.replication.factor", least);
-    }
-    if settings.transactions.state_log_replication_factor < least {
-        draft.brokers("transaction.state.log.replication.factor", least);
+    // These settings only create topics, so a real cluster needs a reassignment instead.
+    let created = draft
+        .topics
+        .iter()
+        .filter(|&&it| draft.existing(it).is_none());
+    let created: Vec<_> = created.map(|&it| config.topic_name(it)).collect();
+    let has_transactions = config
+        .producers
+        .iter()
+        .any(|it| it.client.transactional_id().is_some());
+    for (topics, key, factor) in [
+        (
+            &created[..],
+            "default.replication.factor",
+            settings.default_replication_factor,
+        ),
+        (
+            &["__consumer_offsets"][..usize::from(!config.groups.is_empty())],
+            "offsets.topic.replication.factor",
+            settings.groups.offsets_replication_factor,
+        ),
+        (
+            &["__transaction_state"][..usize::from(has_transactions)],
+            "transaction.state.log.replication.factor",
+            settings.transactions.state_log_replication_factor,
+        ),
+    ] {
+        for topic in topics.iter().filter(|_| factor < least) {
+            draft.put(format!("cluster.config.{key}"), least);
+            let text = format!("replication-factor={least}");
+            draft.show_on(
+                Target::named(Kind::Topic, topic),
+                "replication-factor",
+                text,
+            );
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Describes the changes of a fix, with or without their targets.
 
-use super::target::{self, Group, Target};
+use super::target::{self, Group, Kind, Target};
 use super::{Fix, Shown};
 
 /// A label gives the settings of this many targets of one kind.
@@ -21,7 +21,7 @@ impl Fix {
         target::grouped(&self.shown)
     }
 
-    /// `` `acks=all` on producer trips, `min.insync.replicas=2` on topic events ``.
+    /// `` `acks=all` on producer `trips`, `min.insync.replicas=2` on topic `events` ``.
     pub(crate) fn label(&self) -> String {
         let mut parts = Vec::from_iter(self.without(code));
         for groups in self
@@ -44,6 +44,25 @@ impl Fix {
             parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
         parts.join(", ")
+    }
+
+    /// A sentence with its label. Changes to an application, a cluster or a timeline only stand for
+    /// what the user would do.
+    pub(crate) fn instruction(&self) -> String {
+        let label = self.label();
+        let is_setting = |it: &Shown| {
+            !matches!(
+                it.target.kind,
+                Kind::Application | Kind::Cluster | Kind::Operation
+            )
+        };
+        if !self.omitted.is_empty() {
+            format!("To simulate that, run {label}.")
+        } else if self.shown.iter().all(is_setting) {
+            format!("Set {label}.")
+        } else {
+            format!("To simulate that, use {label}.")
+        }
     }
 
     fn without(&self, quote: fn(&str) -> String) -> Option<String> {

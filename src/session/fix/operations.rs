@@ -103,13 +103,23 @@ fn restarts(draft: &Draft<'_>) -> Vec<Fault> {
     faults
 }
 
-/// Kills are a rolling restart if they take a different broker each, one at a time. Any others are
-/// crashes.
+/// Kills are a rolling restart if there are several, and they take a different broker each, one at
+/// a time. Any others are crashes.
 pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
     if !draft.config.brokers[0].settings.controlled_shutdown {
         return draft.brokers("controlled.shutdown.enable", true);
     }
-    let faults = restarts(draft);
+    let mut faults = restarts(draft);
+    faults.retain(|it| {
+        matches!(
+            it.steps(),
+            [Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))]
+        )
+    });
+    if faults.len() < 2 {
+        return;
+    }
+
     for (index, fault) in faults.iter().enumerate() {
         let end = fault.at + fault.duration().unwrap_or_default();
         if faults[index + 1..]

@@ -2,6 +2,7 @@
 
 use super::draft::{Draft, MIB, services_of, setting};
 use crate::insight::placing::family::{Form, can_divide, deserialized, families, weighted_list};
+use crate::insight::placing::key_map::keyed_loads;
 use crate::insight::warning::WarningKind;
 use crate::insight::why::Mechanism;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
@@ -59,21 +60,13 @@ pub(super) fn entity_keys(draft: &mut Draft<'_>) {
     draft.loads(|_, load| setting(load.keys.keys.is_empty(), "key", MANY_KEYS));
 }
 
-/// A topic that also gets keys is compacted for a reason.
+/// It has no values, because it deletes records. A topic that also gets keys is compacted for a
+/// reason.
 pub(super) fn no_compaction(draft: &mut Draft<'_>) {
-    let config = draft.config;
-    draft.topics.retain(|&it| {
-        crate::insight::placing::key_map::keyed_loads(config, it)
-            .next()
-            .is_none()
-    });
-    draft.topics(|it| {
-        setting(
-            it.settings.cleanup_policy.compacts(),
-            "config.cleanup.policy",
-            "delete",
-        )
-    });
+    let is_keyless = |&topic: &_| keyed_loads(draft.config, topic).next().is_none();
+    if draft.topics.iter().any(is_keyless) {
+        draft.advise();
+    }
 }
 
 pub(super) fn distinct_keys(draft: &mut Draft<'_>) {

@@ -110,9 +110,18 @@ impl Target {
         }
     }
 
-    /// Such as ` on producer web`, with its leading space.
+    /// Such as `` on producer `web` ``, with its leading space.
     pub(super) fn phrase(&self) -> String {
-        let names: Vec<_> = self.names.iter().map(String::as_str).collect();
+        let is_id = matches!(self.kind, Kind::Brokers | Kind::Controllers);
+        let quote = |name: &String| {
+            if is_id {
+                name.clone()
+            } else {
+                format!("`{name}`")
+            }
+        };
+        let quoted: Vec<_> = self.names.iter().map(quote).collect();
+        let names: Vec<_> = quoted.iter().map(String::as_str).collect();
         let named = |noun: &str| match names[..] {
             [] => format!("the {noun}s"),
             [only] => format!("{noun} {only}"),

@@ -8,6 +8,7 @@ use crate::remedy::Remedy;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::ClientConfig;
+use crate::sim::fact::Fact;
 use crate::sim::time::SimTime;
 
 /// The largest client buffer that is proposed.
@@ -144,6 +145,29 @@ fn hold_backlog(draft: &mut Draft<'_>, was_full: bool) {
             ample(records(service)),
         )
     });
+}
+
+/// For a Java client that has dropped its metadata during a fault.
+pub(super) fn keep_metadata(draft: &mut Draft<'_>) {
+    let mut entries = draft.run.insight.log().entries();
+    let has_dropped = entries.any(|entry| {
+        matches!(entry.first.fact, Fact::Rebootstrapped { producer }
+            if draft.part.producers().any(|it| it == producer))
+    });
+    let has_moved = draft
+        .causes
+        .iter()
+        .any(|it| it.repair() == Remedy::CorrectAddress);
+
+    if has_dropped && !draft.causes.is_empty() && !has_moved {
+        draft.clients(|client| {
+            setting(
+                client.java().is_some(),
+                "metadata.recovery.strategy",
+                "none",
+            )
+        });
+    }
 }
 
 pub(super) fn longer_block(draft: &mut Draft<'_>) {

@@ -6,9 +6,9 @@ use super::{operations, timeouts};
 use crate::compact::SortedSet;
 use crate::insight::warning::WarningKind;
 use crate::kafka::settings::IsolationLevel;
-use crate::remedy::Remedy;
 use crate::scenario::set_value;
-use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::{Call, OnFenced, TransactionEnd};
 use crate::sim::ids::ProducerIndex;
 
@@ -163,7 +163,18 @@ pub(super) fn larger_transactions(draft: &mut Draft<'_>) {
     });
 }
 
+/// It cannot help a producer that has crashed.
 pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
+    let is_crash = |it: &Step| {
+        matches!(
+            it,
+            Step::Command(Command::Producer(_, ProducerFault::Crash))
+        )
+    };
+    if draft.causes.iter().flat_map(|it| it.steps()).any(is_crash) {
+        return;
+    }
+
     let outage = timeouts::outage_ms(draft);
     let cap = draft.config.brokers[0].settings.transactions.max_timeout_ms;
     draft.each_service(|service| {
@@ -188,17 +199,22 @@ fn safe_timeout_ms(service: &Service<'_>) -> u64 {
 
 /// For a producer that has stopped. The timeout stays above the length of its transactions.
 pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
-    if draft
+    let is_about_transaction = [
+        WarningKind::ReadersWaitForTransaction,
+        WarningKind::TransactionTimedOut,
+    ]
+    .into_iter()
+    .any(|it| draft.part.cause.has_condition(it));
+    let stopped = draft
         .causes
         .iter()
-        .all(|it| it.repair() != Remedy::RestoreProcess)
-        || !draft
-            .part
-            .cause
-            .has_condition(WarningKind::ReadersWaitForTransaction)
-    {
-        return;
-    }
+        .flat_map(|it| it.steps())
+        .filter_map(|step| match *step {
+            Step::Command(Command::Producer(producer, _)) if is_about_transaction => Some(producer),
+            _ => None,
+        });
+
+    draft.services = services_of(draft.run, stopped);
     draft.each_service(|service| {
         let timeout = safe_timeout_ms(service);
         setting(

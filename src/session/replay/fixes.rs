@@ -1,38 +1,37 @@
 //! Tests the fixes that are proposed for a problem: replays the run with each, completes one that
 //! leaves something to fix, and ranks them by benefit and side effects.
 
+#[cfg(test)]
+mod tests;
 pub(super) mod verdict;
 
 use super::{Replayer, Variation};
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::triage::{Finding, Symptom};
+use crate::insight::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
+use crate::session::effects::MeasuredChange;
 use crate::session::fix::Fix;
 
 /// The most proposals that are tried for one problem.
 const FIXES_MAX: usize = 8;
 /// The most times that a fix is extended by what its replay calls for.
 const EXTENSIONS_MAX: usize = 2;
-/// The ways in which a record is not delivered by the end of a run.
-pub(crate) const UNDELIVERED: [Measure; 5] = [
-    Measure::Failed,
-    Measure::Dropped,
-    Measure::Abandoned,
-    Measure::Pending,
-    Measure::Unsent,
-];
 
 #[derive(Clone, Debug)]
 pub(crate) struct Trial {
     pub(crate) fix: Fix,
     pub(crate) verdict: FixVerdict,
-    /// The amount of the symptom with the fix; `None` if it is untested.
+    /// That of the harm which it was proposed for.
+    pub(crate) symptom: Symptom,
+    /// The whole run's amount of that symptom with the fix; `None` if it is untested.
     pub(crate) amount: Option<u64>,
     pub(crate) changes: Vec<Change>,
-    /// The victims' records that have long been pending when the replay ends.
-    pub(crate) stuck: u64,
+    /// The rows of its before-and-after table.
+    pub(crate) effects: Vec<MeasuredChange>,
+    /// What it leaves of each harm of the problem that it does not cure.
+    pub(crate) leaves: Vec<(Symptom, u64)>,
     /// The number of failed expectations without and with the fix.
     pub(crate) failed_expectations: [u64; 2],
     /// The name of an expectation that fails only with the fix.
@@ -73,13 +72,15 @@ pub(crate) enum FixVerdict {
 }
 
 impl Trial {
-    const fn untested(fix: Fix) -> Self {
+    const fn untested(fix: Fix, symptom: Symptom) -> Self {
         Self {
             fix,
+            symptom,
             verdict: FixVerdict::Untested,
             amount: None,
             changes: Vec::new(),
-            stuck: 0,
+            effects: Vec::new(),
+            leaves: Vec::new(),
             failed_expectations: [0; 2],
             broken: None,
             relieved: Vec::new(),
@@ -116,22 +117,8 @@ impl Trial {
         self.verdict == FixVerdict::Helps && self.is_cure && self.added_harms() == 0
     }
 
-    /// The regressions that are the price of a fix. Final lag and pending records depend on the
-    /// last instant, and peak lag rises with the records that are acknowledged.
-    pub(crate) fn prices(&self) -> impl Iterator<Item = &Change> {
-        let delivers_more = self
-            .changes
-            .iter()
-            .any(|it| it.is_better() && it.measure() == Some(Measure::Acked));
-        self.regressions().filter(move |it| match it.measure() {
-            Some(Measure::Lag | Measure::Pending) => false,
-            Some(Measure::PeakLag) => !delivers_more,
-            _ => true,
-        })
-    }
-
     /// The measures that the fix makes worse.
-    pub(crate) fn regressions(&self) -> impl Iterator<Item = &Change> {
+    fn regressions(&self) -> impl Iterator<Item = &Change> {
         self.changes.iter().filter(|change| change.is_worse())
     }
 }
@@ -147,17 +134,18 @@ impl Replayer<'_> {
         }
     }
 
-    /// Tries the proposals in their order, until one is a cure. Returns the best trial first.
+    /// Tries the proposals for a harm in their order, until one is a cure. Returns the best trial first.
     pub(super) fn trials(
         &mut self,
-        finding: &Finding,
+        problem: &Problem,
+        harm: &ProblemHarm,
         proposals: &[Fix],
         suggestions: &[Fix],
     ) -> Vec<Trial> {
         let mut trials: Vec<_> = suggestions
             .iter()
             .filter(|it| proposals.iter().all(|own| own.changes != it.changes))
-            .filter_map(|it| self.trial(finding, it.clone()))
+            .filter_map(|it| self.trial(problem, harm, it.clone()))
             .collect();
         trials.retain(|it| it.verdict == FixVerdict::Helps);
         let proposals = &proposals[..proposals.len().min(FIXES_MAX)];
@@ -170,13 +158,13 @@ impl Replayer<'_> {
             for fix in alike {
                 // An alternative to a cure is listed only if it costs no replay.
                 if !is_done(&trials) || self.known(&self.variation(fix)).is_some() {
-                    trials.extend(self.trial(finding, fix.clone()));
+                    trials.extend(self.trial(problem, harm, fix.clone()));
                 }
             }
             if !is_done(&trials)
                 && let Some(best) = trials[start..].iter_mut().min_by_key(|it| it.rank())
             {
-                self.extend(finding, best, proposals);
+                self.extend(problem, harm, best, proposals);
             }
         }
         trials.stable_sort_by_key(Trial::rank);
@@ -196,8 +184,13 @@ impl Replayer<'_> {
 
     /// Adds the first remedy of the victims' worst remaining problem, such as the next limit that
     /// they reach, and keeps it if the rank improves.
-    fn extend(&mut self, finding: &Finding, best: &mut Trial, proposals: &[Fix]) -> Option<()> {
-        let victims = &finding.main().victims;
+    fn extend(
+        &mut self,
+        problem: &Problem,
+        harm: &ProblemHarm,
+        best: &mut Trial,
+        proposals: &[Fix],
+    ) -> Option<()> {
         let mut latest = best.clone();
         for _ in 0..EXTENSIONS_MAX {
             if latest.is_final() || latest.verdict == FixVerdict::NoEffect {
@@ -205,55 +198,17 @@ impl Replayer<'_> {
             }
             let outcome = self.known(&self.variation(&latest.fix))?;
             let mut leftovers = outcome.leftovers.iter();
-            let next =
-                leftovers.find(|it| it.victims.iter().any(|victim| victims.contains(victim)))?;
+            let next = leftovers.find(|it| problem.shares_victim(&it.harm))?;
             // A costlier proposal is tried alone, because it may need nothing else.
             let is_proposed = proposals.iter().any(|it| it.remedies == next.fix.remedies);
             if is_proposed && latest.fix.approach().max(Approach::Wait) < next.fix.approach() {
                 break;
             }
-            latest = self.trial(finding, latest.fix.with(&next.fix)?)?;
+            latest = self.trial(problem, harm, latest.fix.with(&next.fix)?)?;
             if latest.verdict == FixVerdict::Helps && latest.rank() < best.rank() {
                 best.clone_from(&latest);
             }
         }
         Some(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::remedy::Remedy;
-
-    fn rank(verdict: FixVerdict, remedies: &[Remedy], left: u64) -> Rank {
-        let mut trial = Trial::untested(Fix::default());
-        trial.fix.remedies = remedies.to_vec();
-        trial.verdict = verdict;
-        trial.left = left;
-        trial.is_cure = left as f64 <= 1e3 * verdict::CURED;
-        trial.rank()
-    }
-
-    #[test]
-    fn cures_rank_by_their_approach_and_other_fixes_by_what_they_leave() {
-        let best_first = [
-            rank(FixVerdict::Helps, &[Remedy::ThrottleReassignment], 40),
-            rank(
-                FixVerdict::Helps,
-                &[Remedy::Compress, Remedy::LargerBatches],
-                0,
-            ),
-            rank(FixVerdict::Helps, &[Remedy::OutlastOutage], 0),
-            rank(FixVerdict::Helps, &[Remedy::Asynchronous], 0),
-            rank(FixVerdict::Helps, &[Remedy::FasterDisks], 0),
-            rank(FixVerdict::Helps, &[Remedy::FasterDisks], 300),
-            rank(FixVerdict::Helps, &[Remedy::Compress], 600),
-            rank(FixVerdict::Helps, &[Remedy::LowerRate], 0),
-            rank(FixVerdict::Helps, &[Remedy::OneInSync], 0),
-            rank(FixVerdict::Untested, &[Remedy::Compress], 0),
-            rank(FixVerdict::Postpones, &[Remedy::OutlastOutage], 0),
-        ];
-        assert!(best_first.is_sorted_by(|a, b| a < b), "{best_first:#?}");
     }
 }

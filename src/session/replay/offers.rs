@@ -2,7 +2,7 @@
 //! explanation. Listing them runs no replay.
 
 use crate::compact::Sort;
-use crate::insight::triage::{Finding, Triage};
+use crate::insight::triage::{ProblemHarm, Triage};
 use crate::insight::why::Chain;
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
@@ -30,15 +30,15 @@ impl Session {
         }
         let mut faults = self.suspect_faults();
         let triage = Triage::of(&self.simulation, &self.insight, None);
-        let is_concerned = |finding: &&Finding| {
+        let is_concerned = |harm: &&ProblemHarm| {
             only.is_none_or(|selected| {
-                finding.parts.iter().any(|part| {
+                harm.parts.iter().any(|part| {
                     part.producers().next().is_none() || part.producers().any(|it| it == selected)
                 })
             })
         };
         let proposals = triage
-            .problems()
+            .leads()
             .filter(is_concerned)
             .flat_map(|it| self.proposals(it, &faults::behind(&faults, it)))
             .filter(|it| !it.changes.is_empty());

@@ -3,10 +3,11 @@
 use std::cell::LazyCell;
 
 use super::Variation;
-use crate::compact::SortedMap;
 use crate::insight::Judgement;
-use crate::insight::triage::{Amounts, Class, Finding, Symptom, Triage};
-use crate::insight::warning::{Subject, Warning, WarningKind};
+use crate::insight::comparison::{Measure, Summary};
+use crate::insight::run_summary::RunSummary;
+use crate::insight::triage::{Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage};
+use crate::insight::warning::{Warning, WarningKind};
 use crate::insight::why::Diagnosis;
 use crate::session::fix::Fix;
 use crate::session::{Session, faults};
@@ -19,22 +20,20 @@ pub(super) struct ReplayOutcome {
     pub(super) judgements: Vec<Judgement>,
     /// The warnings that hold at the end.
     pub(super) active: Vec<WarningKind>,
-    /// The acknowledged records of each simulated producer.
-    acked: SortedMap<ProducerIndex, u64>,
+    /// The measures by which a fix is judged. Another seed lacks those of a summary.
+    pub(super) measures: Summary,
     /// The problems of a replay for which a setting is known.
     pub(super) leftovers: Vec<Leftover>,
 }
 
 pub(super) struct Leftover {
-    pub(super) victims: Vec<Subject>,
+    pub(super) harm: SymptomPart,
     pub(super) fix: Fix,
 }
 
 impl ReplayOutcome {
-    pub(super) fn of(session: &Session, triage: &Triage) -> Self {
+    pub(super) fn of(session: &Session, triage: &Triage, measures: Summary) -> Self {
         let insight = session.insight();
-        let simulation = session.simulation();
-        let acked = |it| (it, simulation.producer_totals(it).records_acked);
         Self {
             amounts: triage.amounts.clone(),
             findings: triage.findings.clone(),
@@ -45,7 +44,7 @@ impl ReplayOutcome {
                 .active()
                 .filter_map(Warning::kind)
                 .collect(),
-            acked: simulation.exact_producers().map(acked).collect(),
+            measures,
             leftovers: Vec::new(),
         }
     }
@@ -55,25 +54,27 @@ impl ReplayOutcome {
         culprits: &[ProducerIndex],
         variation: &Variation,
     ) -> Self {
-        let triage = Triage::of(&session.simulation, &session.insight, Some(culprits));
-        let mut outcome = Self::of(session, &triage);
+        let Session {
+            simulation,
+            insight,
+            ..
+        } = session;
+        let triage = Triage::of(simulation, insight, Some(culprits));
+        // Another seed tests no fix.
+        if variation.seed > 0 {
+            return Self::of(session, &triage, triage.amounts.summary.clone());
+        }
+        let summary = RunSummary::with(triage, simulation, insight);
+        let mut outcome = Self::of(session, &summary.triage, summary.comparable());
 
         let all = LazyCell::new(|| session.suspect_faults());
-        // Another seed tests no fix.
-        for finding in triage.problems().filter(|_| variation.seed == 0) {
-            let causes = faults::behind(&all, finding);
-            let is_setting = |it: &Fix| !it.changes.is_empty() && !it.is_last_resort();
-            let fix = session
-                .proposals(finding, &causes)
-                .into_iter()
-                .find(is_setting);
-            outcome.leftovers.extend(fix.map(|fix| {
-                Leftover {
-                    victims: faults::addressed(finding)
-                        .flat_map(|it| it.victims.clone())
-                        .collect(),
-                    fix,
-                }
+        let is_setting = |it: &Fix| !it.changes.is_empty() && !it.is_last_resort();
+        for lead in summary.triage.leads() {
+            let proposals = session.proposals(lead, &faults::behind(&all, lead));
+            let fix = proposals.into_iter().find(is_setting);
+            outcome.leftovers.extend(fix.map(|fix| Leftover {
+                harm: lead.whole(),
+                fix,
             }));
         }
         outcome
@@ -93,9 +94,47 @@ impl ReplayOutcome {
             .any(|it| it.symptom.class() == Class::Loss && original.amount(it.symptom) < it.amount)
     }
 
-    pub(super) fn acked(&self, producers: &[ProducerIndex]) -> u64 {
-        let own = self.acked.iter().filter(|(it, _)| producers.contains(it));
-        own.map(|(_, records)| records).sum()
+    /// The offered records of these ascending producers that were not delivered.
+    pub(super) fn undelivered(&self, producers: &[ProducerIndex]) -> f64 {
+        use Measure as M;
+        let all = [
+            M::Failed,
+            M::Dropped,
+            M::Abandoned,
+            M::Aborted,
+            M::NeverSent,
+            M::Unsettled,
+        ];
+        all.iter()
+            .map(|&it| self.measures.sum_of(it, producers))
+            .sum()
+    }
+
+    /// The amount of a harm's symptom that its victims have here, from any cause.
+    pub(super) fn amount_of_victims(&self, harm: &ProblemHarm) -> u64 {
+        let total = self.amount(harm.symptom);
+        if harm.symptom == Symptom::Expectations {
+            return total;
+        }
+
+        let findings = self.findings.iter().filter(|it| it.symptom == harm.symptom);
+        let parts = findings.flat_map(|it| &it.parts);
+        let own = parts.filter(|it| harm.shares_victim(it));
+        total.min(own.map(|it| it.amount).sum())
+    }
+
+    /// What this replay leaves of a harm in the original run.
+    pub(super) fn remainder(&self, harm: &ProblemHarm, original: &Self) -> u64 {
+        // The amounts of other problems vary by chance, which could outweigh a small one.
+        let is_shared = harm.amount < original.amount(harm.symptom);
+        let [before, after] = [original, self].map(|it| {
+            if is_shared {
+                it.amount_of_victims(harm)
+            } else {
+                it.amount(harm.symptom)
+            }
+        });
+        (harm.amount + after).saturating_sub(before)
     }
 
     pub(super) fn amount(&self, symptom: Symptom) -> u64 {

@@ -2,7 +2,7 @@
 
 use super::Replayer;
 use super::fixes::verdict::EFFECT;
-use crate::insight::triage::{Finding, Symptom};
+use crate::insight::triage::{Amounts, ProblemHarm, Symptom};
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 use crate::session::fix::Fix;
@@ -20,11 +20,11 @@ struct Target {
 }
 
 impl Cutoff {
-    pub(super) fn of<'a>(problems: impl Iterator<Item = &'a Finding>) -> Self {
-        let targets = problems.map(|it| Target {
+    fn of<'a>(harms: impl Iterator<Item = &'a ProblemHarm>, amounts: &Amounts) -> Self {
+        let targets = harms.map(|it| Target {
             symptom: it.symptom,
-            amount: it.amount,
-            addressed: it.main().amount.min(it.amount),
+            amount: amounts.of(it.symptom),
+            addressed: it.amount,
         });
         Self(targets.collect())
     }
@@ -39,16 +39,17 @@ impl Cutoff {
 }
 
 impl Replayer<'_> {
-    /// The suggestions of an unchanged lesson that are meant as fixes, and leave its faults alone.
+    /// The suggestions of an unchanged lesson that are meant as fixes. They must leave its faults
+    /// alone, and its retention, which only a topic's owner can decide.
     pub(super) fn suggestions(&self) -> Vec<Fix> {
         let run = self.run;
-        let keeps_faults = |it: &Suggestion| {
+        let is_allowed = |it: &Suggestion| {
             it.changes
                 .iter()
-                .all(|(path, _)| !path.starts_with("timeline"))
+                .all(|(path, _)| !path.starts_with("timeline") && !path.contains(".retention."))
         };
         let all = run.lesson().suggestions.iter();
-        all.filter(|it| it.helps && keeps_faults(it))
+        all.filter(|it| it.helps && is_allowed(it))
             .filter(|_| run.follows_its_lesson())
             .map(|it| Fix::suggested(it, run.loaded()))
             .collect()
@@ -56,12 +57,15 @@ impl Replayer<'_> {
 
     /// Replays the suggestions, and returns those that may help with a problem.
     pub(super) fn promising_suggestions(&mut self) -> Vec<Fix> {
-        if self.triage.problems().next().is_none() {
+        if self.triage.problems.is_empty() {
             return Vec::new();
         }
         let mut suggestions = self.suggestions();
         let variations = suggestions.iter().map(|it| self.variation(it)).collect();
-        self.replay_until(variations, &Cutoff::of(self.triage.problems()));
+        self.replay_until(
+            variations,
+            &Cutoff::of(self.triage.leads(), &self.triage.amounts),
+        );
         suggestions.retain(|it| !self.cut_off.contains(&self.variation(it)));
         suggestions
     }

@@ -18,13 +18,14 @@ fn finished(mut run: Session) -> Session {
 /// Everything that an [`ReplayOutcome`] is made from.
 fn analysis(run: &Session) -> String {
     let insight = &run.insight;
-    let triage = Triage::of(&run.simulation, insight, None);
+    let summary = run.run_summary();
+    let triage = &summary.triage;
     let faults = run.suspect_faults();
     let fixes = |it| run.proposals(it, &super::super::faults::behind(&faults, it));
-    let fixes: Vec<_> = triage.problems().map(fixes).collect();
+    let fixes: Vec<_> = triage.leads().map(fixes).collect();
     format!(
         "{:?} {:?} {:?} {:?} {fixes:?}",
-        triage.amounts,
+        (&triage.amounts, summary.comparable()),
         triage.findings,
         insight.diagnoses().all(),
         insight.judgements(),
@@ -34,7 +35,8 @@ fn analysis(run: &Session) -> String {
 /// Returns the number of suggestions that were cut off.
 fn check_shortcuts(name: &str) -> usize {
     let run = finished(open(name));
-    let triage = Triage::of(&run.simulation, &run.insight, None);
+    let summary = run.run_summary();
+    let triage = &summary.triage;
 
     let mut reduced = open(name);
     reduced.reduce_to_replay();
@@ -48,13 +50,15 @@ fn check_shortcuts(name: &str) -> usize {
     assert!(!exceeds_final_amount(&reduced), "{name}");
     assert!(analysis(&finished(reduced)) == analysis(&run), "{name}");
 
-    let mut replayer = Replayer::new(&run, &triage, Budget::Automatic);
+    let mut replayer = Replayer::new(&run, &summary, Budget::Automatic);
     let promising = replayer.promising_suggestions();
     let mut others = replayer.suggestions();
     others.retain(|it| !promising.contains(it));
-    for problem in triage.problems() {
+    for problem in &triage.problems {
         for fix in &others {
-            let whole = replayer.trial(problem, fix.clone()).unwrap();
+            let whole = replayer
+                .trial(problem, problem.lead(), fix.clone())
+                .unwrap();
             assert_eq!(
                 whole.verdict,
                 FixVerdict::NoEffect,

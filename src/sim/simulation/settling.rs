@@ -5,8 +5,9 @@
 
 use std::sync::Arc;
 
+use crate::sim::command::effects::Assignment;
 use crate::sim::command::operation::Step;
-use crate::sim::command::{BrokerFault, Command};
+use crate::sim::command::property::Property;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
@@ -73,15 +74,12 @@ impl Simulation {
 
     /// Whether a broker is down or paused, and no scheduled command could bring it back.
     pub(crate) fn stays_down(&self, broker: BrokerIndex) -> bool {
-        let restores = |step: &Step| match *step {
-            Step::Start(it)
-            | Step::Restart(it)
-            | Step::Command(Command::Broker(it, BrokerFault::Start | BrokerFault::Resume)) => {
-                it == broker
-            }
-            // Its broker is not known until it is due.
-            Step::Deferred(_) => true,
-            _ => false,
+        let process = Property::Process(Peer::Broker(broker));
+        let restores = |step: &Step| {
+            let assignments = step.effects(self.config()).assignments;
+            let starts = |it: &Assignment| it.property == process && !it.value.is_fault();
+            // The broker of a deferred step is not known until it is due.
+            matches!(step, Step::Deferred(_)) || assignments.iter().any(starts)
         };
         let mut scheduled = self.actions.iter().filter(|(at, _)| self.now < *at);
 

@@ -202,7 +202,7 @@ impl Simulation {
         })
     }
 
-    /// Their number in all partitions of the group.
+    /// The offsets that a group has passed over without reading them, in all its partitions.
     pub(crate) fn offsets_skipped(&self, group: &GroupView) -> u64 {
         let partitions = group.partitions.iter();
         partitions

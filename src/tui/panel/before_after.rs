@@ -19,12 +19,6 @@ const BAR_NAMES: [&str; 2] = ["  before ", " after "];
 /// Bars get their names from this many free cells on.
 const NAMED_CELLS_MIN: u16 = 28;
 
-/// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
-pub(super) fn chosen(effects: &[MeasuredChange], rows: usize) -> &[MeasuredChange] {
-    let main = effects.partition_point(|it| it.role < Role::Detail);
-    &effects[..main.max(1).min(rows).min(effects.len())]
-}
-
 /// The new harm to records that has no row.
 pub(super) fn other_harm(theme: &Theme, effects: &[MeasuredChange], rows: usize) -> Option<String> {
     let harms = effects.iter().skip(rows).filter(|it| it.role == Role::Harm);

@@ -16,7 +16,7 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{GroupView, ProducerTotals};
 use crate::text::number;
-use crate::tui::panel::before_after::{self, ROWS_MAX};
+use crate::tui::panel::before_after::ROWS_MAX;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
@@ -85,7 +85,7 @@ impl<'a> Difference<'a> {
             let so_far = if self.is_over { "" } else { " so far" };
             line.push_span(theme.dim(format!("   no difference{so_far}")));
         }
-        for effect in before_after::chosen(&self.effects, ROWS_MAX) {
+        for effect in effects::chosen(&self.effects, ROWS_MAX) {
             let mut effect = effect.clone();
             effect.label = text::fit(&effect.label, NAME_CELLS, theme.glyphs.ellipsis).into_owned();
             let span = theme.plain(format!("   {}", effect.text(theme.glyphs.arrow)));

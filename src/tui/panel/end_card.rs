@@ -9,6 +9,7 @@ use ratatui::widgets::Widget;
 
 use super::before_after::{self, ROWS_MAX};
 use super::highlight;
+use crate::session::effects;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
@@ -123,7 +124,7 @@ fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
 
 fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'static>> {
     let effects = &comparison.effects;
-    let mut lines = before_after::lines(theme, before_after::chosen(effects, ROWS_MAX), width);
+    let mut lines = before_after::lines(theme, effects::chosen(effects, ROWS_MAX), width);
     if let Some(harm) = before_after::other_harm(theme, effects, ROWS_MAX) {
         lines.extend(wrapped(&harm, theme.styles.tone.warn, width));
     }

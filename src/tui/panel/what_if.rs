@@ -45,7 +45,7 @@ pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
     }
     let rows = usize::from(area.height - 1);
     let effects = so_far(scene);
-    let kinds = before_after::chosen(&effects, rows)
+    let kinds = effects::chosen(&effects, rows)
         .iter()
         .map(|it| (it.role, it.measure));
     let state = State {
@@ -54,7 +54,7 @@ pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
         value: effects,
     };
     let effects = scene.hold(Part::Comparison, state);
-    let chosen = before_after::chosen(&effects, rows);
+    let chosen = effects::chosen(&effects, rows);
     let harm = before_after::other_harm(theme, &effects, rows);
     let mut remarks = Vec::from_iter(harm.map(|it| Span::styled(it, theme.styles.tone.warn)));
     remarks.extend(self::remarks(scene, &effects));
@@ -174,7 +174,7 @@ pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String>
         problems: &[],
     };
     let effects = effects::between([before, session], aim);
-    let chosen = before_after::chosen(&effects, ROWS_MAX).iter();
+    let chosen = effects::chosen(&effects, ROWS_MAX).iter();
     let effects = chosen
         .map(|it| it.text(theme.glyphs.arrow))
         .chain(before_after::other_harm(theme, &effects, ROWS_MAX));

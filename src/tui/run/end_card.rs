@@ -189,7 +189,7 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
     Some(Comparison {
         label: after.what_if_label(Some(before))?,
         choice: tried.map(|(index, _)| index),
-        effects: effects::between([before, after], aim),
+        effects: effects::at_end([before, after], aim),
         warning: uncertainty(after)
             .or_else(|| uncertainty(before))
             .or_else(|| broken(promise?, [before, after]))

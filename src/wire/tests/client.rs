@@ -19,7 +19,7 @@ use kafka_protocol::records::{
 };
 
 use crate::insight::ledger::Tally;
-use crate::report::{Details, Format, Order, Outcome, Report, render_detailed};
+use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
 use crate::scenario::{self, Clients, Overrides, Source};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
@@ -117,7 +117,7 @@ impl Cluster {
             &outcomes,
             &[Details::of(&self.session, Budget::NONE)],
             Format::Json,
-            Order::AnswerFirst,
+            Verbosity::Verbose,
         );
         serde_json::from_str(&text).unwrap()
     }

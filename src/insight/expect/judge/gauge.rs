@@ -14,6 +14,9 @@ use crate::sim::fact::event_batch::Emitted;
 use crate::sim::time::SimTime;
 use crate::text::number;
 
+/// The most subjects that a lesson compares.
+const COMPARED_MAX: usize = 8;
+
 /// A `measure` table of a scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct GaugeSpec {
@@ -27,6 +30,36 @@ pub(crate) enum Source {
     /// A path that gives one value per sample, and the samples that count.
     Metric(String, Window),
     Event(EventCheck),
+}
+
+impl GaugeSpec {
+    /// If its label names its producer, topic or group: the same measure for each of the others,
+    /// labelled with that one's name.
+    pub(crate) fn compared(&self, config: &Config) -> Option<Vec<Self>> {
+        let Source::Metric(path, window) = &self.source else {
+            return None;
+        };
+        let (kind, rest) = path.split_once('.')?;
+        let names: Vec<&str> = match kind {
+            "producer" | "ledger" => config.producers.iter().map(|it| &*it.name).collect(),
+            "topic" => config.topics.iter().map(|it| &*it.name).collect(),
+            "consumer" => config.groups.iter().map(|it| &*it.name).collect(),
+            _ => return None,
+        };
+        let is_own = |name: &str| {
+            rest.strip_prefix(name)
+                .is_some_and(|it| it.starts_with('.'))
+                && self.label.split([' ', ',', '\'']).any(|word| word == name)
+        };
+        let own = *names.iter().find(|it| is_own(it))?;
+
+        let others = names.iter().filter(|&&it| it != own).map(|&name| Self {
+            label: name.to_owned(),
+            source: Source::Metric(format!("{kind}.{name}{}", &rest[own.len()..]), *window),
+            options: self.options.clone(),
+        });
+        (names.len() <= COMPARED_MAX).then(|| others.collect())
+    }
 }
 
 /// The observations of one measure so far.

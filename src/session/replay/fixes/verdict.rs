@@ -1,16 +1,18 @@
-//! Judges one fix by comparing its replay with the original run.
+//! Judges one fix against all harms of its problem, by comparing its replay with the original run.
 
-use super::{FixVerdict, Trial, UNDELIVERED};
+use super::{FixVerdict, Trial};
+use crate::compact::SortedSet;
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::expectation::{Bound, Check};
 use crate::insight::hazard::Hazard;
 use crate::insight::trend::Trend;
-use crate::insight::triage::{Class, Finding, Symptom, SymptomPart};
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::remedy::Approach;
 use crate::scenario::Source;
-use crate::session::faults::{addressed, behind};
+use crate::session::effects;
+use crate::session::faults::behind;
 use crate::session::fix::Fix;
 use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
 use crate::session::replay::outcome::ReplayOutcome;
@@ -30,43 +32,32 @@ const CLEAR_GAIN_LEFT: u64 = 200;
 const LAST_PARTS: u64 = 10;
 
 impl Replayer<'_> {
-    /// Replays a fix without judging it; `None` if the scenario rejects it.
-    fn measure(&mut self, fix: Fix) -> Option<Trial> {
+    /// Replays a fix that was proposed for one harm of a problem; `None` if the scenario rejects it.
+    pub(crate) fn trial(
+        &mut self,
+        problem: &Problem,
+        harm: &ProblemHarm,
+        fix: Fix,
+    ) -> Option<Trial> {
+        let symptom = harm.symptom;
         let replayed = self.replay(&self.variation(&fix));
-        let mut trial = Trial::untested(fix);
-        let outcome = match replayed {
+        let mut trial = Trial::untested(fix, symptom);
+        let after = match replayed {
             Ok(outcome) => outcome,
             Err(Skipped::Budget) => return Some(trial),
             Err(Skipped::Invalid) => return None,
         };
-        let original = self.original();
-        trial.changes = changes(&original.amounts.summary, &outcome.amounts.summary);
-        let relieved = self
-            .triage
-            .findings
-            .iter()
-            .filter(|it| 2 * outcome.amount(it.symptom) <= it.amount);
-        trial.relieved = relieved.map(|it| it.symptom).collect();
-        Some(trial)
-    }
-
-    pub(crate) fn trial(&mut self, finding: &Finding, fix: Fix) -> Option<Trial> {
-        let variation = self.variation(&fix);
-        let mut trial = self.measure(fix)?;
-        let Some(after) = self.known(&variation) else {
-            return Some(trial);
-        };
         let before = self.original();
-        let symptom = finding.symptom;
-        let amount = after.amount(symptom);
-        let victims: Vec<_> = addressed(finding)
-            .flat_map(SymptomPart::producers)
-            .collect();
-        let left = share_left(finding, &victims, &before, &after);
-        trial.amount = Some(amount);
-        trial.left = (1e3 * left).ceil() as u64;
-        trial.stuck = after.amounts.stuck(&victims);
-        trial.is_cure = is_cure(finding, left, &before, &after);
+        let pair = Pair {
+            problem,
+            before: &before,
+            after: &after,
+        };
+
+        let left = pair.share_left(harm);
+        pair.measure(&mut trial);
+        trial.left = (1e3 * left.max(pair.share_undelivered(harm))).ceil() as u64;
+        trial.is_cure = pair.is_cure(harm, left);
         // The expectations of a lesson or a library incident describe its fault.
         let scenario = self.run.loaded();
         if !scenario.has_lesson_expectations()
@@ -76,18 +67,18 @@ impl Replayer<'_> {
                 [&before, &after].map(|it| it.amount(Symptom::Expectations));
             trial.broken = self.broken_goal(&after, symptom);
         }
+
         trial.verdict = if EFFECT < left {
             FixVerdict::NoEffect
-        } else if self.stays_behind(finding, &trial, &after)
+        } else if self.stays_behind(harm, &trial, &after)
             || after.stalls_a_move(&before)
-            || is_postponed(symptom, &victims, &before, &after)
+            || pair.is_postponed(harm)
         {
             FixVerdict::Postpones
         } else if trial.broken.is_some() || after.loses_more(&before) || is_harmful(symptom, &trial)
         {
             FixVerdict::Harmful
-        } else if self.with_priority(Priority::Extra, |it| it.is_chance(finding, &trial))
-            == Some(true)
+        } else if self.with_priority(Priority::Extra, |it| it.is_chance(harm, &trial)) == Some(true)
         {
             FixVerdict::Inconclusive
         } else {
@@ -97,10 +88,10 @@ impl Replayer<'_> {
     }
 
     /// Whether the victims end a replay with a backlog that does not drain.
-    fn stays_behind(&self, finding: &Finding, trial: &Trial, after: &ReplayOutcome) -> bool {
-        let main = finding.main();
+    fn stays_behind(&self, harm: &ProblemHarm, trial: &Trial, after: &ReplayOutcome) -> bool {
+        let main = harm.main();
         let ending = &after.amounts.ending;
-        if let Symptom::Ending(_) = finding.symptom {
+        if let Symptom::Ending(_) = harm.symptom {
             // A producer that falls behind instead has only taken the backlog over.
             let original = &self.triage.amounts.ending;
             let mut behind = ending.threats(Hazard::RisingBacklog);
@@ -121,16 +112,14 @@ impl Replayer<'_> {
             .any(|it| it.approach() == Approach::Wait);
         let grows = last_part <= main.last && trends().any(Trend::persists);
         let drains = trends().any(|it| matches!(it, Trend::Draining(_)))
-            && behind(&self.faults, finding)
-                .iter()
-                .all(|it| it.is_over(end));
-        matches!(finding.symptom.class(), Class::Delivery | Class::Delay)
-            && (grows || (waits && trial.stuck > 0 && !drains))
+            && behind(&self.faults, harm).iter().all(|it| it.is_over(end));
+        matches!(harm.symptom.class(), Class::Delivery | Class::Delay)
+            && (grows || (waits && after.amounts.stuck(&producers(harm)) > 0 && !drains))
     }
 
     /// Whether other seeds explain a trial's gain; `None` if the budget does not cover them.
-    fn is_chance(&mut self, finding: &Finding, trial: &Trial) -> Option<bool> {
-        let symptom = finding.symptom;
+    fn is_chance(&mut self, harm: &ProblemHarm, trial: &Trial) -> Option<bool> {
+        let symptom = harm.symptom;
         // No seed shortens a delay by this much.
         if symptom.class() == Class::Delay && trial.left <= CLEAR_GAIN_LEFT {
             return Some(false);
@@ -138,7 +127,7 @@ impl Replayer<'_> {
         if !trial.is_cure {
             return Some(!self.noise(symptom)?.is_exceeded_by(trial.amount?));
         }
-        if RECORDS_FEW <= finding.amount || !symptom.is_left_to_chance() {
+        if RECORDS_FEW <= harm.amount || !symptom.is_left_to_chance() {
             return Some(false);
         }
         // Any change shifts the timing, so the cure must recur on a seed that has the harm too.
@@ -189,58 +178,133 @@ impl Replayer<'_> {
     }
 }
 
-/// The share of a problem that a replay still has. Delays count by their length too.
-fn share_left(
-    finding: &Finding,
-    victims: &[ProducerIndex],
-    before: &ReplayOutcome,
-    after: &ReplayOutcome,
-) -> f64 {
-    let symptom = finding.symptom;
-    let target = addressed(finding)
-        .map(|it| it.amount)
-        .sum::<u64>()
-        .min(finding.amount);
-    let saved = match symptom {
-        // A faster group can pass more records on to another one.
-        Symptom::Ending(hazard) if symptom.has_separate_victims() => {
-            let threats = after.amounts.ending.threats(hazard);
-            let own =
-                threats.filter(|it| addressed(finding).any(|part| part.victims == [it.subject]));
-            target.saturating_sub(own.map(|it| it.amount).sum())
-        }
-        _ => finding.amount.saturating_sub(after.amount(symptom)),
-    };
-    let left = 1.0 - saved.min(target) as f64 / target.max(1) as f64;
-    match [before, after].map(|it| it.amounts.longest_delay(symptom, victims).as_seconds()) {
-        [was, is] if was > 0.0 => left * is / was,
-        _ => left,
-    }
+/// A problem in the original run and in the replay of a fix.
+#[derive(Clone, Copy)]
+struct Pair<'a> {
+    problem: &'a Problem,
+    before: &'a ReplayOutcome,
+    after: &'a ReplayOutcome,
 }
 
-/// Whether little of a problem is left, in this form or as failures or growing lag.
-fn is_cure(finding: &Finding, left: f64, before: &ReplayOutcome, after: &ReplayOutcome) -> bool {
-    let main = finding.main();
-    let continues = after.findings.iter().any(|it| {
-        let is_harm = match it.symptom {
-            Symptom::Records(Measure::Failed | Measure::Refused) => {
-                finding.symptom.class() == Class::Delivery
-            }
-            Symptom::Ending(Hazard::RisingLag) => true,
-            _ => false,
-        };
-        is_harm && it.symptom != finding.symptom && it.main().cause.has_root_of(&main.cause)
-    });
-    let is_little = match finding.symptom {
-        symptom if symptom.class() == Class::Loss => after.amount(symptom) == 0,
-        // The user's own limit says how much delay is acceptable.
-        symptom if symptom.class() >= Class::Blocked && main.fails_expectation() => {
-            after.amount(Symptom::Expectations) < before.amount(Symptom::Expectations)
+/// The producers among the victims of a harm, ascending.
+fn producers(harm: &ProblemHarm) -> Vec<ProducerIndex> {
+    let all: SortedSet<_> = harm.parts.iter().flat_map(SymptomPart::producers).collect();
+    all.into_iter().collect()
+}
+
+impl Pair<'_> {
+    fn remainder(self, harm: &ProblemHarm) -> u64 {
+        self.after.remainder(harm, self.before)
+    }
+
+    /// Fills in what a trial reports.
+    fn measure(self, trial: &mut Trial) {
+        let Self {
+            problem,
+            before,
+            after,
+        } = self;
+        let others = problem.harms.iter().map(|it| it.symptom);
+        let symptoms: Vec<_> = [trial.symptom].into_iter().chain(others).collect();
+        trial.amount = Some(after.amount(trial.symptom));
+        trial.changes = changes(&before.amounts.summary, &after.amounts.summary);
+        trial.effects = effects::of_replay(
+            [&before.measures, &after.measures],
+            [&before.amounts, &after.amounts],
+            &symptoms,
+        );
+
+        let findings = before.findings.iter();
+        let relieved = findings.filter(|it| 2 * after.amount(it.symptom) <= it.amount);
+        trial.relieved = relieved.map(|it| it.symptom).collect();
+        let left = problem.harms.iter().filter(|it| self.leaves(it));
+        trial.leaves = left.map(|it| (it.symptom, self.remainder(it))).collect();
+    }
+
+    /// Whether enough of a harm remains to be a problem.
+    fn leaves(self, harm: &ProblemHarm) -> bool {
+        let findings = self
+            .after
+            .findings
+            .iter()
+            .filter(|it| it.symptom == harm.symptom);
+        let mut parts = findings.flat_map(|it| &it.parts);
+        self.remainder(harm) > 0
+            && parts.any(|it| !it.is_minor() && !it.is_intended && harm.shares_victim(it))
+    }
+
+    /// The share of a harm that remains. Delays count by their length too.
+    fn share_left(self, harm: &ProblemHarm) -> f64 {
+        let left = self.remainder(harm).min(harm.amount) as f64 / harm.amount.max(1) as f64;
+        let longest = |it: &ReplayOutcome| it.amounts.longest_delay(harm.symptom, &producers(harm));
+        match [self.before, self.after].map(|it| longest(it).as_seconds()) {
+            [was, is] if was > 0.0 => left * is / was,
+            _ => left,
         }
-        Symptom::Warning(WarningKind::LagGrows) => left <= LAG_CURED,
-        _ => left <= CURED,
-    };
-    is_little && !continues
+    }
+
+    /// The share of all the problem's undelivered records that stay so in any way, such as failed,
+    /// unsent or pending. It is 0 if the harm is not about such records.
+    fn share_undelivered(self, harm: &ProblemHarm) -> f64 {
+        let harms = self.problem.harms.iter().filter(|it| it.is_undelivered());
+        let victims: SortedSet<_> = harms.clone().flat_map(producers).collect();
+        let victims: Vec<_> = victims.into_iter().collect();
+        let [before, after] = [self.before, self.after].map(|it| it.undelivered(&victims));
+        let own = before.min(harms.map(|it| it.amount as f64).sum());
+
+        if !harm.is_undelivered() || own == 0.0 {
+            return 0.0;
+        }
+        (1.0 - (before - after) / own).clamp(0.0, 1.0)
+    }
+
+    /// Whether little is left of a harm and of the problem's undelivered records, and no lag rises.
+    fn is_cure(self, harm: &ProblemHarm, left: f64) -> bool {
+        let main = harm.main();
+        let continues = self.after.findings.iter().any(|it| {
+            let is_harm = match it.symptom {
+                Symptom::Records(Measure::Failed | Measure::Refused) => {
+                    self.problem.harms.iter().any(ProblemHarm::is_undelivered)
+                }
+                Symptom::Ending(Hazard::RisingLag) => true,
+                _ => false,
+            };
+            is_harm && it.symptom != harm.symptom && it.main().cause.has_root_of(&main.cause)
+        });
+        let is_little = match harm.symptom {
+            symptom if symptom.class() == Class::Loss => self.remainder(harm) == 0,
+            // The user's own limit says how much delay is acceptable.
+            symptom if symptom.class() >= Class::Blocked && main.fails_expectation() => {
+                self.after.amount(Symptom::Expectations) < self.before.amount(Symptom::Expectations)
+            }
+            Symptom::Warning(WarningKind::LagGrows) => left <= LAG_CURED,
+            _ => left <= CURED,
+        };
+        is_little && !continues && self.share_undelivered(harm) <= CURED
+    }
+
+    /// Whether most of the records that a fix saves are undelivered or late in another way.
+    fn is_postponed(self, harm: &ProblemHarm) -> bool {
+        let Self { before, after, .. } = self;
+        let increase =
+            |measure| after.amounts.total(measure) as f64 - before.amounts.total(measure) as f64;
+        let saved = harm.amount.saturating_sub(self.remainder(harm)) as f64;
+
+        match harm.symptom {
+            Symptom::Records(Measure::Aborted)
+            | Symptom::Warning(WarningKind::TransactionTimedOut) => {
+                increase(Measure::Commits) < 0.0 || after.amounts.total(Measure::Commits) == 0
+            }
+            Symptom::Late => {
+                2.0 * increase(Measure::Backlogged).max(increase(Measure::Unsent)) >= saved
+            }
+            Symptom::Warning(WarningKind::LagGrows) => {
+                let mut rising = after.amounts.ending.threats(Hazard::RisingLag);
+                rising.any(|it| harm.whole().victims.contains(&it.subject))
+            }
+            _ => EFFECT < self.share_undelivered(harm),
+        }
+    }
 }
 
 /// Whether a fix adds harm that is worse than the symptom.
@@ -257,47 +321,4 @@ fn is_harmful(symptom: Symptom, trial: &Trial) -> bool {
             | Measure::Reordered => symptom.class() > Class::Delivery,
             _ => false,
         })
-}
-
-/// Whether most of the records that a fix saves are undelivered or late in another way.
-fn is_postponed(
-    symptom: Symptom,
-    victims: &[ProducerIndex],
-    before: &ReplayOutcome,
-    after: &ReplayOutcome,
-) -> bool {
-    let saved = before.amount(symptom) as f64 - after.amount(symptom) as f64;
-    let increase =
-        |measure| after.amounts.total(measure) as f64 - before.amounts.total(measure) as f64;
-    // The records that happen to be in flight at the end vary by chance.
-    let is_backlog = after.amount(Symptom::Stuck) > 0
-        || 2.0 * increase(Measure::Pending) > before.amounts.total(Measure::Pending) as f64;
-    let counted = UNDELIVERED
-        .into_iter()
-        .filter(|&it| is_backlog || it != Measure::Pending);
-    let undelivered: f64 = counted.map(increase).sum();
-    // An aborted record is acknowledged, but not delivered.
-    let delivered =
-        after.acked(victims) as f64 - before.acked(victims) as f64 - increase(Measure::Aborted);
-    match symptom {
-        Symptom::Records(Measure::Aborted) | Symptom::Warning(WarningKind::TransactionTimedOut) => {
-            increase(Measure::Commits) < 0.0 || after.amounts.total(Measure::Commits) == 0
-        }
-        Symptom::Records(failure @ (Measure::Failed | Measure::Refused | Measure::Abandoned)) => {
-            let failure = increase(if failure == Measure::Refused {
-                Measure::Dropped
-            } else {
-                failure
-            });
-            undelivered >= failure / 2.0 && delivered <= -failure / 2.0
-        }
-        Symptom::Unsent | Symptom::Stuck => 2.0 * delivered < saved,
-        Symptom::Late => {
-            2.0 * increase(Measure::Backlogged).max(increase(Measure::Unsent)) >= saved
-        }
-        Symptom::Warning(WarningKind::LagGrows) => {
-            after.amount(Symptom::Ending(Hazard::RisingLag)) > 0
-        }
-        _ => false,
-    }
 }

@@ -1,0 +1,256 @@
+//! Formats the trial of a fix: what to do, what its replay showed, and how to try it.
+
+use serde_json::{Value, json};
+
+use super::harms;
+use crate::compact::push_new;
+use crate::insight::comparison::Measure;
+use crate::insight::triage::{Class, Symptom};
+use crate::scenario::Source;
+use crate::scenario::secrets::redact_override;
+use crate::session::Session;
+use crate::session::effects::{self, MeasuredChange, Role};
+use crate::session::replay::fixes::{FixVerdict, Trial};
+use crate::text::strings::{append, escaped};
+
+/// The most rows of a table, unless there are more kinds of new harm.
+const ROWS_MAX: usize = 3;
+/// The most remaining harms that are named.
+const LEFT_MAX: usize = 2;
+
+/// A trial with what is needed to describe it. All its texts are escaped.
+#[derive(Clone, Copy)]
+pub(super) struct Tried<'a> {
+    pub(super) trial: &'a Trial,
+    /// Why it is untested, if it is.
+    pub(super) obstacle: &'static str,
+}
+
+impl<'a> Tried<'a> {
+    fn rows(self) -> &'a [MeasuredChange] {
+        let effects = &self.trial.effects;
+        let harms = effects.partition_point(|it| it.role <= Role::Harm);
+        effects::chosen(effects, ROWS_MAX.max(harms))
+    }
+
+    /// What to do, where, and the price that no replay shows.
+    pub(super) fn instruction(self) -> String {
+        let fix = &self.trial.fix;
+        let mut sentences = vec![fix.advice(), fix.instruction()];
+        sentences.extend(fix.prices().map(str::to_owned));
+        escaped(&sentences.join(" "))
+    }
+
+    /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
+    pub(super) fn reservations(self) -> Vec<String> {
+        let trial = self.trial;
+        let verdict = match (trial.verdict, &trial.broken) {
+            (FixVerdict::Helps, _) => None,
+            (FixVerdict::Untested, _) => Some(format!("This is untested: {}.", self.obstacle)),
+            (FixVerdict::Inconclusive, _) => {
+                Some("Another seed does as well without it.".to_owned())
+            }
+            (FixVerdict::Harmful, Some(name)) => {
+                Some(format!("It fails the expectation \"{}\".", escaped(name)))
+            }
+            (FixVerdict::Harmful, None) => Some("It does worse harm.".to_owned()),
+            (FixVerdict::Postpones, _) => {
+                Some("It leaves the records undelivered or the backlog growing.".to_owned())
+            }
+            (FixVerdict::NoEffect, _) => Some("It does not help.".to_owned()),
+        };
+        if let Some(verdict) = verdict {
+            return vec![verdict];
+        }
+
+        // A warning about the same records would add nothing.
+        let is_stated = |&&(symptom, _): &&(Symptom, u64)| match symptom {
+            Symptom::Expectations => false,
+            Symptom::Warning(_) => symptom == trial.symptom && trial.effects.is_empty(),
+            _ => symptom.class() <= Class::Delay,
+        };
+        let left = trial.leaves.iter().filter(is_stated).take(LEFT_MAX);
+        let left: Vec<_> = left
+            .map(|&(symptom, amount)| harms::clause(symptom, amount))
+            .collect();
+        let mut sentences = Vec::new();
+        if !left.is_empty() {
+            sentences.push(format!("Even then, {}.", harms::joined(&left)));
+        }
+        match trial.failed_expectations {
+            [0, _] => {}
+            [_, 0] => sentences.push("No expectation fails with it.".to_owned()),
+            [_, 1] => sentences.push("1 expectation still fails.".to_owned()),
+            [_, failed] => sentences.push(format!("{failed} expectations still fail.")),
+        }
+        sentences
+    }
+
+    /// Its gain and its prices as a sentence, for where there is no table.
+    fn outcome(self) -> Option<String> {
+        let describe = |effect: &MeasuredChange| {
+            let noun = effect
+                .measure
+                .map_or_else(|| format!("the {}", effect.label), Measure::noun);
+            let verb = if effect.amounts[0] < effect.amounts[1] {
+                "raises"
+            } else {
+                "lowers"
+            };
+            format!(
+                "{verb} {noun} from {} to {}",
+                effect.shown[0], effect.shown[1]
+            )
+        };
+        let rows = || {
+            self.rows()
+                .iter()
+                .filter(|it| it.amounts.iter().all(Option::is_some))
+        };
+        let gain = rows().find(|it| it.role == Role::Aim).map(describe);
+        let prices: Vec<_> = rows().filter(|it| it.is_worse).map(describe).collect();
+
+        let effects = match (gain, &prices[..]) {
+            (Some(gain), []) => gain,
+            (Some(gain), _) => format!("{gain}, but {}", harms::joined(&prices)),
+            (None, _) => {
+                let clause = harms::clause(self.trial.symptom, self.trial.amount?);
+                return Some(format!("In a replay, {clause}."));
+            }
+        };
+        Some(format!("In a replay, this {effects}."))
+    }
+
+    /// What to do and what a replay showed, or why it is no fix.
+    pub(super) fn paragraph(self) -> String {
+        let mut sentences = vec![match self.trial.verdict {
+            FixVerdict::Helps | FixVerdict::Inconclusive | FixVerdict::Untested => {
+                self.instruction()
+            }
+            _ => format!("Tried: {}.", escaped(&self.trial.fix.label())),
+        }];
+        sentences.extend(self.outcome());
+        sentences.extend(self.reservations());
+        sentences.join(" ")
+    }
+
+    /// Its before-and-after rows, each indented by `margin`. It is empty if it has none.
+    pub(super) fn table(self, margin: usize) -> String {
+        let rows = self.rows();
+        let labels = rows
+            .iter()
+            .map(|it| textwrap::core::display_width(&it.label));
+        let Some(width) = labels.max() else {
+            return String::new();
+        };
+        let values = rows.iter().flat_map(|it| &it.shown);
+        let cells = 2 + values.map(String::len).fold("before".len(), usize::max);
+
+        let mut text = String::new();
+        let mut add = |label: &str, [before, after]: [&str; 2], note: &str| {
+            append(
+                &mut text,
+                format_args!(
+                    "{:margin$}{label:width$}{before:>cells$}{after:>cells$}{note}\n",
+                    ""
+                ),
+            );
+        };
+        add("", ["before", "after"], "");
+        for row in rows {
+            let note = if row.is_worse { "  worse" } else { "" };
+            add(&row.label, [&row.shown[0], &row.shown[1]], note);
+        }
+        text
+    }
+
+    /// The `--set` arguments that apply it, quoted for a shell.
+    pub(super) fn arguments(self) -> impl Iterator<Item = String> {
+        self.trial
+            .fix
+            .overrides()
+            .into_iter()
+            .map(|it| set_argument(&it))
+    }
+
+    pub(super) fn json(self) -> Value {
+        let Trial {
+            fix,
+            verdict,
+            amount,
+            changes,
+            ..
+        } = self.trial;
+        json!({
+            "settings": fix.settings(),
+            "targets": fix.targets(),
+            "set": fix.overrides(),
+            "remedies": fix.remedies,
+            "advice": fix.advice(),
+            "prices": fix.prices().collect::<Vec<_>>(),
+            "verdict": <&str>::from(verdict),
+            "amount": amount,
+            "changes": changes,
+            "text": self.paragraph(),
+        })
+    }
+}
+
+fn set_argument(set: &str) -> String {
+    let set = escaped(set);
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-=".contains(c);
+    if set.chars().all(is_plain) {
+        format!("--set {set}")
+    } else {
+        format!("--set {}", shell_words::quote(&set))
+    }
+}
+
+/// The command line of a run, to which a fix adds its arguments. A scenario without a file or name
+/// gets a placeholder.
+pub(super) fn command_line(session: &Session) -> String {
+    let origin = &session.loaded().origin;
+    let scenario = match &origin.source {
+        Source::Path(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),
+        Source::Embedded(name) => name.clone(),
+        Source::Text { .. } => return "kdrill [the same arguments]".to_owned(),
+    };
+
+    let mut words = vec!["kdrill".to_owned(), escaped(&scenario)];
+    words.extend(origin.overrides.seed.map(|it| format!("--seed {it}")));
+    if origin.overrides.until.is_some() || !session.is_over() {
+        words.push(format!("--until {}s", session.now().as_seconds()));
+    }
+    words.extend(
+        origin
+            .overrides
+            .set
+            .iter()
+            .map(|it| set_argument(&redact_override(it))),
+    );
+    words.join(" ")
+}
+
+/// Says that there is no fix, and what was tried.
+pub(super) fn failures(trials: &[Trial]) -> String {
+    let mut sentences = Vec::new();
+    for trial in trials {
+        let result = match trial.verdict {
+            FixVerdict::Postpones => "only postpones the harm",
+            FixVerdict::Harmful => "does other harm",
+            _ => "has no effect",
+        };
+        push_new(
+            &mut sentences,
+            format!("{} {result}", escaped(&trial.fix.title())),
+        );
+    }
+
+    match sentences[..] {
+        [] => "No setting is known to help.".to_owned(),
+        _ => format!(
+            "No setting that was tried helps: {}.",
+            harms::joined(&sentences)
+        ),
+    }
+}
