@@ -195,7 +195,7 @@ remedies! {
     }
     FasterFailover: Timer {
         advice: "Fence a dead broker sooner with `broker.session.timeout.ms`.",
-        price: "A pause of that length then fences a healthy broker too.",
+        price: "A broker that only pauses for so long is then fenced too.",
     }
     FasterIsrShrink: Timer {
         advice: "Remove a lagging follower from the ISR sooner with `replica.lag.time.max.ms`.",
@@ -527,7 +527,7 @@ remedies! {
     }
     ShorterSession: Setting {
         advice: "Notice a dead consumer sooner with `session.timeout.ms`.",
-        price: "A pause of that length then causes a rebalance too.",
+        price: "A consumer that only pauses for so long then causes a rebalance too.",
     }
     ResetEarliest: Setting {
         advice: "Start a partition without a valid offset at its earliest record.",

@@ -345,7 +345,7 @@ fn window_bound(simulation: &Simulation, client: ClientIndex) -> Option<Observed
     let (broker, share) = most_bound(simulation, |it| simulation.window_closed_share(client, it))?;
     let client = client_name(client, simulation.config());
     Some(Observed::now(format!(
-        "the connection between {client} and broker {broker} waits for the TCP window {share} of \
+        "the connection between `{client}` and broker {broker} waits for the TCP window {share} of \
          the time"
     )))
 }

@@ -130,6 +130,16 @@ pub fn node(config: &Config, node: Node) -> String {
     }
 }
 
+/// One end of a link as a sentence names it, with a client's name in quotes.
+pub(super) fn quoted_peer(config: &Config, end: Peer) -> String {
+    match end {
+        Peer::Producer(index) => format!("producer `{}`", producer(config, index)),
+        Peer::Group(index) => format!("group `{}`", group(config, index)),
+        Peer::Any => "all nodes".to_owned(),
+        Peer::Broker(_) | Peer::Member(..) | Peer::Controller => peer(config, end),
+    }
+}
+
 /// The display name of one end of a link.
 pub fn peer(config: &Config, peer: Peer) -> String {
     match peer {

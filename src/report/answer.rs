@@ -5,18 +5,20 @@ use serde_json::{Value, json};
 
 use super::details::{Described, Details};
 use super::fixes::{self, Tried};
-use super::replays::{capitalized, command};
+use super::replays::{command, sentence_case};
 use super::text::COLUMNS;
 use super::{Report, harms, result};
+use crate::compact::{Sort, push_new};
 use crate::insight::events::message::count;
 use crate::insight::triage::Symptom;
 use crate::insight::why::Explanation;
 use crate::remedy::{self, Approach};
 use crate::session::faults::Fault;
-use crate::session::replay::causes::Conclusion;
+use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
 use crate::session::replay::problem::TestedProblem;
+use crate::text::pattern::pattern;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
@@ -230,15 +232,26 @@ impl<'a> Section<'a> {
             return root;
         };
 
-        let is_confirmed = tested.explained.attribution.is_confirmed && !tested.faults.is_empty();
-        let adds = match tested.causes.conclusion {
-            Conclusion::Together(_) | Conclusion::Enough(_) => true,
-            Conclusion::NoFault | Conclusion::Unrelated(_) => root.is_some() && !is_confirmed,
-            _ => !is_confirmed && (root.is_some() || self.chain.is_empty()),
+        let Attribution {
+            fault,
+            is_confirmed,
+        } = tested.explained.attribution;
+        let is_confirmed = is_confirmed && !tested.faults.is_empty();
+        let joint = match &tested.causes.conclusion {
+            Conclusion::Together(all) => all.clone(),
+            Conclusion::Enough(all) => all.iter().map(|&(fault, _)| fault).collect(),
+            _ => Vec::new(),
         };
+        let is_doubtful = match tested.causes.conclusion {
+            Conclusion::NoFault | Conclusion::Unrelated(_) => root.is_some(),
+            _ => root.is_some() || self.chain.is_empty(),
+        };
+
         match &self.replay {
-            Some(replay) if adds => Some(format!("{} {replay}", root.unwrap_or_default())),
+            // That sentence names all the commands.
+            Some(replay) if fault.is_some_and(|it| joint.contains(&it)) => Some(replay.clone()),
             _ if is_confirmed => Some(format!("{}, as a replay confirms.", self.root.as_ref()?)),
+            Some(replay) if is_doubtful => Some(format!("{} {replay}", root.unwrap_or_default())),
             _ => root,
         }
     }
@@ -264,7 +277,7 @@ impl<'a> Section<'a> {
             return row(text, "Fix", &self.fix());
         };
         let table = tried.table(LABEL_COLUMNS);
-        let mut sentences = vec![tried.instruction()];
+        let mut sentences = vec![tried.instruction(true)];
         sentences.extend(tried.reservations());
         let paragraph = if table.is_empty() {
             tried.paragraph()
@@ -274,24 +287,23 @@ impl<'a> Section<'a> {
         row(text, "Fix", &self.fix.text(Some(paragraph)));
         *text += &table;
 
-        let words: Vec<_> = [details.command_line.clone()]
-            .into_iter()
-            .chain(tried.arguments())
-            .collect();
-        let command = wrap::wrapped_command(&words.join(" "), LABEL_COLUMNS);
+        let command =
+            wrap::wrapped_command(&details.command_line.with(&tried.trial.fix), LABEL_COLUMNS);
         append(text, format_args!("  Try it   {}\n", command.trim()));
     }
 
     /// A further problem: its harm, its root, and what to do.
     fn write_briefly(&self, text: &mut String, earlier: &[&Self]) {
         let headline = self.problem.map_or("", |it| it.headline);
-        // The last link is nearest to the root. A warning's first link is its harm.
-        let links = match (&self.chain[..], headline) {
-            ([first, .., last], "") => vec![first.clone(), last.clone()],
-            _ => Vec::from_iter(self.chain.last().cloned()),
-        };
-        let mut sentences = vec![headline.to_owned()];
-        sentences.extend(links);
+        let key = self
+            .problem
+            .and_then(|it| it.tested.explained.cause.key_link());
+        let mut sentences =
+            Vec::from_iter(self.chain.first().filter(|_| headline.is_empty()).cloned());
+        sentences.insert(0, headline.to_owned());
+        if let Some(link) = key {
+            push_new(&mut sentences, sentence(&link.text));
+        }
         sentences.extend(self.tested_root());
         row(text, "Also", sentences.join(" ").trim());
 
@@ -312,14 +324,21 @@ impl<'a> Advice<'a> {
         let advice = tested.advice.first();
         let untested = advice.map(|it| format!("{} No replay can test that.", it.advice()));
         let better = tested.better_advice();
-        let is_advised = details.real_clients.is_some() || advice.is_some_and(|it| it.approach() == Approach::Setting);
+        let is_advised = details.real_clients.is_some()
+            || advice.is_some_and(|it| it.approach() == Approach::Setting);
 
         let (before, after) = match tested.proposed_fix() {
             Some(trial) if trial.fix.is_last_resort() => (better.and(untested), None),
-            Some(_) => (None, better.map(|it| format!("Not replayed: {}", it.advice()))),
+            Some(_) => (None, better.and(untested)),
             None if is_advised => (untested, None),
-            None if !has_cause => (Some("No cause was found, so no fix is proposed.".to_owned()), None),
-            None => (Some(fixes::failures(&tested.trials)), advice.map(|it| it.advice().to_owned())),
+            None if !has_cause => (
+                Some("No cause was found, so no fix is proposed.".to_owned()),
+                None,
+            ),
+            None => (
+                Some(fixes::failures(&tested.trials)),
+                advice.map(|it| it.advice().to_owned()),
+            ),
         };
         Self {
             before,
@@ -338,14 +357,17 @@ fn one_line(text: &str) -> String {
     escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// Appends a labelled paragraph, unless it is empty.
+/// Appends a labelled paragraph, unless it is empty. A time stays on one line with its unit.
 fn row(text: &mut String, label: &str, paragraph: &str) {
+    let bound = pattern!(r"([0-9]) (m?s(?:[^a-z]|$))").replace_all(paragraph, "$1\u{a0}$2");
+    let mut lines = String::new();
     wrap::labelled(
-        text,
+        &mut lines,
         &format!("  {label}"),
         LABEL_COLUMNS..COLUMNS,
-        paragraph,
+        &bound,
     );
+    *text += &lines.replace('\u{a0}', " ");
 }
 
 /// The sentence on the commands at the root of a chain, without a full stop.
@@ -358,7 +380,11 @@ fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault]) -> Option<Strin
         "cause"
     };
 
-    let mut commands: Vec<_> = faults.iter().map(command).collect();
+    let mut faults: Vec<_> = faults.iter().collect();
+    if faults.len() <= COMMANDS_MAX {
+        faults.stable_sort_by_key(|it| it.at);
+    }
+    let mut commands: Vec<_> = faults.iter().map(|it| command(it)).collect();
     if commands.len() > COMMANDS_MAX {
         commands.splice(1.., [format!("{} more commands", faults.len() - 1)]);
     }
@@ -382,15 +408,13 @@ fn chain(symptom: Symptom, cause: &Explanation, notes: &[String]) -> Vec<String>
         clauses.drain(1..=clauses.len() - LINKS_MAX);
     }
 
-    let sentence = |clause: &String| {
-        // Settings, metrics and partitions keep their case.
-        let word = clause.split([' ', ',']).next().unwrap_or_default();
-        let is_plain = word.chars().all(|it| it.is_ascii_lowercase());
-        escaped(&if is_plain {
-            capitalized(clause)
-        } else {
-            clause.clone()
-        }) + "."
-    };
-    clauses.into_iter().chain(notes).map(sentence).collect()
+    clauses
+        .into_iter()
+        .chain(notes)
+        .map(|it| sentence(it))
+        .collect()
+}
+
+fn sentence(clause: &str) -> String {
+    escaped(&sentence_case(clause)) + "."
 }

@@ -4,9 +4,9 @@
 use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
-use super::fixes::{self, Tried};
+use super::fixes::{CommandLine, Tried};
 use super::focus::FocusSummary;
-use super::replays::{Replays, capitalized, fault_json};
+use super::replays::{Replays, fault_json, sentence_case};
 use super::served::RealClients;
 use super::summary::{Style, SummaryTable};
 use super::warnings::{self, WarningDetails};
@@ -38,8 +38,7 @@ pub(crate) struct Details {
     pub(super) conclusion: Option<String>,
     /// The sentence on that lesson's measure, escaped.
     pub(super) measured: Option<String>,
-    /// The command that repeats the run, escaped.
-    pub(super) command_line: String,
+    pub(super) command_line: CommandLine,
 
     pub(super) findings: Findings,
     /// For each problem: its headline, and whether it is a side effect.
@@ -76,14 +75,25 @@ pub(super) struct Described<'a> {
     pub(super) is_side_effect: bool,
 }
 
-/// A lesson is not about a problem that harms no record, unless one of its suggestions helps.
+/// A lesson is not about a problem that harms no record, unless it measures the problem's victim
+/// or one of its suggestions helps.
 fn is_side_effect(problem: &TestedProblem, session: &Session) -> bool {
     let is_suggested = |trial: &Trial| {
         let mut suggestions = session.lesson().suggestions.iter();
         trial.verdict <= FixVerdict::Untested
             && suggestions.any(|it| it.changes == trial.fix.changes)
     };
+    let config = session.simulation().config();
+    let is_measured = |victim| {
+        session
+            .insight()
+            .gauges
+            .iter()
+            .any(|it| it.is_about(victim, config))
+    };
+
     session.follows_its_lesson()
+        && !problem.lead().whole().victims.into_iter().any(is_measured)
         && problem.lead().symptom.class() >= Class::Risk
         && !problem.trials.iter().any(is_suggested)
 }
@@ -100,7 +110,7 @@ fn measured(session: &Session) -> Option<String> {
         .map(|it| format!("`{}` has {}", it.label(), it.shown()))
         .collect();
 
-    let mut text = format!("{}: {}.", capitalized(gauge.label()), gauge.shown());
+    let mut text = format!("{}: {}.", sentence_case(gauge.label()), gauge.shown());
     if !others.is_empty() {
         append(
             &mut text,
@@ -203,7 +213,7 @@ impl Details {
                 .filter(|_| session.follows_its_lesson())
                 .map(str::to_owned),
             measured: measured(session),
-            command_line: fixes::command_line(session),
+            command_line: CommandLine::of(session),
             descriptions: findings.problems.iter().map(describe).collect(),
 
             question: session.scenario().asks().to_owned(),

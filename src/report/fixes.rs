@@ -1,20 +1,27 @@
 //! Formats the trial of a fix: what to do, what its replay showed, and how to try it.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
 use super::harms;
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
-use crate::insight::triage::{Class, Symptom};
+use crate::insight::triage::Symptom;
 use crate::scenario::Source;
+use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
 use crate::session::Session;
 use crate::session::effects::{self, MeasuredChange, Role};
+use crate::session::fix::Fix;
 use crate::session::replay::fixes::{FixVerdict, Trial};
+use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
 
 /// The most rows of a table, unless there are more kinds of new harm.
 const ROWS_MAX: usize = 3;
+/// Late records that a fix leaves are mentioned from this wait on.
+const STALL: SimSpan = SimSpan::from_seconds(2);
 /// The most remaining harms that are named.
 const LEFT_MAX: usize = 2;
 
@@ -33,12 +40,15 @@ impl<'a> Tried<'a> {
         effects::chosen(effects, ROWS_MAX.max(harms))
     }
 
-    /// What to do, where, and the price that no replay shows.
-    pub(super) fn instruction(self) -> String {
+    /// What to do, where, and the price that no replay shows. `Try it` and the cause already say
+    /// which commands a fix with a `table` leaves out.
+    pub(super) fn instruction(self, has_table: bool) -> String {
         let fix = &self.trial.fix;
-        let mut sentences = vec![fix.advice(), fix.instruction()];
-        sentences.extend(fix.prices().map(str::to_owned));
-        escaped(&sentences.join(" "))
+        let is_needed = !has_table || !fix.changes.is_empty();
+        escaped(
+            &fix.sentences(is_needed.then(|| fix.instruction()))
+                .join(" "),
+        )
     }
 
     /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
@@ -63,16 +73,30 @@ impl<'a> Tried<'a> {
             return vec![verdict];
         }
 
-        // A warning about the same records would add nothing.
-        let is_stated = |&&(symptom, _): &&(Symptom, u64)| match symptom {
-            Symptom::Expectations => false,
-            Symptom::Warning(_) => symptom == trial.symptom && trial.effects.is_empty(),
-            _ => symptom.class() <= Class::Delay,
-        };
-        let left = trial.leaves.iter().filter(is_stated).take(LEFT_MAX);
-        let left: Vec<_> = left
-            .map(|&(symptom, amount)| harms::clause(symptom, amount))
-            .collect();
+        // Its figures show what is left of its own symptom, and a warning would add nothing.
+        let left = trial
+            .leaves
+            .iter()
+            .filter_map(|&(symptom, amount)| match symptom {
+                _ if symptom == trial.symptom => None,
+                Symptom::Late => {
+                    let shows_wait = self
+                        .rows()
+                        .iter()
+                        .any(|it| it.measure == Some(Measure::Latency));
+                    let wait = trial
+                        .longest_wait
+                        .filter(|&it| STALL <= it && !shows_wait)?;
+                    Some(format!(
+                        "records wait for up to {}",
+                        Measure::Latency.text(Some(wait.as_seconds()))
+                    ))
+                }
+                Symptom::Warning(_) | Symptom::Expectations => None,
+                _ => Some(harms::clause(symptom, amount)),
+            });
+        let left: Vec<_> = left.take(LEFT_MAX).collect();
+
         let mut sentences = Vec::new();
         if !left.is_empty() {
             sentences.push(format!("Even then, {}.", harms::joined(&left)));
@@ -125,7 +149,7 @@ impl<'a> Tried<'a> {
     pub(super) fn paragraph(self) -> String {
         let mut sentences = vec![match self.trial.verdict {
             FixVerdict::Helps | FixVerdict::Inconclusive | FixVerdict::Untested => {
-                self.instruction()
+                self.instruction(false)
             }
             _ => format!("Tried: {}.", escaped(&self.trial.fix.label())),
         }];
@@ -206,9 +230,36 @@ fn set_argument(set: &str) -> String {
     }
 }
 
-/// The command line of a run, to which a fix adds its arguments. A scenario without a file or name
-/// gets a placeholder.
-pub(super) fn command_line(session: &Session) -> String {
+/// The start of a command line that repeats a run, and the scenario's short names.
+#[derive(Clone, Debug, Default)]
+pub(super) struct CommandLine {
+    /// Escaped.
+    start: String,
+    document: Option<Arc<Document>>,
+}
+
+impl CommandLine {
+    pub(super) fn of(session: &Session) -> Self {
+        Self {
+            start: command_line(session),
+            document: Some(Arc::clone(&session.loaded().document)),
+        }
+    }
+
+    /// The command that runs the scenario with a fix.
+    pub(super) fn with(&self, fix: &Fix) -> String {
+        let document = self.document.as_ref();
+        let sets = fix.overrides();
+        let arguments = sets
+            .iter()
+            .map(|set| set_argument(document.map_or(set, |it| it.shortened(set))));
+        let words: Vec<_> = [self.start.clone()].into_iter().chain(arguments).collect();
+        words.join(" ")
+    }
+}
+
+/// A scenario without a file or name gets a placeholder.
+fn command_line(session: &Session) -> String {
     let origin = &session.loaded().origin;
     let scenario = match &origin.source {
         Source::Path(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),

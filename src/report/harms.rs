@@ -101,7 +101,7 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Records(Measure::Reordered) => format!("wrote {records} out of order"),
         Symptom::Records(_) => format!("failed to deliver {records}"),
         Symptom::Unsent => format!("never sent {records}"),
-        Symptom::Stuck => format!("still had {records} pending at the end"),
+        Symptom::Stuck => format!("had {records} pending for over 5 s at the end"),
         Symptom::Late => format!("had {}", count(harm.amount, "late record")),
         Symptom::Backlogged => format!("passed {records} to send() late"),
         Symptom::Ending(Hazard::MovedKeys) => format!("had {value} of the keys change partition"),
@@ -148,6 +148,7 @@ fn victims(harm: &ProblemHarm, session: &Session) -> Option<String> {
         push_new(&mut all, escaped(&name));
     }
 
+    all.sort();
     let suffix = plural(all.len() as u64, "", "s");
     if all.len() > NAMED_MAX {
         let more = format!("{} more", all.len() - 1);
@@ -189,11 +190,15 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         _ => part.first,
     };
     // A stall that no sample has explained has no known start, and a hazard is about the end.
-    let mut start = lead.parts.iter().map(start).min();
+    let with_lead = problem
+        .harms
+        .iter()
+        .filter(|it| is_stated(it) && it.shares_victim(lead.main()));
+    let mut start = with_lead.flat_map(|it| &it.parts).map(start).min();
     start.take_if(|at| session.now() <= *at || matches!(lead.symptom, Symptom::Ending(_)));
 
     let mut text = String::new();
-    for (subject, predicates) in sentences {
+    for (subject, predicates) in sentences.into_iter().take(2) {
         let since = start
             .take()
             .map(|at| format!(", starting at {:.1} s", at.as_seconds()));

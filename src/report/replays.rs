@@ -49,6 +49,16 @@ pub(super) fn capitalized(text: &str) -> String {
         .collect()
 }
 
+/// Capitalizes a plain first word. Settings, metrics, partitions and calls keep their case.
+pub(super) fn sentence_case(text: &str) -> String {
+    let word = text.split([' ', ',']).next().unwrap_or_default();
+    if word.chars().all(|it| it.is_ascii_lowercase()) {
+        capitalized(text)
+    } else {
+        text.to_owned()
+    }
+}
+
 fn faults(tested: &[Tested]) -> Vec<usize> {
     tested.iter().map(|&(fault, _)| fault).collect()
 }
@@ -86,11 +96,21 @@ impl Replays<'_> {
         let mut own = effects.filter(|(fault, _)| needed.contains(fault));
         let commands = self.commands(needed.to_vec(), "and");
         if own.any(|&(_, amount)| amount > 0) {
-            return (format!("{commands} are needed together for most of it."), Vec::new());
+            return (
+                format!("{commands} are needed together for most of it."),
+                Vec::new(),
+            );
         }
 
-        let one = if needed.len() == 2 { "either" } else { "any one" };
-        let text = format!("{commands} are needed together: without {one}, {}.", self.clause(0));
+        let one = if needed.len() == 2 {
+            "either"
+        } else {
+            "any one"
+        };
+        let text = format!(
+            "{commands} are needed together: without {one}, {}.",
+            self.clause(0)
+        );
         (text, needed.to_vec())
     }
 
@@ -153,7 +173,7 @@ impl Replays<'_> {
         let causes = self.causes;
         let (conclusion, stated) = self.conclusion().unzip();
         let is_new = |fault: &usize| stated.as_ref().is_none_or(|it| !it.contains(fault));
-        let mut sentences = Vec::from_iter(conclusion);
+        let mut sentences = Vec::from_iter(conclusion.as_deref().map(sentence_case));
         let effects = causes.effects.iter().filter(|(fault, _)| is_new(fault));
         sentences.extend(effects.map(|&effect| self.without(effect)));
         for &(fault, amount) in causes.alone.iter().filter(|(fault, _)| is_new(fault)) {
@@ -184,10 +204,10 @@ impl Replays<'_> {
             .effects
             .iter()
             .find(|&&(fault, _)| Some(fault) == problem.explained.attribution.fault);
+        let is_joint =
+            |fault| matches!(&causes.conclusion, Conclusion::Together(all) if all.contains(&fault));
         match own {
-            Some(&own) if !matches!(causes.conclusion, Conclusion::Together(_)) => {
-                Some(self.without(own))
-            }
+            Some(&(fault, amount)) if !is_joint(fault) => Some(self.without((fault, amount))),
             // The effects are those of another problem.
             None if problem.faults.is_empty() && !causes.effects.is_empty() => None,
             _ => self.causes().into_iter().next(),

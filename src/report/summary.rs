@@ -368,9 +368,12 @@ fn row_of(symptom: Symptom) -> Option<RowKind> {
             | Kind::TransactionTimedOut
             | Kind::TransactionalIdExpired,
         ) => RowKind::Transactions,
-        Symptom::Warning(Kind::OffsetsSkipped | Kind::OutOfOrderReads | Kind::FetchBufferBound) => {
-            RowKind::Consumers
-        }
+        Symptom::Warning(
+            Kind::OffsetsSkipped
+            | Kind::OutOfOrderReads
+            | Kind::FetchBufferBound
+            | Kind::NoGroupCoordinator,
+        ) => RowKind::Consumers,
         _ if symptom.measure() == Some(Measure::PeakLag) => RowKind::Consumers,
         _ if symptom.measure() == Some(Measure::Skew) || symptom.class() == Class::Keys => {
             RowKind::Partitions

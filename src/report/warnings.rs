@@ -62,7 +62,10 @@ impl WarningDetails {
     /// Whether a problem's fix relieves it, or was proposed for its fault or for its harm.
     fn has_listed_fix(&self, findings: &Findings) -> bool {
         let symptom = self.kind.map(Symptom::Warning);
-        let mut fixed = findings.problems.iter().filter(|it| it.proposed_fix().is_some());
+        let mut fixed = findings
+            .problems
+            .iter()
+            .filter(|it| it.proposed_fix().is_some());
         let is_owner = |tested: &TestedProblem| {
             let mut harms = tested.problem.harms.iter();
             self.fault == tested.explained.attribution.fault

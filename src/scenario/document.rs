@@ -92,6 +92,15 @@ impl Document {
         Some(path)
     }
 
+    /// `PATH=VALUE` with the path's short name, if that means exactly this setting.
+    pub(crate) fn shortened<'a>(&self, set: &'a str) -> &'a str {
+        let name_of = |set: &'a str| set.split_once('=').map_or(set, |(name, _)| name);
+        let is_exact = self
+            .full_path(name_of(short(set)))
+            .is_some_and(|it| it == name_of(set));
+        if is_exact { short(set) } else { set }
+    }
+
     /// The document with these values of `--set`. Invalid ones are ignored.
     pub(crate) fn with(mut self, sets: &[String]) -> Self {
         for value in sets {

@@ -14,9 +14,21 @@ use crate::insight::warning::WarningKind;
 use crate::text::number;
 use crate::text::strings::escaped;
 
+/// The ways in which an offered record is not delivered.
+const UNDELIVERED: [Measure; 7] = [
+    Measure::Failed,
+    Measure::Refused,
+    Measure::Dropped,
+    Measure::Abandoned,
+    Measure::Unsent,
+    Measure::NeverSent,
+    Measure::Unsettled,
+];
 /// An effect is large from this ratio between its two values on.
 const LARGE: f64 = 1.5;
 
+/// Readers wait for less than this at every commit of some applications.
+const BLOCKED_SECONDS: f64 = 5.0;
 /// The rescued records can make this many times their own number late, because they take time too.
 const RESCUED_MARGIN: f64 = 1.25;
 
@@ -60,8 +72,8 @@ pub(crate) struct Aim<'a> {
 impl MeasuredChange {
     fn of(change: &Change) -> Self {
         use Measure::{
-            Blocked, BufferFull, Commits, Consumed, Delivered, Lag, Pending, Requests, Skew,
-            Written,
+            Blocked, BufferFull, Commits, Consumed, Delivered, Lag, Pending, ReadersBlocked,
+            Requests, Skew, Written,
         };
         let measure = change.measure();
         let amounts = change
@@ -80,8 +92,13 @@ impl MeasuredChange {
                 Some(Blocked) if change.is_better() => Role::Detail,
                 Some(Delivered) if change.is_worse() => Role::Detail,
                 Some(Delivered) => Role::Gain,
-                Some(Lag | Requests | Written) if !is_large(amounts) => Role::Detail,
-                Some(Skew) if change.is_better() && !is_large(amounts) => Role::Detail,
+                Some(Lag | Requests | Written | Skew) if !is_large(amounts) => Role::Detail,
+                Some(ReadersBlocked)
+                    if !is_large(amounts)
+                        || amounts.iter().all(|&it| it < Some(BLOCKED_SECONDS)) =>
+                {
+                    Role::Detail
+                }
                 _ => Role::Other,
             },
         }
@@ -120,7 +137,7 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> 
 /// [`between`] for two finished runs, by the measures of their summaries.
 pub(crate) fn at_end(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
     let [before, after] = runs.map(|it| it.run_summary().comparable());
-    of_changes(brief_changes(&before, &after), runs, aim)
+    as_in_summary(of_changes(brief_changes(&before, &after), runs, aim))
 }
 
 /// [`between`] for a caller that has the [`brief_changes`] of the runs.
@@ -143,13 +160,18 @@ pub(super) fn of_replay(
     symptoms: &[Symptom],
 ) -> Vec<MeasuredChange> {
     let of_both = |symptom| amounts.map(|it| it.of(symptom));
-    ordered(
-        &brief_changes(before, after),
-        None,
-        symptoms,
-        &of_both,
-        true,
-    )
+    let changes = brief_changes(before, after);
+    as_in_summary(ordered(&changes, None, symptoms, &of_both, true))
+}
+
+/// Rounds the values as the summary of a finished run does.
+fn as_in_summary(mut effects: Vec<MeasuredChange>) -> Vec<MeasuredChange> {
+    for effect in &mut effects {
+        if let (Some(measure), [Some(_), Some(_)]) = (effect.measure, effect.amounts) {
+            effect.shown = effect.amounts.map(|it| measure.text(it));
+        }
+    }
+    effects
 }
 
 /// The effects that get one of `rows` rows. A detail gets one only if there is nothing else.
@@ -183,40 +205,46 @@ fn ordered(
 ) -> Vec<MeasuredChange> {
     let mut effects: Vec<_> = changes.iter().map(MeasuredChange::of).collect();
     excuse_rescued(&mut effects);
-    let has_share = effects
-        .iter()
-        .any(|it| it.measure == Some(Measure::Delivered));
-    for effect in effects.iter_mut().filter(|it| it.role == Role::Other) {
+    let gain_in = |measure| {
+        let mut all = changes.iter();
+        all.position(|it| it.is_better() && it.measure() == Some(measure))
+    };
+    let gain_for = |&symptom: &Symptom| measures_of(symptom).find_map(gain_in);
+    for index in symptoms.iter().filter_map(gain_for) {
+        effects[index].role = Role::Gain;
+    }
+
+    // A share of 100% says that every undelivered record is rescued.
+    let share = gain_in(Measure::Delivered);
+    let whole = share.filter(|&it| effects[it].amounts[1] == Some(1.0));
+    let is_implied = |measure: Measure| match measure {
+        Measure::Acked => share.is_some(),
+        _ => whole.is_some() && UNDELIVERED.contains(&measure),
+    };
+    for effect in effects.iter_mut().filter(|it| !it.is_worse) {
         // The expectations of a lesson describe its fault.
-        if effect
-            .measure
-            .map_or(hides_expectations, |it| has_share && it == Measure::Acked)
-        {
+        if effect.measure.map_or(hides_expectations, is_implied) {
             effect.role = Role::Detail;
         }
     }
 
-    let gain_in = |measure| {
-        changes
-            .iter()
-            .position(|it| it.is_better() && it.measure() == Some(measure))
-    };
-    let gains: Vec<_> = symptoms
-        .iter()
-        .filter_map(|&it| measures_of(it).find_map(gain_in))
-        .collect();
-    for &index in &gains {
-        effects[index].role = Role::Gain;
-    }
-
-    let lead = lead
-        .or_else(|| Some(effects.remove(*gains.first()?)))
-        .or_else(|| symptoms.iter().find_map(|&it| of_symptom(it, amounts)))
-        .or_else(|| {
-            let is_gain = |&it: &usize| changes[it].is_better() && effects[it].role < Role::Detail;
-            let index = (0..effects.len()).find(is_gain)?;
-            Some(effects.remove(index))
+    let mut lead = lead;
+    for symptom in symptoms {
+        let index = gain_for(symptom);
+        let index = index.map(|it| {
+            whole
+                .filter(|_| effects[it].role == Role::Detail)
+                .unwrap_or(it)
         });
+        lead = lead
+            .or_else(|| Some(effects.remove(index?)))
+            .or_else(|| of_symptom(*symptom, amounts));
+    }
+    lead = lead.or_else(|| {
+        let is_gain = |&it: &usize| changes[it].is_better() && effects[it].role < Role::Detail;
+        let index = (0..effects.len()).find(is_gain)?;
+        Some(effects.remove(index))
+    });
     effects.extend(lead.map(|it| MeasuredChange {
         role: Role::Aim,
         ..it
@@ -243,26 +271,17 @@ fn excuse_rescued(effects: &mut [MeasuredChange]) {
         own.filter_map(|it| Some(it.amounts[1]? - it.amounts[0]?))
             .sum()
     };
-    let undelivered = increase(&[
-        M::Failed,
-        M::Abandoned,
-        M::Unsent,
-        M::NeverSent,
-        M::Unsettled,
-    ]);
-    let rescued = -undelivered
-        - increase(&[M::Refused])
-            .max(increase(&[M::Dropped]))
-            .min(0.0);
-    let rescued = rescued.max(increase(&[M::Acked]));
-    let are_late = |measure| (1.0..=RESCUED_MARGIN * rescued).contains(&increase(&[measure]));
-    let [late, backlogged] = [M::Late, M::Backlogged].map(are_late);
+    let rescued = increase(&[M::Acked]).max(-increase(&UNDELIVERED));
+    let is_rescue =
+        rescued > 0.0 && increase(&[M::Late, M::Backlogged]) <= RESCUED_MARGIN * rescued;
+    let is_later = increase(&[M::Late]) > 0.0;
+    let is_faster = increase(&[M::Latency]) < 0.0;
 
     for effect in effects.iter_mut().filter(|it| it.is_worse) {
         let role = match effect.measure {
-            Some(M::Late) if late => Role::Detail,
-            Some(M::Latency) if late => Role::Other,
-            Some(M::Backlogged | M::BacklogWait) if backlogged => Role::Detail,
+            Some(M::Late) if is_faster => Role::Detail,
+            Some(M::Late | M::Backlogged | M::BacklogWait) if is_rescue => Role::Detail,
+            Some(M::Latency) if is_rescue && is_later => Role::Other,
             Some(M::Lag | M::PeakLag) if rescued > 0.0 => Role::Detail,
             _ => continue,
         };

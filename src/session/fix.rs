@@ -132,6 +132,28 @@ impl Fix {
             .filter(|it| !it.is_empty())
     }
 
+    /// [`Fix::advice`] and [`Fix::prices`] around the `instruction`. With several remedies, each
+    /// price follows its own advice.
+    pub(crate) fn sentences(&self, instruction: Option<String>) -> Vec<String> {
+        if self.remedies.len() < 2 {
+            let prices = self.prices().map(str::to_owned);
+            return [self.advice()]
+                .into_iter()
+                .chain(instruction)
+                .chain(prices)
+                .collect();
+        }
+
+        let all = self
+            .remedies
+            .iter()
+            .flat_map(|it| [it.advice(), it.definition().price]);
+        all.filter(|it| !it.is_empty())
+            .map(str::to_owned)
+            .chain(instruction)
+            .collect()
+    }
+
     /// The `--set` arguments that apply the fix, with secrets masked.
     pub(crate) fn overrides(&self) -> Vec<String> {
         let changes = lesson::overrides(&self.changes)

@@ -78,16 +78,24 @@ pub(crate) fn client_name(client: ClientIndex, config: &Config) -> String {
 }
 
 impl Symptom {
+    /// The text of its event, which expectations can match.
     pub(crate) fn text(&self, config: &Config) -> String {
-        self.message(config).text
+        self.describe(config, "").text
     }
 
+    /// The same with the client's name in quotes, for warnings and causal chains.
     pub(crate) fn message(&self, config: &Config) -> Message {
+        self.describe(config, "`")
+    }
+
+    fn describe(&self, config: &Config, quote: &str) -> Message {
         let broker = names::broker(config, self.broker);
         let detail = escaped(&self.detail.to_string());
         let Some(client) = self.client.map(|client| client_name(client, config)) else {
             return Message::new(format!("broker {broker}: {detail}"));
         };
+        let client = format!("{quote}{client}{quote}");
+
         match self.detail {
             Detail::IdleConnectionClosed(_) => Message::new(format!(
                 "broker {broker} closed an idle connection of {client} ({detail})"

@@ -440,10 +440,11 @@ fn merged_by_root(mut all: Vec<SymptomPart>) -> Vec<SymptomPart> {
     all.stable_sort_by_key(|it| Reverse(it.amount));
     let mut by_root: Vec<SymptomPart> = Vec::new();
     for part in all {
-        match by_root
-            .iter_mut()
-            .find(|it| it.cause.has_root_of(&part.cause) && it.size == part.size)
-        {
+        match by_root.iter_mut().find(|it| {
+            let [own, other] =
+                [&it.cause, &part.cause].map(|it| it.command().map(|(_, step)| step));
+            own == other && it.cause.has_root_of(&part.cause) && it.size == part.size
+        }) {
             Some(known) => known.absorb(&part),
             None => by_root.push(part),
         }

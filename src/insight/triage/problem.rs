@@ -220,6 +220,8 @@ fn is_negligible(
         _ if part.cause.command().is_none() && finding.parts.iter().any(dwarfs) => true,
         // Beside a real problem, a risk that has passed is negligible.
         Class::Risk => has_problem && part.last < now,
+        // A process that was stopped on purpose is not expected to make progress.
+        Class::Sign if has_problem && part.cause.has(Mechanism::Stopped) => true,
         Class::Sign => earlier.iter().any(|it| it.role == Role::Intended),
         Class::Expectation => {
             let mut parts = earlier.iter().flat_map(|it| &it.parts);

@@ -93,6 +93,7 @@ impl Symptom {
                 | Kind::StickySkew
                 | Kind::Throttled
                 | Kind::ReassignmentStalled
+                | Kind::NoGroupCoordinator
                 | Kind::HandoverLossRisk => Class::Risk,
                 // These conditions of hosts, sockets and logins have causes of their own.
                 _ if !kind.definition().cause.is_empty() => Class::Risk,
@@ -188,6 +189,8 @@ pub(super) struct Stalls {
     stuck: u64,
     pub(super) late: u64,
     backlogged: u64,
+    /// The longest wait of its late records.
+    late_max: SimSpan,
     /// The longest waits of its late and its backlogged records, beyond the limit for those.
     late_excess: SimSpan,
     backlog_excess: SimSpan,
@@ -260,6 +263,7 @@ impl Amounts {
                 },
                 late: latency.late.records,
                 backlogged: latency.backlog.records,
+                late_max: latency.late.max,
                 late_excess: excess(latency.late.max),
                 backlog_excess: excess(latency.backlog.max),
             }
@@ -290,6 +294,15 @@ impl Amounts {
             .iter()
             .filter(|it| is_delay && victims.contains(&it.producer));
         own.map(|it| it.excess(symptom)).max().unwrap_or_default()
+    }
+
+    /// The longest wait of these producers' late records.
+    pub(crate) fn longest_wait(&self, victims: &[ProducerIndex]) -> Option<SimSpan> {
+        let own = self
+            .stalls
+            .iter()
+            .filter(|it| victims.contains(&it.producer));
+        own.map(|it| it.late_max).max()
     }
 
     pub(crate) fn stuck(&self, victims: &[ProducerIndex]) -> u64 {

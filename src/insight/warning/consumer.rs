@@ -120,6 +120,23 @@ pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Opti
     Some(Checked::Raised(Message::new(headline).and(detail)))
 }
 
+pub(super) fn no_coordinator(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
+    let (view, _, name) = view_of(group, checkup)?;
+    if view.coordinator.is_some()
+        || checkup
+            .simulation
+            .offsets_partition_of(group)?
+            .leader
+            .is_some()
+    {
+        return None;
+    }
+
+    let headline = format!("group `{name}` has no coordinator");
+    let detail = ", so it can neither commit offsets nor rebalance";
+    Some(Checked::Raised(Message::new(headline).and(detail)))
+}
+
 /// The offsets that a group has passed over without reading them, and why.
 pub(crate) fn skipped_text(group: &GroupView, simulation: &Simulation) -> Option<String> {
     let config = simulation.config();

@@ -483,4 +483,10 @@ warnings! {
         trigger: "The new replicas of a topic have come no closer to their leaders for 30 s.",
         remedies: [ThrottleReassignment],
     }
+    NoGroupCoordinator {
+        check: Group(consumer::no_coordinator),
+        summary: "consumer groups have no coordinator",
+        trigger: "A group's partition of `__consumer_offsets` has no leader.",
+        remedies: [Replicate, RestoreBroker],
+    }
 }

@@ -4,8 +4,7 @@
 use super::actions::{attribute_to, ended};
 use super::{CHAINS_MAX, Cause, Context, Effect, Link};
 use crate::compact::{Sort, SortedMap};
-use crate::insight::events::action;
-use crate::insight::events::message::{count, link_state, state_words};
+use crate::insight::events::message::{count, state_words};
 use crate::insight::warning::Subject;
 use crate::insight::warning::replication::leader_candidates;
 use crate::insight::{names, obstacle};
@@ -430,9 +429,16 @@ impl Context<'_> {
     }
 
     pub(super) fn link_broken(self, one: Peer, two: Peer) -> (Link, Cause) {
-        let state = link_state(self.simulation.link_state(one, two));
-        let text = action::link(state, one, two, self.config())
-            + &self.excess_load(one, two).unwrap_or_default();
+        let state = match self.simulation.link_state(one, two) {
+            LinkState::Up => "is up",
+            LinkState::Cut => "drops all packets",
+            LinkState::Refusing => "refuses connections",
+            LinkState::Degraded => "is degraded",
+        };
+        let [from, to] = [one, two].map(|it| names::quoted_peer(self.config(), it));
+        let excess = self.excess_load(one, two).unwrap_or_default();
+
+        let text = format!("the link between {from} and {to} {state}{excess}");
         (Link::now(text), self.link_command(one, two))
     }
 }

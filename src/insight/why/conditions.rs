@@ -154,7 +154,7 @@ impl<'a> Context<'a> {
             |it| Cause::Effect(Effect::Halted(broker, it.symptom.kind)),
         );
         (
-            Link::since(seen.last, seen.symptom.text(self.config())),
+            Link::since(seen.last, seen.symptom.message(self.config()).text),
             cause,
         )
     }

@@ -7,7 +7,6 @@ use crate::insight::names::{self, transactional_id};
 use crate::insight::obstacle;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::insight::warning::{Subject, WarningKind};
-use crate::kafka::hash::coordinator_partition;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
@@ -15,7 +14,7 @@ use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{Peer, TransactionEnd};
 use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::{Fact, LinkState};
-use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
     GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
@@ -179,15 +178,8 @@ impl<'a> Context<'a> {
         if view.coordinator.is_some() {
             return None;
         }
-        let topic = TopicIndex::CONSUMER_OFFSETS;
-        let number = coordinator_partition(
-            &self.config().groups[view.index.index()].name,
-            self.config().internal_partitions(topic),
-        );
-        let replicas = self
-            .simulation
-            .described_partition(TopicPartition { topic, number })?
-            .replicas;
+        let partition = self.simulation.offsets_partition_of(view.index)?;
+        let (number, replicas) = (partition.number, partition.replicas);
         let text = format!(
             "the group has no coordinator: __consumer_offsets-{number} has {} and is offline",
             count(replicas.len() as u64, "replica")
@@ -348,7 +340,10 @@ impl<'a> Context<'a> {
             return (Link::now(text), Cause::Effect(cause));
         };
         let shown = names::shown(&id.transactional_id);
-        let text = format!("{held}: transaction `{shown}` is {}", id.state.name());
+        let text = format!(
+            "{held}: transaction `{shown}` is in state {}",
+            id.state.name()
+        );
         let link = Link {
             at: id.started,
             text,

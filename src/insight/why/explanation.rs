@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::history::Applied;
 use super::{Link, Mechanism};
 use crate::insight::warning::{Subject, WarningKind};
+use crate::remedy::repair::repair_of;
 use crate::sim::command::operation::Step;
 use crate::sim::time::SimTime;
 
@@ -46,6 +47,13 @@ impl Explanation {
         all.filter_map(|(link, &it)| (it != Mechanism::Detail).then_some(link))
     }
 
+    /// The link nearest to the root that says more than that there is a load.
+    pub(crate) fn key_link(&self) -> Option<&Link> {
+        let mut all = self.chain.iter().zip(self.mechanisms.iter());
+        let is_key = |it: &Mechanism| !matches!(it, Mechanism::Detail | Mechanism::Overload(_));
+        all.rfind(|(_, it)| is_key(it)).map(|(link, _)| link)
+    }
+
     /// The mechanisms that characterize the chain, from the direct cause to the root.
     pub(crate) fn mechanisms(&self) -> impl DoubleEndedIterator<Item = Mechanism> {
         self.mechanisms
@@ -79,11 +87,12 @@ impl Explanation {
                 || self.mechanisms().next_back() == other.mechanisms().next_back())
     }
 
-    /// Whether both end at the same command, or else at the same kind of mechanism.
+    /// Whether both end at the same command or at simultaneous ones of one kind, or else at the
+    /// same kind of mechanism.
     pub(crate) fn has_root_of(&self, other: &Self) -> bool {
         match (self.command(), other.command()) {
             (Some((at, step)), Some((other_at, other_step))) => {
-                at == other_at || step == other_step
+                step == other_step || (at == other_at && repair_of(step) == repair_of(other_step))
             }
             (None, None) => match [self, other].map(|it| it.mechanisms().next_back()) {
                 [Some(one), Some(two)] => one.is_like(two),

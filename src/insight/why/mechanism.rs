@@ -232,16 +232,13 @@ impl Context<'_> {
             Effect::Hanging(_) => Mechanism::Hanging,
             Effect::SharedId(it) => self.fencing_kind(it),
             Effect::ProcessStopped(_) => Mechanism::Stopped,
-            Effect::NoResponse(_, _, obstacle) if !matches!(obstacle, Obstacle::Link(..)) => {
-                Mechanism::Detail
-            }
             Effect::Waits(_)
+            | Effect::NoResponse(..)
             | Effect::Unfinished(_)
             | Effect::LinkBroken(..)
             | Effect::Deposed(..)
             | Effect::GroupBehind(_) => Mechanism::Detail,
             Effect::Restarting(_)
-            | Effect::NoResponse(..)
             | Effect::Coordinator(_)
             | Effect::Load(_)
             | Effect::FollowerBehind(_, None)

@@ -54,7 +54,7 @@ impl<'a> Context<'a> {
         };
         Some(cause.after(
             Mechanism::of_producer(kind, producer),
-            Link::now(seen.symptom.text(self.config())),
+            Link::now(seen.symptom.message(self.config()).text),
         ))
     }
 

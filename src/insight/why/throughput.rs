@@ -331,6 +331,9 @@ impl<'a> Context<'a> {
         if let Some(cause) = self.split_batches(producer) {
             return Some(cause);
         }
+        if let refusal @ Cause::Via(..) = self.refused_timeout(producer) {
+            return Some(refusal);
+        }
         if self.delay(&view).is_some() {
             return None;
         }
@@ -353,6 +356,11 @@ fn has_one_batch_in_flight(client: &ClientConfig) -> bool {
 
 /// How an application limits its own rate, if it waits for acknowledgements or commits.
 pub(crate) fn own_waiting(producer: ProducerIndex, simulation: &Simulation) -> Option<String> {
+    // A producer that has never had a result is not limited by waiting for them.
+    if simulation.producer_totals(producer).records_acked == 0 {
+        return None;
+    }
+
     let loads = &simulation.config().producers[producer.index()].loads;
     let awaited = if loads.iter().any(|it| it.await_acks != AwaitAcks::None) {
         let linger = names::linger_setting(simulation.client_settings(producer));

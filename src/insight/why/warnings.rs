@@ -63,7 +63,9 @@ impl<'a> Context<'a> {
                 hot.map(Effect::Skewed).collect()
             }
             (Subject::Group(it), Kind::RepeatedRebalances) => vec![Effect::Rebalances(it)],
-            (Subject::Group(it), Kind::PollIntervalExceeded) => vec![Effect::GroupBehind(it)],
+            (Subject::Group(it), Kind::PollIntervalExceeded | Kind::NoGroupCoordinator) => {
+                vec![Effect::GroupBehind(it)]
+            }
             (Subject::Group(it), Kind::SourceDuplicates) => vec![Effect::SourceDuplicates(it)],
             (
                 Subject::Group(it),

@@ -4,6 +4,8 @@ use super::draft::{Draft, Service, setting};
 use super::target::{Kind, Target};
 use crate::compact::SortedSet;
 use crate::kafka::settings::Acks;
+use crate::remedy::Remedy;
+use crate::session::faults::Fault;
 use crate::sim::config::{AtEnd, Config, ExistingTopic};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
@@ -65,6 +67,14 @@ pub(super) fn two_in_sync(draft: &mut Draft<'_>) {
 pub(super) fn replicate(draft: &mut Draft<'_>) {
     let config = draft.config;
     let brokers = config.brokers.len() as u32;
+    // No number of replicas outlasts the loss of every broker at once.
+    let stops_all = |fault: &&Fault| {
+        fault.repair() == Remedy::RestoreBroker && config.brokers.len() <= fault.steps().len()
+    };
+    if brokers > 1 && draft.causes.iter().any(stops_all) {
+        return;
+    }
+
     let listing = draft.document().tables_having("topic", "replicas");
     for index in draft.topics.clone() {
         let Some(topic) = draft.existing(index) else {

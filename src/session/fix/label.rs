@@ -51,10 +51,11 @@ impl Fix {
     pub(crate) fn instruction(&self) -> String {
         let label = self.label();
         let is_setting = |it: &Shown| {
-            !matches!(
-                it.target.kind,
-                Kind::Application | Kind::Cluster | Kind::Operation
-            )
+            it.text.contains('=')
+                && !matches!(
+                    it.target.kind,
+                    Kind::Application | Kind::Cluster | Kind::Operation
+                )
         };
         if !self.omitted.is_empty() {
             format!("To simulate that, run {label}.")

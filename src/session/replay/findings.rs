@@ -56,6 +56,27 @@ pub(super) struct Examined {
     pub(super) attributions: Vec<Attribution>,
 }
 
+impl Examined {
+    /// If the replays refute a harm's own cause: the earlier problem with that harm to its victims.
+    fn absorbing(&self, harm: &ProblemHarm, problems: &[TestedProblem]) -> Option<usize> {
+        let attribution = self.attributions[harm.index];
+        let is_tested = !matches!(
+            self.causes.conclusion,
+            Conclusion::NoFault | Conclusion::Untested
+        ) && attribution
+            .fault
+            .is_none_or(|it| !self.causes.untested.contains(&it));
+        if attribution.is_confirmed || !is_tested {
+            return None;
+        }
+
+        problems.iter().position(|earlier| {
+            let mut harms = earlier.problem.harms.iter();
+            harms.any(|it| it.symptom == harm.symptom && it.shares_victim(harm.main()))
+        })
+    }
+}
+
 impl Findings {
     /// An interruption ends the replays like a spent budget.
     pub(crate) fn of(run: &Session, budget: Budget) -> Self {
@@ -152,7 +173,7 @@ impl Replayer<'_> {
             if index.is_none() {
                 let result = self.examine(problem, is_tried);
                 fault = result.attributions[lead.index].fault;
-                index = owner(self, fault);
+                index = owner(self, fault).or_else(|| result.absorbing(lead, &problems));
                 if index.is_none() {
                     problems.push(self.corrected(problem, &result));
                 }
@@ -185,7 +206,10 @@ impl Replayer<'_> {
 
         let root = earlier.explained.attribution.fault;
         let is_needed = |fault| match &earlier.causes.conclusion {
-            Conclusion::Together(needed) => needed.contains(&fault),
+            Conclusion::Together(needed) => [root, Some(fault)]
+                .iter()
+                .flatten()
+                .all(|it| needed.contains(it)),
             _ => false,
         };
         let has_root =

@@ -8,11 +8,12 @@ pub(super) mod verdict;
 use super::{Replayer, Variation};
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::triage::{Problem, ProblemHarm, Symptom};
+use crate::insight::triage::{Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
 use crate::session::effects::MeasuredChange;
 use crate::session::fix::Fix;
+use crate::sim::time::SimSpan;
 
 /// The most proposals that are tried for one problem.
 const FIXES_MAX: usize = 8;
@@ -32,6 +33,8 @@ pub(crate) struct Trial {
     pub(crate) effects: Vec<MeasuredChange>,
     /// What it leaves of each harm of the problem that it does not cure.
     pub(crate) leaves: Vec<(Symptom, u64)>,
+    /// The longest latency of its victims' late records.
+    pub(crate) longest_wait: Option<SimSpan>,
     /// The number of failed expectations without and with the fix.
     pub(crate) failed_expectations: [u64; 2],
     /// The name of an expectation that fails only with the fix.
@@ -81,6 +84,7 @@ impl Trial {
             changes: Vec::new(),
             effects: Vec::new(),
             leaves: Vec::new(),
+            longest_wait: None,
             failed_expectations: [0; 2],
             broken: None,
             relieved: Vec::new(),
@@ -183,7 +187,7 @@ impl Replayer<'_> {
     }
 
     /// Adds the first remedy of the victims' worst remaining problem, such as the next limit that
-    /// they reach, and keeps it if the rank improves.
+    /// they reach, and keeps it if the rank improves. Another problem of the run has its own fix.
     fn extend(
         &mut self,
         problem: &Problem,
@@ -197,8 +201,14 @@ impl Replayer<'_> {
                 break;
             }
             let outcome = self.known(&self.variation(&latest.fix))?;
+            let is_others = |left: &SymptomPart| {
+                let mut others = self.triage.leads();
+                others.any(|it| it.shares_victim(left) && it.main().cause.has_root_of(&left.cause))
+                    && !harm.main().cause.has_root_of(&left.cause)
+            };
             let mut leftovers = outcome.leftovers.iter();
-            let next = leftovers.find(|it| problem.shares_victim(&it.harm))?;
+            let next =
+                leftovers.find(|it| problem.shares_victim(&it.harm) && !is_others(&it.harm))?;
             // A costlier proposal is tried alone, because it may need nothing else.
             let is_proposed = proposals.iter().any(|it| it.remedies == next.fix.remedies);
             if is_proposed && latest.fix.approach().max(Approach::Wait) < next.fix.approach() {

@@ -94,20 +94,35 @@ impl ReplayOutcome {
             .any(|it| it.symptom.class() == Class::Loss && original.amount(it.symptom) < it.amount)
     }
 
-    /// The offered records of these ascending producers that were not delivered.
+    /// The offered records of these ascending producers that were not delivered. An abort counts
+    /// unless the application intends it.
     pub(super) fn undelivered(&self, producers: &[ProducerIndex]) -> f64 {
         use Measure as M;
-        let all = [
+        let is_own = |part: &&SymptomPart| {
+            part.producers()
+                .any(|it| producers.binary_search(&it).is_ok())
+        };
+        let aborted = self
+            .parts(Symptom::Records(M::Aborted))
+            .filter(|it| !it.is_intended)
+            .filter(is_own);
+
+        let others = [
             M::Failed,
             M::Dropped,
             M::Abandoned,
-            M::Aborted,
             M::NeverSent,
             M::Unsettled,
         ];
-        all.iter()
-            .map(|&it| self.measures.sum_of(it, producers))
-            .sum()
+        let others = others.iter().map(|&it| self.measures.sum_of(it, producers));
+        others.chain(aborted.map(|it| it.amount as f64)).sum()
+    }
+
+    pub(super) fn parts(&self, symptom: Symptom) -> impl Iterator<Item = &SymptomPart> {
+        let findings = self.findings.iter();
+        findings
+            .filter(move |it| it.symptom == symptom)
+            .flat_map(|it| &it.parts)
     }
 
     /// The amount of a harm's symptom that its victims have here, from any cause.
@@ -117,9 +132,7 @@ impl ReplayOutcome {
             return total;
         }
 
-        let findings = self.findings.iter().filter(|it| it.symptom == harm.symptom);
-        let parts = findings.flat_map(|it| &it.parts);
-        let own = parts.filter(|it| harm.shares_victim(it));
+        let own = self.parts(harm.symptom).filter(|it| harm.shares_victim(it));
         total.min(own.map(|it| it.amount).sum())
     }
 

@@ -1,6 +1,7 @@
 //! Builds read-only views of partitions, which combine the log, the controller's metadata and
 //! producers' queues.
 
+use crate::kafka::hash::coordinator_partition;
 use crate::sim::ids::{
     BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
@@ -75,6 +76,14 @@ impl Simulation {
     pub(crate) fn described_partitions(&self, topic: TopicIndex) -> Vec<PartitionView> {
         let names = (0..).map(|number| TopicPartition { topic, number });
         names.map_while(|it| self.described_partition(it)).collect()
+    }
+
+    /// The partition of `__consumer_offsets` whose leader coordinates a group.
+    pub(crate) fn offsets_partition_of(&self, group: GroupIndex) -> Option<PartitionView> {
+        let topic = TopicIndex::CONSUMER_OFFSETS;
+        let name = &self.config.groups.get(group.index())?.name;
+        let number = coordinator_partition(name, self.config.internal_partitions(topic));
+        self.described_partition(TopicPartition { topic, number })
     }
 
     /// A partition of `__consumer_offsets` has only replicas, and no valid index.

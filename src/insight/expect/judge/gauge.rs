@@ -8,6 +8,8 @@ use crate::insight::expect::expectation::{
 };
 use crate::insight::expect::spec::{Options, Spec};
 use crate::insight::metrics::sampler::Sampler;
+use crate::insight::names;
+use crate::insight::warning::Subject;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
@@ -120,6 +122,18 @@ impl Gauge {
 
     pub(crate) fn label(&self) -> &str {
         &self.spec.label
+    }
+
+    /// Whether it reads a metric of this subject.
+    pub(crate) fn is_about(&self, subject: Subject, config: &Config) -> bool {
+        let prefix = match subject {
+            Subject::Producer(it) => format!("producer.{}.", names::producer(config, it)),
+            Subject::Topic(it) => format!("topic.{}.", names::topic(config, it)),
+            Subject::Group(it) => format!("consumer.{}.", names::group(config, it)),
+            Subject::Broker(it) => format!("broker.{}.", names::broker(config, it)),
+            Subject::Run => return false,
+        };
+        matches!(&self.spec.source, Source::Metric(path, _) if path.starts_with(&prefix))
     }
 
     /// Whether the measure covers only part of a run that ends at `end`, and `now` is before the

@@ -217,18 +217,15 @@ impl Pair<'_> {
         let findings = before.findings.iter();
         let relieved = findings.filter(|it| 2 * after.amount(it.symptom) <= it.amount);
         trial.relieved = relieved.map(|it| it.symptom).collect();
+        let late = problem.harms.iter().find(|it| it.symptom == Symptom::Late);
+        trial.longest_wait = late.and_then(|it| after.amounts.longest_wait(&producers(it)));
         let left = problem.harms.iter().filter(|it| self.leaves(it));
         trial.leaves = left.map(|it| (it.symptom, self.remainder(it))).collect();
     }
 
     /// Whether enough of a harm remains to be a problem.
     fn leaves(self, harm: &ProblemHarm) -> bool {
-        let findings = self
-            .after
-            .findings
-            .iter()
-            .filter(|it| it.symptom == harm.symptom);
-        let mut parts = findings.flat_map(|it| &it.parts);
+        let mut parts = self.after.parts(harm.symptom);
         self.remainder(harm) > 0
             && parts.any(|it| !it.is_minor() && !it.is_intended && harm.shares_victim(it))
     }
@@ -246,16 +243,26 @@ impl Pair<'_> {
     /// The share of all the problem's undelivered records that stay so in any way, such as failed,
     /// unsent or pending. It is 0 if the harm is not about such records.
     fn share_undelivered(self, harm: &ProblemHarm) -> f64 {
+        if !harm.is_undelivered() {
+            return 0.0;
+        }
         let harms = self.problem.harms.iter().filter(|it| it.is_undelivered());
         let victims: SortedSet<_> = harms.clone().flat_map(producers).collect();
         let victims: Vec<_> = victims.into_iter().collect();
         let [before, after] = [self.before, self.after].map(|it| it.undelivered(&victims));
-        let own = before.min(harms.map(|it| it.amount as f64).sum());
+        let own: u64 = harms.clone().map(|it| it.amount).sum();
 
-        if !harm.is_undelivered() || own == 0.0 {
-            return 0.0;
+        // If other causes leave more undelivered, their chance variation would decide.
+        let left = if 2.0 * (own as f64) < before {
+            harms.map(|it| self.remainder(it)).sum::<u64>() as f64 / own as f64
+        } else {
+            1.0 - (before - after) / before.min(own as f64)
+        };
+        if before > 0.0 {
+            left.clamp(0.0, 1.0)
+        } else {
+            0.0
         }
-        (1.0 - (before - after) / own).clamp(0.0, 1.0)
     }
 
     /// Whether little is left of a harm and of the problem's undelivered records, and no lag rises.
