@@ -11,6 +11,7 @@ use super::{Report, harms, result};
 use crate::compact::{Sort, push_new};
 use crate::insight::events::message::count;
 use crate::insight::triage::Symptom;
+use crate::insight::warning::WarningKind;
 use crate::insight::why::Explanation;
 use crate::remedy::{self, Approach};
 use crate::session::faults::Fault;
@@ -222,7 +223,13 @@ impl<'a> Section<'a> {
     }
 
     pub(super) fn fix(&self) -> String {
-        self.fix.text(self.fix.tried.map(Tried::paragraph))
+        let Advice {
+            before,
+            tried,
+            after,
+        } = &self.fix;
+        let all = [before.clone(), tried.map(Tried::paragraph), after.clone()];
+        all.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// The root with what the replays say about it. They get a sentence only if they add to it.
@@ -256,16 +263,21 @@ impl<'a> Section<'a> {
         }
     }
 
-    /// Its harm and its cause. The message of a warning is the harm, unless it is all there is.
+    /// Its harm and its cause. The message of a warning or hazard is the harm, unless it is all.
     fn opening(&self) -> (String, String) {
         let mut headline = self.problem.map_or("", |it| it.headline).to_owned();
         let root = self.tested_root();
         let mut chain = self.chain.clone();
-        let is_warning = self
-            .problem
-            .is_some_and(|it| matches!(it.tested.lead().symptom, Symptom::Warning(_)));
-        if is_warning && headline.is_empty() && chain.len() + root.iter().count() > 1 {
-            headline = chain.remove(0);
+        let has_more = chain.len() + root.iter().count() > 1;
+        match self.problem.map(|it| it.tested.lead().symptom) {
+            // The headline has the skew of the whole run, and this link only that of a sample.
+            Some(Symptom::Warning(WarningKind::SkewedPartitions)) if has_more => {
+                chain.remove(0);
+            }
+            Some(Symptom::Warning(_) | Symptom::Ending(_)) if has_more && headline.is_empty() => {
+                headline = chain.remove(0);
+            }
+            _ => {}
         }
 
         let why: Vec<_> = root.into_iter().chain(chain).collect();
@@ -284,12 +296,18 @@ impl<'a> Section<'a> {
         } else {
             sentences.join(" ")
         };
-        row(text, "Fix", &self.fix.text(Some(paragraph)));
+        let before = self.fix.before.as_deref().unwrap_or_default();
+        row(text, "Fix", format!("{before} {paragraph}").trim());
         *text += &table;
 
         let command =
             wrap::wrapped_command(&details.command_line.with(&tried.trial.fix), LABEL_COLUMNS);
         append(text, format_args!("  Try it   {}\n", command.trim()));
+        row(
+            text,
+            "Better",
+            self.fix.after.as_deref().unwrap_or_default(),
+        );
     }
 
     /// A further problem: its harm, its root, and what to do.
@@ -346,11 +364,6 @@ impl<'a> Advice<'a> {
             after,
         }
     }
-
-    fn text(&self, trial: Option<String>) -> String {
-        let all = [self.before.clone(), trial, self.after.clone()];
-        all.into_iter().flatten().collect::<Vec<_>>().join(" ")
-    }
 }
 
 fn one_line(text: &str) -> String {
@@ -372,8 +385,10 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
 
 /// The sentence on the commands at the root of a chain, without a full stop.
 fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault]) -> Option<String> {
-    // A fault only sets off what a setting allows.
-    let is_outside_chain = cause.command().is_none() && cause.summary().next().is_some();
+    // A fault only sets off what a setting allows, unless it has changed that setting.
+    let is_outside_chain = cause.command().is_none()
+        && cause.summary().next().is_some()
+        && !faults.iter().any(Fault::is_deploy);
     let role = if symptom.is_left_to_chance() || is_outside_chain {
         "trigger"
     } else {

@@ -69,15 +69,15 @@ pub(crate) struct Details {
 #[derive(Clone, Copy)]
 pub(super) struct Described<'a> {
     pub(super) tested: &'a TestedProblem,
-    /// Whom it harmed and how, escaped. It is empty if a warning's message says that.
+    /// Whom it harmed and how, escaped. It is empty if a warning or hazard says that.
     pub(super) headline: &'a str,
     /// Whether it is beside the point of a lesson.
     pub(super) is_side_effect: bool,
 }
 
-/// A lesson is not about a problem that harms no record, unless it measures the problem's victim
-/// or one of its suggestions helps.
-fn is_side_effect(problem: &TestedProblem, session: &Session) -> bool {
+/// A lesson is not about a risk, or about a delay beside its main problem, unless it measures the
+/// victim or one of its suggestions helps.
+fn is_side_effect(problem: &TestedProblem, is_main: bool, session: &Session) -> bool {
     let is_suggested = |trial: &Trial| {
         let mut suggestions = session.lesson().suggestions.iter();
         trial.verdict <= FixVerdict::Untested
@@ -92,9 +92,10 @@ fn is_side_effect(problem: &TestedProblem, session: &Session) -> bool {
             .any(|it| it.is_about(victim, config))
     };
 
+    let least = if is_main { Class::Risk } else { Class::Delay };
     session.follows_its_lesson()
         && !problem.lead().whole().victims.into_iter().any(is_measured)
-        && problem.lead().symptom.class() >= Class::Risk
+        && problem.lead().symptom.class() >= least
         && !problem.trials.iter().any(is_suggested)
 }
 
@@ -174,10 +175,10 @@ impl Details {
                 insight.plain_observed(index)?.to_owned(),
             ))
         };
-        let describe = |it: &TestedProblem| {
+        let describe = |(index, it): (usize, &TestedProblem)| {
             (
                 harms::headline(&it.problem, session, summary),
-                is_side_effect(it, session),
+                is_side_effect(it, index == 0, session),
             )
         };
 
@@ -214,7 +215,7 @@ impl Details {
                 .map(str::to_owned),
             measured: measured(session),
             command_line: CommandLine::of(session),
-            descriptions: findings.problems.iter().map(describe).collect(),
+            descriptions: findings.problems.iter().enumerate().map(describe).collect(),
 
             question: session.scenario().asks().to_owned(),
             findings,

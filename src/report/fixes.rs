@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::harms;
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
-use crate::insight::triage::Symptom;
+use crate::insight::triage::{Class, Symptom};
 use crate::scenario::Source;
 use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
@@ -40,11 +40,11 @@ impl<'a> Tried<'a> {
         effects::chosen(effects, ROWS_MAX.max(harms))
     }
 
-    /// What to do, where, and the price that no replay shows. `Try it` and the cause already say
-    /// which commands a fix with a `table` leaves out.
+    /// What to do, where, and the price that no replay shows. With a table, `Try it` already says
+    /// how to simulate a change that is no setting.
     pub(super) fn instruction(self, has_table: bool) -> String {
         let fix = &self.trial.fix;
-        let is_needed = !has_table || !fix.changes.is_empty();
+        let is_needed = !has_table || fix.has_setting();
         escaped(
             &fix.sentences(is_needed.then(|| fix.instruction()))
                 .join(" "),
@@ -73,7 +73,7 @@ impl<'a> Tried<'a> {
             return vec![verdict];
         }
 
-        // Its figures show what is left of its own symptom, and a warning would add nothing.
+        // Its figures show what is left of its own symptom, and a mere sign would add nothing.
         let left = trial
             .leaves
             .iter()
@@ -91,6 +91,9 @@ impl<'a> Tried<'a> {
                         "records wait for up to {}",
                         Measure::Latency.text(Some(wait.as_seconds()))
                     ))
+                }
+                Symptom::Warning(kind) if symptom.class() == Class::Risk => {
+                    Some(kind.definition().summary.to_owned())
                 }
                 Symptom::Warning(_) | Symptom::Expectations => None,
                 _ => Some(harms::clause(symptom, amount)),
@@ -230,56 +233,67 @@ fn set_argument(set: &str) -> String {
     }
 }
 
-/// The start of a command line that repeats a run, and the scenario's short names.
+/// The command line that repeats a run, and the scenario's short names.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommandLine {
-    /// Escaped.
+    /// All but the overrides, escaped.
     start: String,
-    document: Option<Arc<Document>>,
+    overrides: Vec<String>,
+    document: Arc<Document>,
 }
 
 impl CommandLine {
+    /// A scenario without a file or name gets a placeholder.
     pub(super) fn of(session: &Session) -> Self {
+        let origin = &session.loaded().origin;
+        let document = Arc::clone(&session.loaded().document);
+        let scenario = match &origin.source {
+            Source::Path(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),
+            Source::Embedded(name) => name.clone(),
+            Source::Text { .. } => {
+                return Self {
+                    start: "kdrill [the same arguments]".to_owned(),
+                    overrides: Vec::new(),
+                    document,
+                };
+            }
+        };
+
+        let mut words = vec!["kdrill".to_owned(), escaped(&scenario)];
+        words.extend(origin.overrides.seed.map(|it| format!("--seed {it}")));
+        if origin.overrides.until.is_some() || !session.is_over() {
+            words.push(format!("--until {}s", session.now().as_seconds()));
+        }
         Self {
-            start: command_line(session),
-            document: Some(Arc::clone(&session.loaded().document)),
+            start: words.join(" "),
+            overrides: origin
+                .overrides
+                .set
+                .iter()
+                .map(|it| redact_override(it))
+                .collect(),
+            document,
         }
     }
 
-    /// The command that runs the scenario with a fix.
+    /// The command that runs the scenario with a fix, without the overrides that the fix replaces.
     pub(super) fn with(&self, fix: &Fix) -> String {
-        let document = self.document.as_ref();
-        let sets = fix.overrides();
-        let arguments = sets
+        let changes = fix.overrides();
+        let changes: Vec<_> = changes
             .iter()
-            .map(|set| set_argument(document.map_or(set, |it| it.shortened(set))));
-        let words: Vec<_> = [self.start.clone()].into_iter().chain(arguments).collect();
+            .map(|it| self.document.shortened(it))
+            .collect();
+        let is_kept = |set: &&str| {
+            changes
+                .iter()
+                .all(|it| it.split('=').next() != set.split('=').next())
+        };
+        let kept = self.overrides.iter().map(String::as_str).filter(is_kept);
+
+        let mut words = vec![self.start.clone()];
+        words.extend(kept.chain(changes.iter().copied()).map(set_argument));
         words.join(" ")
     }
-}
-
-/// A scenario without a file or name gets a placeholder.
-fn command_line(session: &Session) -> String {
-    let origin = &session.loaded().origin;
-    let scenario = match &origin.source {
-        Source::Path(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),
-        Source::Embedded(name) => name.clone(),
-        Source::Text { .. } => return "kdrill [the same arguments]".to_owned(),
-    };
-
-    let mut words = vec!["kdrill".to_owned(), escaped(&scenario)];
-    words.extend(origin.overrides.seed.map(|it| format!("--seed {it}")));
-    if origin.overrides.until.is_some() || !session.is_over() {
-        words.push(format!("--until {}s", session.now().as_seconds()));
-    }
-    words.extend(
-        origin
-            .overrides
-            .set
-            .iter()
-            .map(|it| set_argument(&redact_override(it))),
-    );
-    words.join(" ")
 }
 
 /// Says that there is no fix, and what was tried.
@@ -300,7 +314,7 @@ pub(super) fn failures(trials: &[Trial]) -> String {
     match sentences[..] {
         [] => "No setting is known to help.".to_owned(),
         _ => format!(
-            "No setting that was tried helps: {}.",
+            "No change that was tried helps: {}.",
             harms::joined(&sentences)
         ),
     }

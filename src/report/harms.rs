@@ -1,6 +1,6 @@
 //! Describes harm in sentences: the amount of a symptom, and what a problem did to whom.
 
-use crate::compact::push_new;
+use crate::compact::{Sort, push_new};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
@@ -67,6 +67,7 @@ pub(super) fn clause(symptom: Symptom, amount: u64) -> String {
         Symptom::Expectations => ("expectation", fail),
         Symptom::Records(Measure::Failed) => ("record", fail),
         Symptom::Records(Measure::Refused) => ("send() call", format!("{be} {name}")),
+        Symptom::Unsent => ("record", format!("{be} never sent")),
         _ => ("record", format!("{be} {name}")),
     };
 
@@ -76,7 +77,7 @@ pub(super) fn clause(symptom: Symptom, amount: u64) -> String {
     }
 }
 
-/// What the victims did or suffered. `None` for a warning that only its own message describes.
+/// What the victims did or suffered. `None` for what only its own message describes.
 fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
     let records = count(harm.amount, "record");
     let acknowledged = count(harm.amount, "acknowledged record");
@@ -104,12 +105,9 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Stuck => format!("had {records} pending for over 5 s at the end"),
         Symptom::Late => format!("had {}", count(harm.amount, "late record")),
         Symptom::Backlogged => format!("passed {records} to send() late"),
-        Symptom::Ending(Hazard::MovedKeys) => format!("had {value} of the keys change partition"),
-        Symptom::Ending(Hazard::FillingDisk) => "ended with a disk that is filling up".to_owned(),
         Symptom::Ending(Hazard::RisingLag) => {
             format!("ended with a rising lag of {}", of_groups(Measure::Lag))
         }
-        Symptom::Ending(_) => format!("ended with a {} of {records}", name(harm.symptom)),
         Symptom::Warning(WarningKind::LagGrows) => {
             format!("fell up to {} behind", of_groups(Measure::PeakLag))
         }
@@ -123,7 +121,7 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Warning(WarningKind::SkewedPartitions) => {
             format!("had {value} the mean load on one partition")
         }
-        Symptom::Warning(_) | Symptom::Expectations => return None,
+        Symptom::Ending(_) | Symptom::Warning(_) | Symptom::Expectations => return None,
     })
 }
 
@@ -148,7 +146,7 @@ fn victims(harm: &ProblemHarm, session: &Session) -> Option<String> {
         push_new(&mut all, escaped(&name));
     }
 
-    all.sort();
+    all.stable_sort_by_key(String::clone);
     let suffix = plural(all.len() as u64, "", "s");
     if all.len() > NAMED_MAX {
         let more = format!("{} more", all.len() - 1);
@@ -161,8 +159,8 @@ pub(super) fn joined(items: &[String]) -> String {
     listed(&items.iter().map(String::as_str).collect::<Vec<_>>(), "and")
 }
 
-/// Sentences on whom a problem harmed, how, and from when. It is empty if a warning describes the
-/// problem. The summary has the delays that come with worse harm.
+/// Sentences on whom a problem harmed, how, and from when. It is empty if the message of a
+/// warning or hazard describes the problem. The summary has the delays that come with worse harm.
 pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummary) -> String {
     let lead = problem.lead();
     let is_stated = |harm: &&ProblemHarm| match harm.symptom {
@@ -171,7 +169,7 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         symptom => symptom.class() < Class::Delay || symptom == Symptom::Ending(Hazard::RisingLag),
     };
     let described = |harm| Some((victims(harm, session)?, predicate(harm, summary)?));
-    if described(lead).is_none() {
+    if matches!(lead.symptom, Symptom::Ending(_)) || described(lead).is_none() {
         return String::new();
     }
 
@@ -184,18 +182,21 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         }
     }
 
-    // A warning about consumers is raised only after they have stalled for a while.
+    // A warning about consumers is raised only after they have stalled for a while, and a fault
+    // also harms the records that were sent just before it.
     let start = |part: &SymptomPart| match part.cause.command() {
         Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => at.min(part.first),
-        _ => part.first,
+        Some((at, _)) => at.max(part.first),
+        None => part.first,
     };
     // A stall that no sample has explained has no known start, and a hazard is about the end.
     let with_lead = problem
         .harms
         .iter()
-        .filter(|it| is_stated(it) && it.shares_victim(lead.main()));
+        .filter(|it| is_stated(it) && it.shares_victim(lead.main()))
+        .filter(|it| !matches!(it.symptom, Symptom::Ending(_)));
     let mut start = with_lead.flat_map(|it| &it.parts).map(start).min();
-    start.take_if(|at| session.now() <= *at || matches!(lead.symptom, Symptom::Ending(_)));
+    start.take_if(|at| session.now() <= *at);
 
     let mut text = String::new();
     for (subject, predicates) in sentences.into_iter().take(2) {

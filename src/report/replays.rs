@@ -120,7 +120,7 @@ impl Replays<'_> {
         Some(match &causes.conclusion {
             Conclusion::NoFault | Conclusion::Effects => return None,
             Conclusion::Untested => (
-                format!("The cause is untested: {}.", self.obstacle),
+                format!("No replay has tested the cause: {}.", self.obstacle),
                 causes.untested.clone(),
             ),
             Conclusion::Together(needed) => self.together(needed),

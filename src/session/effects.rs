@@ -81,7 +81,10 @@ impl MeasuredChange {
             .filter(|_| measure != Some(BufferFull))
             .unwrap_or_default();
         Self {
-            label: change.label(),
+            label: match measure {
+                Some(Blocked) => format!("send() {}", change.label()),
+                _ => change.label(),
+            },
             shown: change.phrases(),
             amounts,
             measure,
@@ -214,11 +217,11 @@ fn ordered(
         effects[index].role = Role::Gain;
     }
 
-    // A share of 100% says that every undelivered record is rescued.
+    // More records take more requests and bytes. A share of 100% says that all are rescued.
     let share = gain_in(Measure::Delivered);
     let whole = share.filter(|&it| effects[it].amounts[1] == Some(1.0));
     let is_implied = |measure: Measure| match measure {
-        Measure::Acked => share.is_some(),
+        Measure::Acked | Measure::Requests | Measure::Written => share.is_some(),
         _ => whole.is_some() && UNDELIVERED.contains(&measure),
     };
     for effect in effects.iter_mut().filter(|it| !it.is_worse) {
@@ -228,19 +231,17 @@ fn ordered(
         }
     }
 
-    let mut lead = lead;
-    for symptom in symptoms {
-        let index = gain_for(symptom);
-        let index = index.map(|it| {
-            whole
-                .filter(|_| effects[it].role == Role::Detail)
-                .unwrap_or(it)
-        });
-        lead = lead
-            .or_else(|| Some(effects.remove(index?)))
-            .or_else(|| of_symptom(*symptom, amounts));
-    }
-    lead = lead.or_else(|| {
+    let lead = lead.or_else(|| {
+        symptoms.iter().find_map(|symptom| {
+            let index = match (gain_for(symptom), whole) {
+                (Some(own), Some(whole)) if effects[own].role == Role::Detail => whole,
+                (Some(own), _) => own,
+                (None, _) => return of_symptom(*symptom, amounts),
+            };
+            Some(effects.remove(index))
+        })
+    });
+    let lead = lead.or_else(|| {
         let is_gain = |&it: &usize| changes[it].is_better() && effects[it].role < Role::Detail;
         let index = (0..effects.len()).find(is_gain)?;
         Some(effects.remove(index))
@@ -281,6 +282,8 @@ fn excuse_rescued(effects: &mut [MeasuredChange]) {
         let role = match effect.measure {
             Some(M::Late) if is_faster => Role::Detail,
             Some(M::Late | M::Backlogged | M::BacklogWait) if is_rescue => Role::Detail,
+            // Records that were refused at once had no latency.
+            Some(M::Latency) if is_rescue && effect.amounts[0] == Some(0.0) => Role::Detail,
             Some(M::Latency) if is_rescue && is_later => Role::Other,
             Some(M::Lag | M::PeakLag) if rescued > 0.0 => Role::Detail,
             _ => continue,

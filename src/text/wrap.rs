@@ -83,7 +83,7 @@ pub(crate) fn wrapped_command(command: &str, margin: usize) -> String {
     let mut words = command.split(' ').peekable();
     while let Some(word) = words.next() {
         part.push_str(word);
-        quotes += word.matches('\'').count();
+        quotes += word.matches('\'').count() - word.matches("\\'").count();
         if words
             .peek()
             .is_some_and(|next| quotes % 2 == 1 || !next.starts_with("--"))
@@ -112,6 +112,16 @@ mod tests {
     fn wrapping_never_splits_a_word() {
         assert_eq!(wrapped("one two three", 7), "one two\nthree");
         assert_eq!(wrapped("wait-ratio a", 6), "wait-ratio\na");
+    }
+
+    #[test]
+    fn a_wrapped_command_has_the_same_arguments() {
+        let set = format!("timeline=[{{do='link cut {} --for 10s'}}]", "a".repeat(60));
+        let words = ["kdrill", "--set", &set, "--seed", "2"];
+
+        let command = wrapped_command(&shell_words::join(words), 4);
+        assert!(command.contains('\n'));
+        assert_eq!(shell_words::split(&command).unwrap(), words);
     }
 
     #[test]

@@ -111,7 +111,8 @@ impl Symptom {
                 Message::new(format!("{client} cannot authenticate with broker {broker}"))
                     .and(format!(": {detail}"))
             }
-            _ => Message::new(format!("{client} to broker {broker}: {detail}")),
+            _ if quote.is_empty() => Message::new(format!("{client} to broker {broker}: {detail}")),
+            _ => Message::new(format!("between {client} and broker {broker}, {detail}")),
         }
     }
 }

@@ -8,6 +8,7 @@ mod tests;
 use std::mem::discriminant;
 
 use super::{Class, Finding, Role, Symptom, SymptomPart};
+use crate::insight::comparison::Measure;
 use crate::insight::warning::Subject;
 use crate::insight::why::Mechanism;
 use crate::remedy::Remedy;
@@ -109,6 +110,16 @@ impl Problem {
             }
             _ => true,
         }
+    }
+
+    /// Whether these records were never sent because of its refused calls. They belong to it
+    /// however few they are, so that a longer `max.block.ms` does not look like a cure.
+    fn has_blocked(&self, symptom: Symptom, part: &SymptomPart) -> bool {
+        let mut harms = self.harms.iter();
+        symptom == Symptom::Unsent
+            && harms.any(|it| {
+                it.symptom == Symptom::Records(Measure::Refused) && it.shares_victim(part)
+            })
     }
 
     fn tie(&self, symptom: Symptom, part: &SymptomPart) -> Option<Tie> {
@@ -249,12 +260,16 @@ pub(super) fn group(findings: &[Finding], now: SimTime) -> Vec<Problem> {
                 Some((closeness, it))
             });
             match tied.max_by_key(|(closeness, _)| *closeness) {
+                Some((_, problem))
+                    if !part.is_minor() || problem.has_blocked(finding.symptom, part) =>
+                {
+                    problem.add(ProblemHarm::of(finding, index));
+                }
                 _ if part.is_minor() => negligible.push(part),
-                Some((_, problem)) => problem.add(ProblemHarm::of(finding, index)),
-                None if is_negligible(part, &findings[..=position], has_problem, now) => {
+                _ if is_negligible(part, &findings[..=position], has_problem, now) => {
                     negligible.push(part);
                 }
-                None => problems.push(Problem {
+                _ => problems.push(Problem {
                     harms: vec![ProblemHarm::of(finding, index)],
                     notes: Vec::new(),
                 }),

@@ -9,6 +9,7 @@ use crate::insight::placing::family::deserialized;
 use crate::insight::placing::key_map::{KeyScope, KeyStatus, Placements, join, keyed_loads};
 use crate::insight::{names, repeats, skew};
 use crate::sim::ids::{GroupIndex, TopicIndex};
+use crate::text::number;
 
 /// Records of one key are on several partitions.
 pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
@@ -18,7 +19,7 @@ pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Che
     let others = match checkup.simulation.split_keys(topic).unwrap_or(1) {
         0 | 1 => String::new(),
         2 => ", and one more key is split".to_owned(),
-        count => format!(", and {} more keys are split", count - 1),
+        count => format!(", and {} more keys are split", number::count(count - 1)),
     };
     let headline = format!(
         "key {} of topic `{}` has records on partitions {}{others}",

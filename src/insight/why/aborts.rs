@@ -32,6 +32,7 @@ impl Context<'_> {
                 .map(|it| it.0)
                 .or_else(|| evidence.longest_delay(abort.started))
         };
+        let is_script = self.config().producers[producer.index()].loads.is_empty();
         let (text, cause) = match abort.by {
             Some(EndedBy::Timeout) => return self.timed_out(producer, abort, evidence),
             Some(EndedBy::NewOwner) => {
@@ -49,9 +50,11 @@ impl Context<'_> {
                     cause,
                 )
             }
+            // A script aborts at a step of its own, unless a record has failed.
             Some(EndedBy::Owner) | None => (
                 "the application aborted the transaction",
                 failure()
+                    .filter(|_| !is_script || evidence.failed.is_some())
                     .or_else(|| self.fault(self.process_change(producer, abort.started)))
                     .or_else(|| self.rebalance(producer, abort.started))
                     .or_else(|| evidence.last_error.clone()),

@@ -17,7 +17,7 @@ use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
-    GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
+    GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, PartitionView, ProcessState,
     TransactionView,
 };
 use crate::text::number;
@@ -179,7 +179,9 @@ impl<'a> Context<'a> {
             return None;
         }
         let partition = self.simulation.offsets_partition_of(view.index)?;
-        let (number, replicas) = (partition.number, partition.replicas);
+        let PartitionView {
+            number, replicas, ..
+        } = partition;
         let text = format!(
             "the group has no coordinator: __consumer_offsets-{number} has {} and is offline",
             count(replicas.len() as u64, "replica")
@@ -288,7 +290,8 @@ impl<'a> Context<'a> {
     }
 
     pub(super) fn slow_consumers(self, group: GroupIndex) -> (Link, Cause) {
-        let text = "its consumers process fewer records than are produced".to_owned();
+        let name = names::group(self.config(), group);
+        let text = format!("the consumers of `{name}` process fewer records than are produced");
         let partitions = self.simulation.group(group).partitions;
         let cause = self.rate_change(|peer| match peer {
             Peer::Producer(producer) => partitions

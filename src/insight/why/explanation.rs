@@ -43,15 +43,24 @@ impl Explanation {
 
     /// The links that a summary keeps.
     pub(crate) fn summary(&self) -> impl Iterator<Item = &Link> {
-        let all = self.chain.iter().zip(self.mechanisms.iter());
-        all.filter_map(|(link, &it)| (it != Mechanism::Detail).then_some(link))
+        self.notable().map(|(link, _)| link)
+    }
+
+    /// The links that say more than the command at the root does, with their mechanisms.
+    fn notable(&self) -> impl DoubleEndedIterator<Item = (&Link, Mechanism)> {
+        let all = self.chain.iter().zip(self.mechanisms.iter().copied());
+        all.filter(|(_, mechanism)| match mechanism {
+            Mechanism::Detail => false,
+            Mechanism::Stopped | Mechanism::Unanswered => self.command.is_none(),
+            _ => true,
+        })
     }
 
     /// The link nearest to the root that says more than that there is a load.
     pub(crate) fn key_link(&self) -> Option<&Link> {
-        let mut all = self.chain.iter().zip(self.mechanisms.iter());
-        let is_key = |it: &Mechanism| !matches!(it, Mechanism::Detail | Mechanism::Overload(_));
-        all.rfind(|(_, it)| is_key(it)).map(|(link, _)| link)
+        let mut all = self.notable();
+        let (link, _) = all.rfind(|(_, it)| !matches!(it, Mechanism::Overload(_)))?;
+        Some(link)
     }
 
     /// The mechanisms that characterize the chain, from the direct cause to the root.

@@ -6,6 +6,16 @@ use super::{Fix, Shown};
 /// A label gives the settings of this many targets of one kind.
 const GROUPS_MAX: usize = 2;
 
+impl Shown {
+    fn is_setting(&self) -> bool {
+        let is_simulated = matches!(
+            self.target.kind,
+            Kind::Application | Kind::Cluster | Kind::Operation
+        );
+        self.text.contains('=') && !is_simulated
+    }
+}
+
 impl Fix {
     /// `acks=all linger.ms=0`, or `without broker kill 1`.
     pub(crate) fn settings(&self) -> String {
@@ -50,20 +60,18 @@ impl Fix {
     /// what the user would do.
     pub(crate) fn instruction(&self) -> String {
         let label = self.label();
-        let is_setting = |it: &Shown| {
-            it.text.contains('=')
-                && !matches!(
-                    it.target.kind,
-                    Kind::Application | Kind::Cluster | Kind::Operation
-                )
-        };
         if !self.omitted.is_empty() {
             format!("To simulate that, run {label}.")
-        } else if self.shown.iter().all(is_setting) {
+        } else if self.shown.iter().all(Shown::is_setting) {
             format!("Set {label}.")
         } else {
             format!("To simulate that, use {label}.")
         }
+    }
+
+    /// Whether it changes a setting that a real client, topic or broker has.
+    pub(crate) fn has_setting(&self) -> bool {
+        self.shown.iter().any(Shown::is_setting)
     }
 
     fn without(&self, quote: fn(&str) -> String) -> Option<String> {
@@ -81,7 +89,7 @@ impl Fix {
         for shown in &self.shown {
             match first.iter().find(|it| it.key == shown.key) {
                 None => first.push(shown),
-                Some(it) if it.text != shown.text => more = " and the like",
+                Some(it) if it.text != shown.text => more = " (with similar values elsewhere)",
                 Some(_) => {}
             }
         }

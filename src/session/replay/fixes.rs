@@ -8,7 +8,7 @@ pub(super) mod verdict;
 use super::{Replayer, Variation};
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::triage::{Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
 use crate::session::effects::MeasuredChange;
@@ -138,7 +138,7 @@ impl Replayer<'_> {
         }
     }
 
-    /// Tries the proposals for a harm in their order, until one is a cure. Returns the best trial first.
+    /// Tries the proposals for a harm in their order, until one is a cure. The best comes first.
     pub(super) fn trials(
         &mut self,
         problem: &Problem,
@@ -184,6 +184,26 @@ impl Replayer<'_> {
             }
         }
         distinct
+    }
+
+    /// A fix together with the first of the `proposals` for a risk that it leaves, if that ends
+    /// the risk.
+    pub(super) fn completed(
+        &mut self,
+        problem: &Problem,
+        best: &Trial,
+        risk: &ProblemHarm,
+        proposals: &[Fix],
+    ) -> Option<Trial> {
+        let is_left = |trial: &Trial| trial.leaves.iter().any(|&(it, _)| it == risk.symptom);
+        if risk.symptom.class() != Class::Risk || !is_left(best) {
+            return None;
+        }
+
+        let harm = problem.harms.iter().find(|it| it.symptom == best.symptom)?;
+        let addition = proposals.iter().find(|it| !it.is_last_resort())?;
+        let trial = self.trial(problem, harm, best.fix.with(addition)?)?;
+        (!is_left(&trial) && trial.added_harms() <= best.added_harms()).then_some(trial)
     }
 
     /// Adds the first remedy of the victims' worst remaining problem, such as the next limit that

@@ -43,8 +43,8 @@ impl TestedProblem {
             && self.faults.iter().any(|it| it.repair() == fault.repair())
     }
 
-    /// A remedy that cannot be replayed, if the best trial is a last resort, needs hardware, or only
-    /// works around faulty hardware.
+    /// A remedy that cannot be replayed, if the best trial is a last resort, needs hardware, or
+    /// only works around faulty hardware.
     pub(crate) fn better_advice(&self) -> Option<Remedy> {
         let best = &self.trials.first()?.fix;
         let advice = *self.advice.first()?;
@@ -150,8 +150,8 @@ impl Replayer<'_> {
         restarts
     }
 
-    /// Tries the fixes of the harm that describes a problem. While none helps, it goes on to the
-    /// harms of other victims.
+    /// Tries the fixes of the harm that describes a problem. It then goes on to the harms of
+    /// other victims, for a fix of their own or an addition to the best one.
     pub(super) fn try_fixes(&mut self, tested: &mut TestedProblem, suggestions: &[Fix]) {
         self.essential = ESSENTIAL_EVENTS;
         let restarts = self.harmful_restarts(tested);
@@ -185,15 +185,23 @@ impl Replayer<'_> {
             let is_new = problem.harms[..index]
                 .iter()
                 .all(|it| !it.shares_victim(harm.main()));
-            if tested.proposed_fix().is_none() && is_new && harm.symptom.class() <= Class::Delay {
-                let mut proposals = proposals_for(harm);
-                proposals.retain(|it| !is_advice(it));
-                let trials = self.trials(problem, harm, &proposals, &[]);
-                let helpful = trials
-                    .into_iter()
-                    .filter(|it| it.verdict == FixVerdict::Helps);
-                tested.trials.splice(..0, helpful);
+            if !is_new {
+                continue;
             }
+
+            let mut proposals = proposals_for(harm);
+            proposals.retain(|it| !is_advice(it));
+            let better = match tested.proposed_fix() {
+                Some(best) => Vec::from_iter(self.completed(problem, best, harm, &proposals)),
+                None if harm.symptom.class() <= Class::Delay => {
+                    self.trials(problem, harm, &proposals, &[])
+                }
+                None => Vec::new(),
+            };
+            let helpful = better
+                .into_iter()
+                .filter(|it| it.verdict == FixVerdict::Helps);
+            tested.trials.splice(..0, helpful);
         }
 
         let root = tested

@@ -195,7 +195,7 @@ fn apply_now_deploys_all_changes_together_and_says_what_it_waits_for() {
     let stage = stage.command("goto 11s").shows("closing: waiting for");
     let stage = stage
         .type_in("w")
-        .shows("trips is closing: waiting for")
+        .shows("`trips` is closing: waiting for")
         .press(&[Esc]);
     let stage = stage
         .command("goto 19s")

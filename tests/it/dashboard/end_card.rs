@@ -202,14 +202,14 @@ fn a_scenario_without_a_lesson_gets_the_fixes_that_replays_confirm() {
         .type_in("E")
         .lacks("Wait for the replicas")
         .shows("Try acks=all")
-        .shows("lost 144 → 0")
+        .shows("lost records from 144 to 0")
         .press(&[ENTER]);
     let [before, after] = shown(&stage.text(), "lost").unwrap();
     assert!(before > 0.0 && after <= 0.0);
 
     own("extends = 'acks-1-loss'\nnarration = []\nexpect = []\ntimeline = []")
         .type_in("E")
-        .shows("none harmed")
+        .shows("none failed, lost or duplicated")
         .lacks("Try ");
 }
 
@@ -380,7 +380,9 @@ mod slow {
     fn the_card_does_not_call_a_run_harmless_whose_consumers_skipped_records() {
         let extended = "extends = 'grow-latest'\nnarration = []\nexpect = []";
         let stage = own(extended).type_in("E");
-        stage.shows("skipped by consumers").lacks("none harmed");
+        stage
+            .shows("skipped by consumers")
+            .lacks("none failed, lost or duplicated");
         let set = "set = ['consumer.alerts.config.auto.offset.reset=earliest']";
         own(&format!("{extended}\n{set}"))
             .type_in("E")

@@ -31,7 +31,7 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
         ),
         ("rows", r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|  /\d+) "),
         ("scales", r"[\d,]+ \w+/cell|[\d.,]+( \w+)?┤"),
-        ("notes", r"▲ ?(broker \d+ |[a-z<][\w.():-]* ?){1,5}"),
+        ("notes", r"▲ ?(broker \d+ |[a-z<`][\w.():`-]* ?){1,5}"),
     ]
     .map(|(name, pattern)| (name, Regex::new(pattern).expect("a pattern")))
 });

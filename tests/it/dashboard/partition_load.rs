@@ -141,7 +141,7 @@ fn check_agreement(name: &str) -> usize {
             session.insight(),
         );
         for [partition, factor] in &flags {
-            let topic = format!("topic {} ", topic_of(partition));
+            let topic = format!("topic `{}` ", topic_of(partition));
             let mut skews = active().filter(|it| it.name.contains("skew"));
             assert!(skews.any(|it| it.text.contains(&topic)), "{context}");
             let largest: f64 = title

@@ -295,12 +295,17 @@ fn explain_exits_on_any_other_key_and_does_not_wait_in_a_script() {
 }
 
 #[test]
-fn a_report_on_a_terminal_starts_with_its_summary_and_ends_with_its_answer() {
-    let mut pty = Pty::run(&["acks-1-loss", "--headless"]);
-    assert!(!pty.wait_for(" Replicas ").contains("Diagnosis"));
-    let before = pty.wait_for("  Result ");
-    assert!(before.contains("Diagnosis") && before.contains("Latency by record"));
-    pty.wait_for("  Fix ");
+fn a_report_on_a_terminal_is_brief_unless_it_is_verbose() {
+    for (flags, has_details) in [("", false), ("--verbose", true)] {
+        let script = format!(r#""$0" acks-1-loss --headless {flags}; echo "ended with $?""#);
+        let mut pty = attended("sh", &["-c", &script, env!("CARGO_BIN_EXE_kdrill")]);
+        let output = pty.wait_for("ended with 0");
+
+        for row in [" Replicas ", "  Result ", "  Try it "] {
+            assert_eq!(output.matches(row).count(), 1, "{output}");
+        }
+        assert_eq!(output.contains("Diagnosis"), has_details, "{output}");
+    }
 }
 
 #[test]

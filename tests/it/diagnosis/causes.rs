@@ -5,6 +5,7 @@ mod advice;
 mod answers;
 mod decoys;
 pub mod generated;
+mod independent;
 mod library;
 mod remedies;
 mod replays;
@@ -88,7 +89,7 @@ const CASES: [(&str, &str, &str, &str); 15] = [
         "no-metadata",
         "refused",
         "no metadata",
-        "topic evnets does not exist",
+        "topic `evnets` does not exist",
     ),
     (
         "acl-removed",
@@ -114,13 +115,13 @@ const CASES: [(&str, &str, &str, &str); 15] = [
         "zombie",
         "aborted",
         "InitProducerId",
-        "b initialized the same transactional.id",
+        "`b` initialized the same transactional.id",
     ),
     (
         "zombie",
         "failed",
         "InvalidProducerEpochException",
-        "b initialized the same",
+        "`b` initialized the same",
     ),
     (
         "crash-between-sends-timeout",
@@ -180,7 +181,7 @@ fn a_late_commit_is_traced_to_the_transaction_timeout_in_every_format() {
     for format in ["text", "junit"] {
         sandbox
             .run(&format!("run late-commit.toml --format {format}"), 0)
-            .has("3 acknowledged records of sink were aborted")
+            .has("3 acknowledged records of `sink` were aborted")
             .has("open for longer than transaction.timeout.ms=60000");
     }
     assert_complete(&report("late-commit.toml"));
@@ -237,7 +238,7 @@ fn records_that_expire_for_a_deleted_topic_are_traced_to_the_deletion() {
 fn the_dashboard_explains_harm_that_is_over() {
     let stage = Stage::new("acks-1-loss", (120, 36)).at(30.0).type_in("1w");
     stage
-        .shows("acknowledged records of trips were lost")
+        .shows("acknowledged records of `trips` were lost")
         .shows("broker 1 killed");
 }
 

@@ -146,7 +146,7 @@ fn the_report_names_the_delayed_service_first_and_a_warning_once_per_service() {
     );
     let printed = with(NEIGHBOURS)
         .run("run s.toml --headless", 0)
-        .has("3 more instances of job");
+        .has("3 more instances of `job`");
     assert_eq!(printed.out.matches("buffer-bound, from").count(), 1);
 }
 

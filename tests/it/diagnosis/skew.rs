@@ -127,8 +127,8 @@ fn a_second_producer_that_ignores_keys_raises_the_mixed_hashing_warning() {
     assert_eq!(
         warning(&mixed, "mixed-hashing").as_deref(),
         Some(
-            "key user-1 of topic events is on several partitions: producer a maps it to \
-             partition 2, producer b maps it to any partition; per-key ordering is lost"
+            "key user-1 of topic `events` is on several partitions: producer `a` maps it to \
+             partition 2, producer `b` maps it to any partition; per-key ordering is lost"
         )
     );
     let late = ignoring.replacen("[[producer.load]]", "start = \"6s\"\n[[producer.load]]", 1);
@@ -153,7 +153,7 @@ fn scripted_producers_also_raise_the_mixed_hashing_warning() {
         warning(&run(&(topic(6) + &producers)), "mixed-hashing")
     };
     let text = warned("config.partitioner.ignore.keys = true").unwrap();
-    assert!(text.contains("producer b maps it to any"), "{text}");
+    assert!(text.contains("producer `b` maps it to any"), "{text}");
     assert_eq!(warned(""), None);
 }
 

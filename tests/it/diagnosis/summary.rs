@@ -232,7 +232,7 @@ fn a_burst_is_a_cost_once_it_has_drained_and_a_stall_stays_a_problem() {
     let draining = report(&burst, "");
     assert_eq!(draining["summary"]["consumers"]["mark"], "unknown");
 
-    let advice = result(&draining).split('`').nth(1).expect("a duration");
+    let advice = result(&draining).rsplit('`').nth(1).expect("a duration");
     let drained = report(&burst, advice);
     assert_eq!(drained["summary"]["consumers"]["mark"], "cost");
     assert!(result(&drained).contains(NO_CHANGE));

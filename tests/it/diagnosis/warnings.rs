@@ -332,7 +332,7 @@ fn a_producer_that_makes_no_progress_has_a_warning() {
             let session = run(&sandbox, "healthy.toml", &overrides(client, &changes));
             let text = active(&session, "no-progress").map(|it| it.text.as_str());
             assert_own_settings(client, text.unwrap_or_default());
-            if !text.is_some_and(|it| it.starts_with("producer p ") && it.contains(reason)) {
+            if !text.is_some_and(|it| it.starts_with("producer `p` ") && it.contains(reason)) {
                 problems.push(format!("{client} {changes:?}: {text:?}"));
             }
         }
@@ -372,7 +372,7 @@ fn a_pipeline_makes_no_progress_only_if_its_source_has_unread_records() {
         let session = run(&sandbox, "healthy.toml", &overrides("java", &changes));
         active(&session, "no-progress").map(|it| it.text.clone())
     };
-    assert!(stalled(100).unwrap().starts_with("producer q "));
+    assert!(stalled(100).unwrap().starts_with("producer `q` "));
     assert_eq!(stalled(3), None);
 }
 
@@ -501,7 +501,8 @@ fn public_reports_get_the_warning_that_names_their_cause() {
     assert!(!down.out.contains("dead-leader-pins-pool"));
     assert_own_settings("librdkafka", &down.out);
     let linger = report("awaited-linger").has("linger.ms=1000 takes 100% of each 1.0 s wait");
-    assert!(!linger.has("Lower `linger.ms`").out.contains("raise"));
+    let advice = linger.has("Lower `linger.ms`").out.to_lowercase();
+    assert!(!advice.contains("raise "), "{advice}");
     report("keyless-trickle").has("has 456 of its 499 records, because the sticky partitioner");
     let fixed = [
         "producer.web.config.batch.size=256".to_owned(),
@@ -546,7 +547,7 @@ fn a_report_pairs_each_time_with_its_text_and_ends_with_the_total() {
     );
     let end = stall["last_seconds"].as_f64().unwrap();
     let failed = &report["totals"]["records_failed"];
-    let first = "producer p has made no progress for 5.0 s";
+    let first = "producer `p` has made no progress for 5.0 s";
     printed(&sandbox, &two_outages(), "--headless")
         .has("no-progress, 2 times")
         .has(&format!("from 9.0 s to {end:.1} s at 9.0 s: {first}"))

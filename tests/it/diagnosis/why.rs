@@ -89,7 +89,7 @@ fn a_digit_in_the_why_view_seeks_to_the_time_of_that_step() {
 fn the_panes_that_show_lag_say_why_a_group_falls_behind() {
     for question in [Question::Partitions, Question::Transactions] {
         let said = asked("one-lagging-reader", 60, question);
-        assert!(said.contains("group billing has a lag of"), "{said}");
+        assert!(said.contains("group `billing` has a lag of"), "{said}");
     }
 }
 

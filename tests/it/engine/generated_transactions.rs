@@ -172,8 +172,8 @@ fn a_warning_names_the_transaction_that_blocks_read_committed_consumers() {
     assert_eq!(
         waits.map(|warning| warning.text.as_str()),
         Some(
-            "group readers is blocked on events-0 at last stable offset 0 (high watermark 1) by \
-             transaction events, opened at 1.009s by app, which is paused; \
+            "group `readers` is blocked on events-0 at last stable offset 0 (high watermark 1) by \
+             transaction `events`, opened at 1.009s by `app`, which is paused; \
              it times out at 61.009s (transaction.timeout.ms)"
         )
     );

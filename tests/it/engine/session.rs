@@ -306,7 +306,7 @@ fn an_undersized_buffer_raises_buffer_bound_and_batches_expiring_warnings() {
         .find(|warning| warning.name == "buffer-bound")
         .unwrap();
     assert!(
-        bound.text.starts_with("producer trips is buffer-bound: "),
+        bound.text.starts_with("producer `trips` is buffer-bound: "),
         "{}",
         bound.text
     );

@@ -79,7 +79,7 @@ fn without_a_transaction_a_crash_repeats_everything_since_the_last_commit() {
         let session = run_text(&pipeline(client, "", &CRASH, &expect));
         assert_kept(&session);
         let why = why_warnings(&session);
-        assert!(why.contains("etl exited after sending records"), "{why}");
+        assert!(why.contains("`etl` exited after sending records"), "{why}");
         assert!(why.lines().last().unwrap().contains("crash"), "{why}");
     }
 }
@@ -174,7 +174,7 @@ fn the_lag_of_a_blocked_source_is_explained_by_its_producer() {
     let mut session = open_text(&text, Memory::ForwardsOnly);
     let _ = session.advance_to(seconds(20.0), u64::MAX);
     let why = why_warnings(&session);
-    assert!(why.contains("group copy has a lag of"), "{why}");
+    assert!(why.contains("group `copy` has a lag of"), "{why}");
     assert!(why.contains("blocked in flush()"), "{why}");
 }
 
@@ -257,7 +257,10 @@ fn a_source_that_exits_at_a_failed_send_resumes_before_it() {
             let mut session = open_text(&text, Memory::ForwardsOnly);
             let _ = session.advance_to(seconds(11.0), u64::MAX);
             let why = why_warnings(&session);
-            assert!(why.contains("etl exited at its first failed send"), "{why}");
+            assert!(
+                why.contains("`etl` exited at its first failed send"),
+                "{why}"
+            );
             assert!(
                 why.contains("InvalidRecord") || why.contains("INVALID_RECORD"),
                 "{why}"

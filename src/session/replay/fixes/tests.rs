@@ -128,11 +128,10 @@ fn rescued_records_are_left_late_but_are_no_price() {
         "{:?}",
         trial.effects
     );
+    let left: Vec<_> = trial.leaves.iter().map(|&(symptom, _)| symptom).collect();
+    assert!(left.contains(&Symptom::Late), "{left:?}");
     assert!(
-        trial
-            .leaves
-            .iter()
-            .map(|(symptom, _)| *symptom)
-            .eq([Symptom::Late])
+        left.iter().all(|it| it.class() > Class::Delivery),
+        "{left:?}"
     );
 }

@@ -32,7 +32,7 @@ const CLEAR_GAIN_LEFT: u64 = 200;
 const LAST_PARTS: u64 = 10;
 
 impl Replayer<'_> {
-    /// Replays a fix that was proposed for one harm of a problem; `None` if the scenario rejects it.
+    /// Replays a fix for one harm of a problem; `None` if the scenario rejects it.
     pub(crate) fn trial(
         &mut self,
         problem: &Problem,

@@ -70,7 +70,7 @@ fn the_cluster_and_consumers_panes_show_their_lessons() {
             "poll-interval",
             65.0,
             Markers,
-            "stuck/1 has left the group 2 times",
+            "`stuck/1` has left the group 2 times",
         ),
         ("rolling-deploy", 30.0, Markers, "2 rebalances"),
         (

@@ -32,6 +32,31 @@ fn explain_proposes_only_what_the_file_allows_and_needs() {
 }
 
 #[test]
+fn explain_proposes_nothing_that_the_client_refuses() {
+    let old =
+        "Expiring 1 record(s) for a-0: 30012 ms has passed since batch creation plus linger time";
+    for (message, accepted, refused) in [
+        (
+            "pyspark NoOffsetForPartitionException",
+            "startingOffsets",
+            "kafka.auto.offset.reset",
+        ),
+        (
+            "kafka-python 2.0.2 KafkaConsumer: Connection reset by peer after idle",
+            "connections_max_idle_ms=180000, request_timeout_ms=170000",
+            "connections.max.idle.ms=",
+        ),
+        (old, "request.timeout.ms=", "delivery.timeout.ms="),
+    ] {
+        let printed = Sandbox::empty()
+            .run(&format!("explain '{message}'"), 0)
+            .has(accepted);
+        let mut advice = printed.out.lines().filter(|it| !it.contains("--set"));
+        assert!(advice.all(|it| !it.contains(refused)), "{}", printed.out);
+    }
+}
+
+#[test]
 fn a_python_client_that_does_not_start_is_refused_but_its_scenario_opens() {
     let sandbox = Sandbox::of("remedies");
     sandbox

@@ -23,9 +23,9 @@ fn check_cases(is_large: bool) {
     let cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
     let mut misses = Vec::new();
     for case in cases.iter().filter(|it| it.is_large == is_large) {
-        let mut command = sandbox.command(&format!("run --headless {}", case.run));
+        let mut command = sandbox.command(&format!("run --headless --brief {}", case.run));
         let report = String::from_utf8(command.output().expect("it runs").stdout).expect("text");
-        let opening = words(&report.split("\n\n").take(3).collect::<Vec<_>>().join("\n"));
+        let opening = words(&report);
         let mut phrases = case.says.iter();
         let rest = phrases.try_fold(&*opening, |rest, it| Some(rest.split_once(it)?.1));
         if rest.is_none() || case.omits.iter().any(|it| opening.contains(it)) {
@@ -41,17 +41,40 @@ fn an_opening_leads_with_the_worst_harm_or_says_that_there_is_none() {
 }
 
 #[test]
-fn the_details_have_one_chain_one_fix_and_one_message_for_each_warning() {
+fn a_report_has_one_chain_one_fix_and_one_message_for_each_warning() {
     let report = Sandbox::empty().run("dead-leader --headless", 0).out;
-    let details = words(report.split_once("\nDiagnosis\n").expect("a diagnosis").1);
     for phrase in [
         "← broker 1 killed",
-        "replication-factor=3 on topic events: failed",
+        "replication-factor=3 on topic events",
         "is filling its buffer",
         "records due, but never sent",
     ] {
-        assert_eq!(details.matches(phrase).count(), 1, "{phrase}: {report}");
+        assert_eq!(
+            words(&report).matches(phrase).count(),
+            1,
+            "{phrase}: {report}"
+        );
     }
+}
+
+#[test]
+fn a_brief_report_is_the_start_of_a_verbose_one_and_its_command_applies_the_fix() {
+    let sandbox = Sandbox::of("answers");
+    let run = |options: &str| {
+        sandbox
+            .run(&format!("faraway.toml --headless {options}"), 0)
+            .out
+    };
+    let [brief, verbose, piped] = ["--brief", "--verbose", ""].map(run);
+    assert!(
+        verbose.starts_with(&brief) && !brief.contains("Diagnosis"),
+        "{brief}"
+    );
+    assert_eq!(verbose, piped);
+
+    let (_, command) = brief.split_once("Try it   kdrill ").expect("a command");
+    let fixed = sandbox.run(&format!("{} --format json", command.replace("\\\n", "")), 0);
+    assert_eq!(fixed.json()["totals"]["records_unsent"], 0);
 }
 
 mod slow {

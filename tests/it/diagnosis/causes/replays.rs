@@ -121,7 +121,7 @@ fn a_timeout_that_outlasts_the_run_is_no_fix() {
     );
     let answer = endless["answer"]["fix"].as_str().expect("text");
     assert!(
-        answer.starts_with("No setting") && answer.ends_with("Repair the network."),
+        answer.starts_with("No change that was tried") && answer.ends_with("Repair the network."),
         "{answer}"
     );
     let brief = orders(&[(5, "link cut app 1 --for 10s")], "");
@@ -157,7 +157,7 @@ fn a_setting_that_a_deploy_overwrites_is_not_tried() {
             .contains("outlast-outage")
     );
     let answer = report["answer"]["fix"].as_str().expect("text");
-    assert!(answer.contains("Without `deploy app"), "{answer}");
+    assert!(answer.contains("run without `deploy app"), "{answer}");
 }
 
 #[test]
@@ -168,7 +168,8 @@ fn fixes_are_tried_for_a_scenario_on_standard_input() {
         .replace("partitions = 3", "config.cleanup.policy = 'compact'");
     sandbox
         .pipe(text, "run - --headless", 0)
-        .has("`key={uniform=100000}` in application p: failed");
+        .has("before after delivered 0% 100%")
+        .has("key={uniform=100000}");
 }
 
 #[test]
@@ -193,12 +194,13 @@ fn a_cause_in_the_settings_is_named_with_its_fix() {
         |sets: &[&str]| sandbox.run(&format!("run base.toml --set {}", sets.join(" --set ")), 0);
     run(&["topic.t.config.cleanup.policy=compact"])
         .has("is compacted (cleanup.policy), so it rejects a batch in which a record has no key")
-        .has("`key={uniform=100000}` in application p: failed");
+        .has("before after delivered 0% 100%")
+        .has("key={uniform=100000}");
     run(&[
         "producer.p.load.partition=3",
         "producer.p.config.max.block.ms=500",
     ])
-    .has("p sends to partition 3, which t does not have");
+    .has("`p` sends to partition 3, which `t` does not have");
     run(&[
         "topic.t.config.segment.bytes=1048576",
         "topic.t.config.max.message.bytes=3000000",
@@ -206,14 +208,14 @@ fn a_cause_in_the_settings_is_named_with_its_fix() {
         "producer.p.load.rate=5",
         "producer.p.load.value.bytes=2000000",
     ])
-    .has("topic t accepts batches of segment.bytes=1048576");
+    .has("topic `t` accepts batches of segment.bytes=1048576");
     let report = run(&[
         "scenario.kafka='\"3.5\"'",
         "topic.t.replication-factor=1",
         "topic.t.config.min.insync.replicas=2",
     ])
     .has("the replication factor of 1 is below the minimum")
-    .has("--set topic.t.replication-factor=3");
+    .has("`replication-factor=3` on topic `t`");
     assert!(!report.out.contains("missing replicas"), "{}", report.out);
 }
 
@@ -236,15 +238,16 @@ fn a_fix_for_skew_follows_its_cause() {
     };
     let one_key = r#"'producer.p.load.key=["a"]'"#;
     run(&[one_key])
-        .has("salt={hottest=1,over=12}}` in application p:")
-        .has("skewed-partitions 6.0x");
+        .has("salt={hottest=1,over=12}}")
+        .has("max/mean 6.00");
     run(&[r#"'producer.p.load.key=[""]'"#])
-        .has("`key=none` in application p: skewed-partitions 6.0x → none");
+        .has("max/mean 6.00 1.")
+        .has("key=none");
     run(&[
         "producer.p.client=librdkafka",
         "producer.p.config.partitioner=consistent",
     ])
-    .has("`partitioner=consistent_random` on producer p:");
+    .has("`partitioner=consistent_random` on producer `p`");
     let compacted = run(&[one_key, "topic.t.config.cleanup.policy=compact"]);
     assert!(!compacted.out.contains("salt="), "{}", compacted.out);
 }
@@ -275,12 +278,11 @@ fn the_scenario_that_explain_suggests_shows_its_cause() {
     for (error, words) in [
         (
             "InvalidPidMappingException",
-            "`transactional.id.expiration.ms=604800000` on the brokers (needs a restart): \
-             failed 1 → 0",
+            "`transactional.id.expiration.ms=604800000` on the brokers (needs a restart).",
         ),
         (
             "LEADER_NOT_AVAILABLE",
-            "topic evnets was created automatically",
+            "topic `evnets` was created automatically",
         ),
     ] {
         let explained = sandbox
@@ -372,13 +374,13 @@ fn check_library_report(sandbox: &Sandbox, name: &str) {
         "{text}"
     );
     let answer: Vec<_> = blocks[0].lines().chain(blocks[2].lines()).collect();
-    // Two lines of title, 26 of problems, and two that name further ones.
-    assert!((3..=30).contains(&answer.len()), "{text}");
+    // Two lines of title, 26 of problems, two that name further ones, two of a lesson's measure,
+    // and eight for the table and the command.
+    assert!((3..=40).contains(&answer.len()), "{text}");
     assert!(!answer.concat().contains(['…', '←']), "{text}");
-    assert!(
-        answer.iter().all(|line| line.chars().count() <= 80),
-        "{text}"
-    );
+    // One argument of a command cannot be wrapped.
+    let fits = |line: &&str| line.chars().count() <= 80 || line.trim().starts_with("--set");
+    assert!(answer.iter().all(fits), "{text}");
     let report = json("").expect("JSON");
     assert_complete(&report);
     for (kind, _) in TOTALS.iter().filter(|(kind, _)| total(&report, kind) > 0) {

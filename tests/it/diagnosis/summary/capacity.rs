@@ -280,7 +280,7 @@ fn each_group_that_falls_behind_gets_its_own_fix() {
         assert!(
             section["fix"]
                 .to_string()
-                .contains(&format!("in application {group}")),
+                .contains(&format!("in application `{group}`")),
             "{answer}"
         );
     }

@@ -47,6 +47,11 @@ fn a_limit_on_failures_is_inconclusive_if_a_longer_run_would_break_it() {
                 .has("0 held, 6 failed")
                 .out
         });
+        // Only the command of `Try it` repeats the flag.
+        let [until, set] = [&until, &set].map(|report| {
+            let (start, rest) = report.split_once("Try it").expect("a fix");
+            (start, rest.split_once("\n\n").expect("details").1)
+        });
         assert_eq!(until, set);
     }
 }
