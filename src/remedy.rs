@@ -195,7 +195,7 @@ remedies! {
     }
     FasterFailover: Timer {
         advice: "Fence a dead broker sooner with `broker.session.timeout.ms`.",
-        price: "A broker that only pauses for so long is then fenced too.",
+        price: "A broker that merely pauses for the shorter timeout is then fenced too.",
     }
     FasterIsrShrink: Timer {
         advice: "Remove a lagging follower from the ISR sooner with `replica.lag.time.max.ms`.",
@@ -219,7 +219,7 @@ remedies! {
 
     // === An operator's actions ===
     RollBack: Setting {
-        advice: "Roll back the configuration change.",
+        advice: "Roll back the configuration change, or do not repeat it.",
     }
     GrantAccess: Setting {
         advice: "Grant the missing ACL with `kafka-acls.sh --add`, and restart a client that has \
@@ -374,7 +374,7 @@ remedies! {
             after `file.delete.delay.ms`.",
     }
     LargerDisk: Hardware {
-        advice: "Free or add disk space, and start a broker that has halted.",
+        advice: "Free or add disk space. If a broker has halted, start it again.",
         price: "The disk fills again unless retention keeps up.",
     }
     LargerHeap: Hardware {
@@ -527,7 +527,7 @@ remedies! {
     }
     ShorterSession: Setting {
         advice: "Notice a dead consumer sooner with `session.timeout.ms`.",
-        price: "A consumer that only pauses for so long then causes a rebalance too.",
+        price: "A consumer that merely pauses for the shorter timeout then causes a rebalance too.",
     }
     ResetEarliest: Setting {
         advice: "Start a partition without a valid offset at its earliest record.",

@@ -22,7 +22,7 @@ pub(crate) struct Change {
     /// The measure's key, or `expectation`.
     name: &'static str,
     /// A producer, topic, group or expectation; `None` for the whole run.
-    subject: Option<String>,
+    pub(crate) subject: Option<String>,
     #[serde(flatten)]
     values: Values,
 }

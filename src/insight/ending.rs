@@ -155,7 +155,7 @@ impl Ending {
             amount: records,
             since: simulation.now() - SimSpan::from_millis((1e3 * rise.seconds) as u64),
             text: format!(
-                "{} ends {} behind, and falls back by another {} records/s",
+                "{} ends {} behind, and falls further behind by {} records/s",
                 subject.label(simulation.config()),
                 count(records, "record"),
                 number::per_second(rise.growth.into())

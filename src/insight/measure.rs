@@ -134,7 +134,7 @@ measures! {
     LeastDelivered "delivered_share_min" "worst service" Share MORE 0.0;
     /// The unsent records that count as offered, and those that an application skipped by choice.
     NeverSent "records_never_sent" "never sent" Count LESS 1.0;
-    Skipped "records_skipped" "skipped for its own waits" Count LESS 1.0;
+    Skipped "records_skipped" "skipped while the application waited" Count LESS 1.0;
     /// Pending records that were not seen to settle.
     Unsettled "records_unsettled" "still pending" Count LESS 1.0;
     /// Acknowledged records that are not known to be lost, but may be.

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::details::{Described, Details};
 use super::fixes::{self, Tried};
+use super::model::rounded;
 use super::replays::{command, sentence_case};
 use super::text::COLUMNS;
 use super::{Report, harms, result};
@@ -19,6 +20,7 @@ use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
 use crate::session::replay::problem::TestedProblem;
+use crate::sim::time::SimTime;
 use crate::text::pattern::pattern;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
@@ -77,7 +79,7 @@ impl<'a> Answer<'a> {
                 .map(|it| findings.faults[it].clone());
             let symptom = intended.finding.symptom;
             Section {
-                root: root(symptom, &explained.cause, fault.as_slice()),
+                root: root(symptom, &explained.cause, fault.as_slice(), details.now),
                 chain: chain(symptom, &explained.cause, &[]),
                 fix: Advice {
                     before: Some(remedy::NONE_NEEDED.to_owned()),
@@ -176,9 +178,16 @@ impl<'a> Answer<'a> {
             } else {
                 "more problem"
             };
+            let mut beyond = self.sections.iter().filter(is_shown).skip(PROBLEMS_MAX);
+            let cause = beyond
+                .next()
+                .and_then(|it| it.problem?.tested.faults.first());
             let sentence = format!(
-                "The details (`--verbose`) describe {}.",
-                count(omitted as u64, noun)
+                "The details (`--verbose`) describe {}{}.",
+                count(omitted as u64, noun),
+                cause
+                    .map(|it| format!(", including the harm of {}", command(it)))
+                    .unwrap_or_default(),
             );
             row(text, "Also", &sentence);
         }
@@ -203,7 +212,7 @@ impl<'a> Section<'a> {
             Conclusion::Combined(_) if tested.faults.is_empty() => {
                 Some("Several commands of the timeline cause it together".to_owned())
             }
-            _ => root(symptom, cause, &tested.faults),
+            _ => root(symptom, cause, &tested.faults, details.now),
         };
         let chain = chain(symptom, cause, &tested.problem.notes);
 
@@ -384,7 +393,7 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
 }
 
 /// The sentence on the commands at the root of a chain, without a full stop.
-fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault]) -> Option<String> {
+fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault], now: SimTime) -> Option<String> {
     // A fault only sets off what a setting allows, unless it has changed that setting.
     let is_outside_chain = cause.command().is_none()
         && cause.summary().next().is_some()
@@ -399,7 +408,15 @@ fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault]) -> Option<Strin
     if faults.len() <= COMMANDS_MAX {
         faults.stable_sort_by_key(|it| it.at);
     }
-    let mut commands: Vec<_> = faults.iter().map(|it| command(it)).collect();
+    let describe = |fault: &&Fault| match fault.undone_at(now) {
+        Some(end) => format!(
+            "{} (undone at {} s)",
+            command(fault),
+            rounded(end.as_seconds())
+        ),
+        None => command(fault),
+    };
+    let mut commands: Vec<_> = faults.iter().map(describe).collect();
     if commands.len() > COMMANDS_MAX {
         commands.splice(1.., [format!("{} more commands", faults.len() - 1)]);
     }

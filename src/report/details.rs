@@ -24,6 +24,7 @@ use crate::session::replay::causes::Causes;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::fixes::{FixVerdict, Trial};
 use crate::session::replay::problem::TestedProblem;
+use crate::sim::time::SimTime;
 use crate::sim::view::unsent::Unsent;
 use crate::text::strings::{append, escaped};
 
@@ -39,6 +40,8 @@ pub(crate) struct Details {
     /// The sentence on that lesson's measure, escaped.
     pub(super) measured: Option<String>,
     pub(super) command_line: CommandLine,
+    /// The end of the run.
+    pub(super) now: SimTime,
 
     pub(super) findings: Findings,
     /// For each problem: its headline, and whether it is a side effect.
@@ -215,6 +218,7 @@ impl Details {
                 .map(str::to_owned),
             measured: measured(session),
             command_line: CommandLine::of(session),
+            now: session.now(),
             descriptions: findings.problems.iter().enumerate().map(describe).collect(),
 
             question: session.scenario().asks().to_owned(),

@@ -73,7 +73,7 @@ impl<'a> Tried<'a> {
             return vec![verdict];
         }
 
-        // Its figures show what is left of its own symptom, and a mere sign would add nothing.
+        // Its figures show what is left of its own symptom, and a lesser warning would add nothing.
         let left = trial
             .leaves
             .iter()
@@ -92,7 +92,7 @@ impl<'a> Tried<'a> {
                         Measure::Latency.text(Some(wait.as_seconds()))
                     ))
                 }
-                Symptom::Warning(kind) if symptom.class() == Class::Risk => {
+                Symptom::Warning(kind) if symptom.class() <= Class::Blocked => {
                     Some(kind.definition().summary.to_owned())
                 }
                 Symptom::Warning(_) | Symptom::Expectations => None,
@@ -124,9 +124,12 @@ impl<'a> Tried<'a> {
             } else {
                 "lowers"
             };
+            let owner = effect.subject.as_ref().map(|it| format!(" of `{it}`"));
             format!(
-                "{verb} {noun} from {} to {}",
-                effect.shown[0], effect.shown[1]
+                "{verb} {noun}{} from {} to {}",
+                owner.unwrap_or_default(),
+                effect.shown[0],
+                effect.shown[1]
             )
         };
         let rows = || {
@@ -134,18 +137,19 @@ impl<'a> Tried<'a> {
                 .iter()
                 .filter(|it| it.amounts.iter().all(Option::is_some))
         };
-        let gain = rows().find(|it| it.role == Role::Aim).map(describe);
+        let gains = rows().filter(|it| matches!(it.role, Role::Aim | Role::Gain));
+        let gains: Vec<_> = gains.take(2).map(describe).collect();
         let prices: Vec<_> = rows().filter(|it| it.is_worse).map(describe).collect();
 
-        let effects = match (gain, &prices[..]) {
-            (Some(gain), []) => gain,
-            (Some(gain), _) => format!("{gain}, but {}", harms::joined(&prices)),
-            (None, _) => {
-                let clause = harms::clause(self.trial.symptom, self.trial.amount?);
-                return Some(format!("In a replay, {clause}."));
-            }
-        };
-        Some(format!("In a replay, this {effects}."))
+        if gains.is_empty() {
+            let clause = harms::clause(self.trial.symptom, self.trial.amount?);
+            return Some(format!("In a replay, {clause}."));
+        }
+        let gains = harms::joined(&gains);
+        Some(match prices[..] {
+            [] => format!("In a replay, this {gains}."),
+            _ => format!("In a replay, this {gains}, but {}.", harms::joined(&prices)),
+        })
     }
 
     /// What to do and what a replay showed, or why it is no fix.

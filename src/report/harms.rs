@@ -1,5 +1,7 @@
 //! Describes harm in sentences: the amount of a symptom, and what a problem did to whom.
 
+use std::cmp::Reverse;
+
 use crate::compact::{Sort, push_new};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
@@ -67,6 +69,7 @@ pub(super) fn clause(symptom: Symptom, amount: u64) -> String {
         Symptom::Expectations => ("expectation", fail),
         Symptom::Records(Measure::Failed) => ("record", fail),
         Symptom::Records(Measure::Refused) => ("send() call", format!("{be} {name}")),
+        Symptom::Unsent if amount == 0 => return "every record is sent".to_owned(),
         Symptom::Unsent => ("record", format!("{be} never sent")),
         _ => ("record", format!("{be} {name}")),
     };
@@ -98,7 +101,7 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         }
         Symptom::Records(Measure::Abandoned) => format!("abandoned {records} at exit"),
         Symptom::Records(Measure::Aborted) => format!("had {acknowledged} aborted"),
-        Symptom::Records(Measure::Duplicated) => format!("wrote {records} again"),
+        Symptom::Records(Measure::Duplicated) => format!("duplicated {records}"),
         Symptom::Records(Measure::Reordered) => format!("wrote {records} out of order"),
         Symptom::Records(_) => format!("failed to deliver {records}"),
         Symptom::Unsent => format!("never sent {records}"),
@@ -117,6 +120,9 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Warning(WarningKind::ReadersWaitForTransaction) => {
             let wait = Measure::ReadersBlocked.text(summary.value(Measure::ReadersBlocked));
             format!("waited up to {wait} for an open transaction")
+        }
+        Symptom::Warning(WarningKind::NoGroupCoordinator) => {
+            format!("had no coordinator to commit offsets to for {value}")
         }
         Symptom::Warning(WarningKind::SkewedPartitions) => {
             format!("had {value} the mean load on one partition")
@@ -174,8 +180,9 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
     }
 
     let mut sentences: Vec<(String, Vec<String>)> = Vec::new();
-    let stated = problem.harms.iter().filter(is_stated).filter_map(described);
-    for (subject, predicate) in stated.take(NAMED_MAX) {
+    let mut stated: Vec<_> = problem.harms.iter().filter(is_stated).collect();
+    stated[1..].stable_sort_by_key(|it| Reverse(it.amount));
+    for (subject, predicate) in stated.into_iter().filter_map(described).take(NAMED_MAX) {
         match sentences.iter_mut().find(|(known, _)| *known == subject) {
             Some((_, predicates)) => predicates.push(predicate),
             None => sentences.push((subject, vec![predicate])),

@@ -36,6 +36,8 @@ pub(super) fn text(
             "The run has a problem"
         } else if !details.summary.is_clear() {
             "Not every row of the summary is clear"
+        } else if details.findings.intended().is_some() {
+            "The run has no problem"
         } else if report.ended {
             "The scenario has no expectations"
         } else {

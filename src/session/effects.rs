@@ -26,6 +26,8 @@ const UNDELIVERED: [Measure; 7] = [
 ];
 /// An effect is large from this ratio between its two values on.
 const LARGE: f64 = 1.5;
+/// Below this ratio, any change of timing can alter how many records another fault leaves unsent.
+const CHANCE: f64 = 1.1;
 
 /// Readers wait for less than this at every commit of some applications.
 const BLOCKED_SECONDS: f64 = 5.0;
@@ -42,6 +44,8 @@ pub(crate) struct MeasuredChange {
     /// `None` for what has no size, such as a time or a verdict.
     pub(crate) amounts: [Option<f64>; 2],
     pub(crate) measure: Option<Measure>,
+    /// The only producer, topic or group that it is about, escaped.
+    pub(crate) subject: Option<String>,
     pub(crate) is_worse: bool,
     pub(crate) role: Role,
 }
@@ -82,12 +86,13 @@ impl MeasuredChange {
             .unwrap_or_default();
         Self {
             label: match measure {
-                Some(Blocked) => format!("send() {}", change.label()),
+                Some(Blocked | Measure::SendBlocked) => format!("send() {}", change.label()),
                 _ => change.label(),
             },
             shown: change.phrases(),
             amounts,
             measure,
+            subject: change.subject.as_deref().map(escaped),
             is_worse: change.is_worse(),
             role: match measure {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
@@ -113,6 +118,7 @@ impl MeasuredChange {
             shown,
             amounts,
             measure: None,
+            subject: None,
             is_worse: false,
             role: Role::Aim,
         }
@@ -125,7 +131,12 @@ impl MeasuredChange {
 }
 
 fn is_large(amounts: [Option<f64>; 2]) -> bool {
-    matches!(amounts, [Some(a), Some(b)] if LARGE * a.min(b) <= a.max(b))
+    exceeds(amounts, LARGE)
+}
+
+/// Whether the larger amount is at least `ratio` times the smaller.
+fn exceeds(amounts: [Option<f64>; 2], ratio: f64) -> bool {
+    matches!(amounts, [Some(a), Some(b)] if ratio * a.min(b) <= a.max(b))
 }
 
 /// All differences between two runs so far.
@@ -207,7 +218,7 @@ fn ordered(
     hides_expectations: bool,
 ) -> Vec<MeasuredChange> {
     let mut effects: Vec<_> = changes.iter().map(MeasuredChange::of).collect();
-    excuse_rescued(&mut effects);
+    excuse_false_prices(&mut effects);
     let gain_in = |measure| {
         let mut all = changes.iter();
         all.position(|it| it.is_better() && it.measure() == Some(measure))
@@ -261,8 +272,9 @@ fn ordered(
     effects
 }
 
-/// Records that a change rescues are late and add to the lag, which is no price.
-fn excuse_rescued(effects: &mut [MeasuredChange]) {
+/// Unmarks what is no price: the lateness and lag of the records that a change rescues, and what
+/// varies with timing.
+fn excuse_false_prices(effects: &mut [MeasuredChange]) {
     use Measure as M;
     let increase = |measures: &[Measure]| -> f64 {
         let own = effects.iter().filter(|it| {
@@ -277,6 +289,7 @@ fn excuse_rescued(effects: &mut [MeasuredChange]) {
         rescued > 0.0 && increase(&[M::Late, M::Backlogged]) <= RESCUED_MARGIN * rescued;
     let is_later = increase(&[M::Late]) > 0.0;
     let is_faster = increase(&[M::Latency]) < 0.0;
+    let has_higher_peak = increase(&[M::PeakLag]) > 0.0;
 
     for effect in effects.iter_mut().filter(|it| it.is_worse) {
         let role = match effect.measure {
@@ -286,6 +299,9 @@ fn excuse_rescued(effects: &mut [MeasuredChange]) {
             Some(M::Latency) if is_rescue && effect.amounts[0] == Some(0.0) => Role::Detail,
             Some(M::Latency) if is_rescue && is_later => Role::Other,
             Some(M::Lag | M::PeakLag) if rescued > 0.0 => Role::Detail,
+            // The last lag depends on when the group last committed.
+            Some(M::Lag) if !has_higher_peak => Role::Detail,
+            Some(M::Unsent | M::NeverSent) if !exceeds(effect.amounts, CHANCE) => Role::Detail,
             _ => continue,
         };
         effect.role = role;

@@ -90,6 +90,12 @@ impl Fault {
         self.end.is_some_and(|end| end < now) || matches!(self.steps(), [Step::Restart(_), ..])
     }
 
+    /// When a later command undid it, if that was before `now`.
+    pub(crate) fn undone_at(&self, now: SimTime) -> Option<SimTime> {
+        let is_undone = self.times() == 1 && self.commands.len() > 1;
+        self.end.filter(|&end| is_undone && end < now)
+    }
+
     /// Whether it begins, is repeated or ends at this time.
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
         self.end == Some(at) || self.commands.iter().any(|command| command.at == at)

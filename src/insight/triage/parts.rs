@@ -18,8 +18,11 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
+
+/// A cause that was seen this long ago can still explain a producer's delay.
+const PAUSE_MAX: SimSpan = SimSpan::from_seconds(30);
 
 /// A share of a symptom, with its victims, mechanism and root.
 #[derive(Clone, Debug, Default)]
@@ -347,7 +350,7 @@ fn of_stall(
     }
     if total == 0.0 {
         let cause = match symptom {
-            Symptom::Stuck | Symptom::Unsent => why::delay_cause(producer, simulation, insight),
+            Symptom::Stuck | Symptom::Unsent => lasting_cause(producer, simulation, insight),
             _ => insight.diagnoses().last_fault(producer).unwrap_or_default(),
         };
         all.push(SymptomPart { cause, ..whole });
@@ -357,6 +360,26 @@ fn of_stall(
         mark_short_queues(&mut all, stalls, insight);
     }
     all
+}
+
+/// The cause of a producer's delay at the end. If that moment shows none, as during the pause of a
+/// throttled client, it is the last one that was seen shortly before.
+fn lasting_cause(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Explanation {
+    let is_known = |it: &Explanation| it.command().is_some() || it.mechanisms().next().is_some();
+    let current = why::delay_cause(producer, simulation, insight);
+    if is_known(&current) {
+        return current;
+    }
+
+    let delays = insight.diagnoses().delays(producer).iter();
+    let recent = delays.filter(|it| is_known(&it.cause) && simulation.now() <= it.last + PAUSE_MAX);
+    recent
+        .max_by_key(|it| it.last)
+        .map_or(current, |it| it.cause.clone())
 }
 
 /// On a narrow link or disk, a few records take long enough to be late. That is only a cost, unless

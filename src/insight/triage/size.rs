@@ -86,6 +86,7 @@ pub(super) const fn is_minor_warning(kind: WarningKind, lasts: bool) -> bool {
         | Kind::BufferBound
         | Kind::QueueFull
         | Kind::MetadataBlocked
+        | Kind::NoGroupCoordinator
         | Kind::DiskBound
         | Kind::HandlersSaturated
         | Kind::SlowCallbacks

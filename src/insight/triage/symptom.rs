@@ -83,6 +83,7 @@ impl Symptom {
                 | Kind::SaltedCompacted => Class::Keys,
                 Kind::ReadersWaitForTransaction
                 | Kind::ConsumersLockedOut
+                | Kind::NoGroupCoordinator
                 | Kind::PollIntervalExceeded
                 | Kind::RebalanceStalls
                 | Kind::RepeatedRebalances => Class::Blocked,
@@ -93,7 +94,6 @@ impl Symptom {
                 | Kind::StickySkew
                 | Kind::Throttled
                 | Kind::ReassignmentStalled
-                | Kind::NoGroupCoordinator
                 | Kind::HandoverLossRisk => Class::Risk,
                 // These conditions of hosts, sockets and logins have causes of their own.
                 _ if !kind.definition().cause.is_empty() => Class::Risk,

@@ -164,7 +164,7 @@ impl Replayer<'_> {
             let is_tried = problems.len() < PROBLEMS_MAX;
             let owner = |replayer: &Self, fault| {
                 let mut earlier = problems.iter();
-                earlier.position(|it| replayer.accounts_for(it, lead, fault))
+                earlier.position(|it| replayer.accounts_for(it, problem, fault))
             };
 
             // The replays so far may make its own unnecessary.
@@ -191,18 +191,27 @@ impl Replayer<'_> {
         problems
     }
 
-    /// Whether the known replays show that a later problem, with this harm and fault, belongs to
-    /// an earlier one.
-    fn accounts_for(
-        &self,
-        earlier: &TestedProblem,
-        harm: &ProblemHarm,
-        fault: Option<usize>,
-    ) -> bool {
-        let is_gone = |variation: Variation| {
-            let replay = self.known(&variation);
-            replay.is_some_and(|it| it.amount_of_victims(harm) * PARTS <= harm.amount)
-        };
+    /// Whether a known replay leaves little of a problem's worst kind of harm. One record that
+    /// happens to be spared is not enough.
+    pub(super) fn removes(&self, variation: &Variation, problem: &Problem) -> bool {
+        let class = problem.lead().symptom.class();
+        let harms = problem
+            .harms
+            .iter()
+            .filter(|it| it.symptom.class() == class);
+        let total: u64 = harms.clone().map(|it| it.amount).sum();
+
+        self.known(variation).is_some_and(|replay| {
+            let left: u64 = harms.map(|it| replay.amount_of_victims(it)).sum();
+            left * PARTS <= total
+        })
+    }
+
+    /// Whether the known replays show that a later problem with this fault belongs to an earlier
+    /// one.
+    fn accounts_for(&self, earlier: &TestedProblem, later: &Problem, fault: Option<usize>) -> bool {
+        let harm = later.lead();
+        let is_gone = |variation| self.removes(&variation, later);
 
         let root = earlier.explained.attribution.fault;
         let is_needed = |fault| match &earlier.causes.conclusion {
@@ -217,7 +226,7 @@ impl Replayer<'_> {
         let has_cause = has_root || root.is_some_and(|it| is_gone(Variation::without(it, 0)));
 
         // A fault of another kind stays a problem of its own, even if one fix helps with both.
-        let fix = earlier.tested_fix().filter(|it| it.fix.remedies.len() == 1);
+        let fix = earlier.tested_fix().filter(|it| it.fix.remedies.len() <= 1);
         let has_fix = fix.is_some_and(|it| is_gone(self.variation(&it.fix)))
             && (has_cause || fault.is_none_or(|it| earlier.has_fault_like(&self.faults[it])));
 

@@ -5,10 +5,11 @@
 mod tests;
 pub(super) mod verdict;
 
+use super::outcome::Leftover;
 use super::{Replayer, Variation};
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
 use crate::session::effects::MeasuredChange;
@@ -186,26 +187,6 @@ impl Replayer<'_> {
         distinct
     }
 
-    /// A fix together with the first of the `proposals` for a risk that it leaves, if that ends
-    /// the risk.
-    pub(super) fn completed(
-        &mut self,
-        problem: &Problem,
-        best: &Trial,
-        risk: &ProblemHarm,
-        proposals: &[Fix],
-    ) -> Option<Trial> {
-        let is_left = |trial: &Trial| trial.leaves.iter().any(|&(it, _)| it == risk.symptom);
-        if risk.symptom.class() != Class::Risk || !is_left(best) {
-            return None;
-        }
-
-        let harm = problem.harms.iter().find(|it| it.symptom == best.symptom)?;
-        let addition = proposals.iter().find(|it| !it.is_last_resort())?;
-        let trial = self.trial(problem, harm, best.fix.with(addition)?)?;
-        (!is_left(&trial) && trial.added_harms() <= best.added_harms()).then_some(trial)
-    }
-
     /// Adds the first remedy of the victims' worst remaining problem, such as the next limit that
     /// they reach, and keeps it if the rank improves. Another problem of the run has its own fix.
     fn extend(
@@ -221,14 +202,14 @@ impl Replayer<'_> {
                 break;
             }
             let outcome = self.known(&self.variation(&latest.fix))?;
-            let is_others = |left: &SymptomPart| {
+            let is_others = |left: &Leftover| {
+                let has_root = |it: &ProblemHarm| it.main().cause.has_root_of(&left.harm.cause);
+                let is_own = has_root(harm) && problem.admits(left.symptom, &left.harm);
                 let mut others = self.triage.leads();
-                others.any(|it| it.shares_victim(left) && it.main().cause.has_root_of(&left.cause))
-                    && !harm.main().cause.has_root_of(&left.cause)
+                !is_own && others.any(|it| it.shares_victim(&left.harm) && has_root(it))
             };
             let mut leftovers = outcome.leftovers.iter();
-            let next =
-                leftovers.find(|it| problem.shares_victim(&it.harm) && !is_others(&it.harm))?;
+            let next = leftovers.find(|it| problem.shares_victim(&it.harm) && !is_others(it))?;
             // A costlier proposal is tried alone, because it may need nothing else.
             let is_proposed = proposals.iter().any(|it| it.remedies == next.fix.remedies);
             if is_proposed && latest.fix.approach().max(Approach::Wait) < next.fix.approach() {
@@ -236,7 +217,14 @@ impl Replayer<'_> {
             }
             latest = self.trial(problem, harm, latest.fix.with(&next.fix)?)?;
             if latest.verdict == FixVerdict::Helps && latest.rank() < best.rank() {
-                best.clone_from(&latest);
+                // A first remedy that did not help may not be needed at all.
+                let alone = (best.verdict != FixVerdict::Helps
+                    && best.fix.prices().next().is_some())
+                .then(|| self.trial(problem, harm, next.fix.clone()));
+                *best = alone
+                    .flatten()
+                    .filter(|it| it.rank() < latest.rank())
+                    .unwrap_or_else(|| latest.clone());
             }
         }
         Some(())

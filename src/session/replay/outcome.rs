@@ -27,6 +27,7 @@ pub(super) struct ReplayOutcome {
 }
 
 pub(super) struct Leftover {
+    pub(super) symptom: Symptom,
     pub(super) harm: SymptomPart,
     pub(super) fix: Fix,
 }
@@ -73,6 +74,7 @@ impl ReplayOutcome {
             let proposals = session.proposals(lead, &faults::behind(&all, lead));
             let fix = proposals.into_iter().find(is_setting);
             outcome.leftovers.extend(fix.map(|fix| Leftover {
+                symptom: lead.symptom,
                 harm: lead.whole(),
                 fix,
             }));

@@ -1,6 +1,6 @@
 //! One problem after its replays: its corrected cause, and the trials of its fixes.
 
-use super::causes::Causes;
+use super::causes::{Causes, Conclusion};
 use super::chains::Explained;
 use super::findings::Examined;
 use super::fixes::{FixVerdict, Trial};
@@ -78,6 +78,14 @@ impl Replayer<'_> {
             attributions,
             ..
         } = examined;
+        let mut causes = causes.clone();
+        if let Conclusion::Together(needed) = &causes.conclusion {
+            let is_needed = |&&it: &&usize| self.removes(&Variation::without(it, 0), problem);
+            if needed.iter().filter(is_needed).count() == 1 {
+                causes.conclusion = Conclusion::Effects;
+            }
+        }
+
         let mut problem = problem.clone();
         let lead = &mut problem.harms[0];
         let attribution = attributions[lead.index];
@@ -93,7 +101,7 @@ impl Replayer<'_> {
         let standing = standing_cause(
             self.triage.finding_of(lead),
             lead,
-            causes,
+            &causes,
             attribution.fault,
         );
         let cause = &mut lead.parts[0].cause;
@@ -123,7 +131,7 @@ impl Replayer<'_> {
             explained: self.explain(&lead.main().cause, attribution),
             faults: behind.into_iter().cloned().collect(),
             problem,
-            causes: causes.clone(),
+            causes,
             trials: Vec::new(),
             advice: Vec::new(),
             counterfactual: None,
@@ -150,8 +158,8 @@ impl Replayer<'_> {
         restarts
     }
 
-    /// Tries the fixes of the harm that describes a problem. It then goes on to the harms of
-    /// other victims, for a fix of their own or an addition to the best one.
+    /// Tries the fixes of the harm that describes a problem. While none helps, it goes on to the
+    /// harms of other victims.
     pub(super) fn try_fixes(&mut self, tested: &mut TestedProblem, suggestions: &[Fix]) {
         self.essential = ESSENTIAL_EVENTS;
         let restarts = self.harmful_restarts(tested);
@@ -185,23 +193,15 @@ impl Replayer<'_> {
             let is_new = problem.harms[..index]
                 .iter()
                 .all(|it| !it.shares_victim(harm.main()));
-            if !is_new {
-                continue;
+            if tested.proposed_fix().is_none() && is_new && harm.symptom.class() <= Class::Delay {
+                let mut proposals = proposals_for(harm);
+                proposals.retain(|it| !is_advice(it));
+                let trials = self.trials(problem, harm, &proposals, &[]);
+                let helpful = trials
+                    .into_iter()
+                    .filter(|it| it.verdict == FixVerdict::Helps);
+                tested.trials.splice(..0, helpful);
             }
-
-            let mut proposals = proposals_for(harm);
-            proposals.retain(|it| !is_advice(it));
-            let better = match tested.proposed_fix() {
-                Some(best) => Vec::from_iter(self.completed(problem, best, harm, &proposals)),
-                None if harm.symptom.class() <= Class::Delay => {
-                    self.trials(problem, harm, &proposals, &[])
-                }
-                None => Vec::new(),
-            };
-            let helpful = better
-                .into_iter()
-                .filter(|it| it.verdict == FixVerdict::Helps);
-            tested.trials.splice(..0, helpful);
         }
 
         let root = tested

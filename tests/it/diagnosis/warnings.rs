@@ -242,7 +242,7 @@ const STALLS: &[(&[&str], &str)] = &[
             "cluster.config.auto.create.topics.enable=false",
             "load.topic=x",
         ],
-        "topic x does not exist",
+        "topic `x` does not exist",
     ),
     (
         &["topic.t.config.min.insync.replicas=3", "2s broker stop 1"],

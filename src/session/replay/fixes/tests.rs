@@ -1,6 +1,7 @@
 //! Tests the verdicts on fixes, and their order.
 
 use super::*;
+use crate::insight::triage::Class;
 use crate::remedy::Remedy;
 use crate::scenario::{Overrides, Source, open};
 use crate::session::replay::Budget;

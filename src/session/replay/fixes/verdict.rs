@@ -290,12 +290,16 @@ impl Pair<'_> {
         is_little && !continues && self.share_undelivered(harm) <= CURED
     }
 
-    /// Whether most of the records that a fix saves are undelivered or late in another way.
+    /// Whether most of the harm that a fix prevents comes later, or in another form.
     fn is_postponed(self, harm: &ProblemHarm) -> bool {
         let Self { before, after, .. } = self;
         let increase =
             |measure| after.amounts.total(measure) as f64 - before.amounts.total(measure) as f64;
         let saved = harm.amount.saturating_sub(self.remainder(harm)) as f64;
+        let ends_with = |hazard| {
+            let mut threats = after.amounts.ending.threats(hazard);
+            threats.any(|it| harm.whole().victims.contains(&it.subject))
+        };
 
         match harm.symptom {
             Symptom::Records(Measure::Aborted)
@@ -305,10 +309,8 @@ impl Pair<'_> {
             Symptom::Late => {
                 2.0 * increase(Measure::Backlogged).max(increase(Measure::Unsent)) >= saved
             }
-            Symptom::Warning(WarningKind::LagGrows) => {
-                let mut rising = after.amounts.ending.threats(Hazard::RisingLag);
-                rising.any(|it| harm.whole().victims.contains(&it.subject))
-            }
+            Symptom::Warning(WarningKind::LagGrows) => ends_with(Hazard::RisingLag),
+            Symptom::Warning(WarningKind::DiskFilling) => ends_with(Hazard::FillingDisk),
             _ => EFFECT < self.share_undelivered(harm),
         }
     }

@@ -77,7 +77,7 @@ fn the_cluster_and_consumers_panes_show_their_lessons() {
             "rolling-deploy",
             20.0,
             Markers,
-            "static/1 has exited, but keeps its partitions",
+            "`static/1` has exited, but keeps its partitions",
         ),
     ] {
         let (text, _) = texts(&mut Stage::narrated(name, MEDIUM).at(at), pane);

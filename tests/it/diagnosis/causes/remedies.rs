@@ -34,6 +34,7 @@ fn check_cases(is_large: bool) {
     sandbox.write("template.toml", sandbox.run("new", 0).out);
     let file: toml::Table = sandbox.read("cases.toml").parse().expect("well-formed");
     let cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
+    let mut misses = Vec::new();
     for Case {
         run,
         why,
@@ -46,10 +47,9 @@ fn check_cases(is_large: bool) {
         let answer = &original["answer"];
         let has =
             |part: &str, words: &String| answer[part].as_str().is_some_and(|it| it.contains(words));
-        assert!(
-            why.iter().all(|it| has("why", it)) && has("fix", fix),
-            "{run}: {answer:#}"
-        );
+        if !why.iter().all(|it| has("why", it)) || !has("fix", fix) {
+            misses.push(format!("{run}: no {why:?} or {fix:?} in {answer:#}"));
+        }
 
         let main = &original["replays"]["problems"][0];
         assert_eq!(main["fixes"][0]["verdict"] != "helps", *has_none, "{run}");
@@ -75,6 +75,7 @@ fn check_cases(is_large: bool) {
         );
         assert_eq!(fixed["totals"]["records_lost_acknowledged"], 0, "{run}");
     }
+    assert!(misses.is_empty(), "{}", misses.join("\n"));
 }
 
 #[test]

@@ -282,7 +282,7 @@ fn the_scenario_that_explain_suggests_shows_its_cause() {
         ),
         (
             "LEADER_NOT_AVAILABLE",
-            "topic `evnets` was created automatically",
+            "topic evnets was created automatically",
         ),
     ] {
         let explained = sandbox
