@@ -133,13 +133,19 @@ impl<'a> Tried<'a> {
             )
         };
         let rows = || {
-            self.rows()
+            self.trial
+                .effects
                 .iter()
                 .filter(|it| it.amounts.iter().all(Option::is_some))
         };
-        let gains = rows().filter(|it| matches!(it.role, Role::Aim | Role::Gain));
-        let gains: Vec<_> = gains.take(2).map(describe).collect();
-        let prices: Vec<_> = rows().filter(|it| it.is_worse).map(describe).collect();
+        let aim = rows().find(|it| it.role == Role::Aim);
+        let size = |it: &&MeasuredChange| it.amounts[0].unwrap_or_default() as u64;
+        let gain = rows().filter(|it| it.role == Role::Gain).max_by_key(size);
+        let gains: Vec<_> = aim.into_iter().chain(gain).map(describe).collect();
+        let prices: Vec<_> = rows()
+            .filter(|it| it.is_worse && self.rows().contains(it))
+            .map(describe)
+            .collect();
 
         if gains.is_empty() {
             let clause = harms::clause(self.trial.symptom, self.trial.amount?);

@@ -133,6 +133,16 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
     let records = count(amounts.of(symptom), "record");
     let text = match (symptom, victim) {
         (Symptom::Records(Measure::Lost), _) => format!("{records} acknowledged, and then lost"),
+        (Symptom::Records(Measure::Refused), _) => {
+            let calls = count(amounts.of(symptom), "send() call");
+            match amounts.of(Symptom::Unsent) {
+                0 => format!("{calls} refused so far"),
+                unsent => format!(
+                    "{calls} refused and {} unsent so far",
+                    count(unsent, "record")
+                ),
+            }
+        }
         (Symptom::Records(measure), _) => format!("{records} {} so far", measure.label()),
         (Symptom::Unsent, _) => {
             format!("the application cannot keep its rate, with {records} unsent so far")
@@ -162,14 +172,14 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
                 .max(latency.backlog.max);
             let name = names::producer(simulation.config(), producer);
             format!(
-                "records of {name} have waited for up to {}",
+                "records of `{name}` have waited for up to {}",
                 number::span(longest)
             )
         }
         (_, Subject::Group(group)) => {
             let lag = count(insight.groups()[group.index()].lag().unwrap_or(0), "record");
             format!(
-                "group {} is {lag} behind",
+                "group `{}` is {lag} behind",
                 names::group(simulation.config(), group)
             )
         }
