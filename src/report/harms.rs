@@ -202,7 +202,8 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         .iter()
         .filter(|it| is_stated(it) && it.shares_victim(lead.main()))
         .filter(|it| !matches!(it.symptom, Symptom::Ending(_)));
-    let mut start = with_lead.flat_map(|it| &it.parts).map(start).min();
+    let parts = with_lead.flat_map(|it| &it.parts);
+    let mut start = parts.filter(|it| !it.is_minor()).map(start).min();
     start.take_if(|at| session.now() <= *at);
 
     let mut text = String::new();
