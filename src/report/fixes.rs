@@ -41,10 +41,10 @@ impl<'a> Tried<'a> {
     }
 
     /// What to do, where, and the price that no replay shows. With a table, `Try it` already says
-    /// how to simulate a change that is no setting.
+    /// how to simulate any other change.
     pub(super) fn instruction(self, has_table: bool) -> String {
         let fix = &self.trial.fix;
-        let is_needed = !has_table || fix.has_setting();
+        let is_needed = !has_table || fix.has_real_values();
         escaped(
             &fix.sentences(is_needed.then(|| fix.instruction()))
                 .join(" "),

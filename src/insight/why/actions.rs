@@ -252,16 +252,15 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// The latest command that changed a producer's rate or client settings.
-    pub(super) fn load_command(self, producer: ProducerIndex) -> Cause {
-        self.caused_by(|command| match command {
-            Command::SetRate {
-                producer: other, ..
-            }
-            | Command::SetClient {
-                producer: other, ..
-            } => *other == producer,
-            _ => false,
+    /// The commands that changed a producer's rate or client settings, the latest first.
+    pub(super) fn load_changes(self, producer: ProducerIndex) -> impl Iterator<Item = Change<'a>> {
+        let host = PropertyOwner::Host(Peer::Producer(producer));
+        let changes = self.setting_changes(move |owner, _| owner == host);
+        changes.filter(|it| {
+            matches!(
+                it.applied.step,
+                Step::Command(Command::SetRate { .. } | Command::SetClient { .. })
+            )
         })
     }
 

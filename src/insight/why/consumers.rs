@@ -147,7 +147,8 @@ impl<'a> Context<'a> {
             )
         } else if view.state != GroupState::Stable {
             let text = format!(
-                "the group is in state {}: consumption is paused",
+                "group `{}` is in state {}: consumption is paused",
+                names::group(self.config(), group),
                 view.state.name()
             );
             let at = self.last(|fact| {

@@ -1,6 +1,7 @@
 //! Root-cause analysis of a producer that falls behind without a fault: its load, its connections,
 //! and the way in which the application uses the client.
 
+use super::actions::attribute_to;
 use super::history::Applied;
 use super::{Cause, Context, Effect, Link, Mechanism, RequestLimit};
 use crate::insight::condition::SATURATED;
@@ -33,7 +34,7 @@ impl<'a> Context<'a> {
     }
 
     pub(super) fn has_same_load(self, producer: ProducerIndex, since: SimTime) -> bool {
-        !matches!(self.load_command(producer), Cause::Command(change) if since < change.at)
+        self.load_changes(producer).all(|it| it.applied.at <= since)
     }
 
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -63,7 +64,8 @@ impl<'a> Context<'a> {
             }
             None => target,
         };
-        (Link::now(text), self.load_command(producer))
+        let change = self.load_changes(producer).find(|it| it.is_fault);
+        (Link::now(text), attribute_to(change))
     }
 
     fn instances(self, producer: ProducerIndex) -> usize {

@@ -69,9 +69,10 @@ impl Fix {
         }
     }
 
-    /// Whether it changes a setting that a real client, topic or broker has.
-    pub(crate) fn has_setting(&self) -> bool {
-        self.shown.iter().any(Shown::is_setting)
+    /// Whether it has a setting or a tool's option that the user can copy to a real cluster.
+    pub(crate) fn has_real_values(&self) -> bool {
+        let is_real = |it: &Shown| it.is_setting() || it.target.kind == Kind::Operation;
+        self.shown.iter().any(is_real)
     }
 
     fn without(&self, quote: fn(&str) -> String) -> Option<String> {

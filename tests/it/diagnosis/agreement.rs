@@ -22,17 +22,17 @@ const WORDINGS: [[&str; 3]; 16] = [
     [
         "link cut to",
         "links? to .* (is|are) cut",
-        r"link down \(packets dropped\)",
+        "link between .* drops all packets",
     ],
     [
         "are refused",
         "are refused",
-        r"link down \(connections refused\)",
+        "link between .* refuses connections",
     ],
     [
         "slow link to",
         "links? to .* (is|are) slow",
-        "link degraded",
+        "link between .* is degraded",
     ],
     [
         r"brokers?( \d+)? (is|are) (down|paused|fenced|stopping|starting)",
