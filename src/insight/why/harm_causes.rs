@@ -15,7 +15,7 @@ use crate::kafka::exception::ExceptionClass as Java;
 use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
 use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
-use crate::sim::command::property::PropertyOwner;
+use crate::sim::command::property::{PropertyOwner, RECORD_SIZE};
 use crate::sim::config::{ClientConfig, Peer};
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
@@ -254,7 +254,24 @@ impl Context<'_> {
                 );
             }
         };
-        Some(self.follow(Cause::setting(Mechanism::RecordTooLarge, text)))
+        let cause = self.follow(self.size_change(incident.producer));
+        Some(cause.after(Mechanism::RecordTooLarge, Link::now(text)))
+    }
+
+    /// The command that lowered a client's own size limit, or changed the size of its records.
+    fn size_change(self, producer: ProducerIndex) -> Cause {
+        let limit = |client: &ClientConfig| match client {
+            ClientConfig::Java(it) => ("max.request.size", it.max_request_size),
+            ClientConfig::Rdkafka(it) => ("message.max.bytes", it.message_max_bytes),
+        };
+        let (limit_key, now) = limit(self.simulation.client_settings(producer));
+        let (_, configured) = limit(&self.config().producers[producer.index()].client);
+
+        let mut changes = self.setting_changes(|owner, key| {
+            owner == PropertyOwner::Host(Peer::Producer(producer))
+                && (key == RECORD_SIZE || (key == limit_key && now < configured))
+        });
+        attribute_to(changes.next())
     }
 
     /// A size limit that the batches of a producer with `acks=0` can exceed.
