@@ -161,8 +161,14 @@ impl Triage {
                 known.any(|it| it.fails_expectation() && it.victims == lag.victims)
             });
             let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
-            // Every warning has a finding, which gives its advice.
-            if matches!(symptom, Symptom::Warning(_)) || parts.iter().any(|it| !it.is_minor()) {
+            let is_kept = match symptom {
+                // Every warning has a finding, which gives its advice.
+                Symptom::Warning(_) => true,
+                // However few they are, they can belong to the problem of the refused calls.
+                Symptom::Unsent if triage.amounts.total(Measure::Refused) > 0 => true,
+                _ => parts.iter().any(|it| !it.is_minor()),
+            };
+            if is_kept {
                 let amount = triage.amounts.of(symptom);
                 triage.findings.extend(Finding::new(symptom, amount, parts));
             }
