@@ -119,6 +119,8 @@ use warning::{Checkup, Evidence, Warnings};
 #[derive(Clone, Debug)]
 pub struct Insight {
     config: Arc<Config>,
+    /// The configuration at the start of the run, which deploys do not change.
+    initial_config: Arc<Config>,
     sampler: Sampler,
     latency: Latency,
     transactions: Transactions,
@@ -165,6 +167,7 @@ impl Insight {
         latency.by_record.count_unmeasured(judge.latency_limited());
         Self {
             config: Arc::clone(config),
+            initial_config: Arc::clone(config),
             sampler,
             latency,
             transactions: Transactions::default(),

@@ -164,7 +164,7 @@ impl Triage {
             let is_kept = match symptom {
                 // Every warning has a finding, which gives its advice.
                 Symptom::Warning(_) => true,
-                // However few they are, they can belong to the problem of the refused calls.
+                // However few they are, they can join a problem: see `Problem::has_blocked`.
                 Symptom::Unsent if triage.amounts.total(Measure::Refused) > 0 => true,
                 _ => parts.iter().any(|it| !it.is_minor()),
             };

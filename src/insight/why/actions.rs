@@ -62,10 +62,11 @@ impl<'a> Context<'a> {
             .steps()
             .rev()
             .filter_map(move |applied| {
-                let assignment = applied.assignments.iter().find(|it| {
-                matches!(&it.property, Property::Setting(owner, key) if is_match(*owner, key))
-            })?;
-                let is_fault = !assignment.is_healthy(self.config(), applied.at);
+                let assignment = applied.assignments.iter().find(|it| match &it.property {
+                    Property::Setting(owner, key) => is_match(*owner, key),
+                    _ => false,
+                })?;
+                let is_fault = !assignment.is_healthy(&self.insight.initial_config, applied.at);
                 Some(Change { applied, is_fault })
             })
     }

@@ -265,11 +265,12 @@ impl Context<'_> {
             ClientConfig::Rdkafka(it) => ("message.max.bytes", it.message_max_bytes),
         };
         let (limit_key, now) = limit(self.simulation.client_settings(producer));
-        let (_, configured) = limit(&self.config().producers[producer.index()].client);
+        let initial = self.insight.initial_config.producers.get(producer.index());
+        let is_lowered = initial.is_some_and(|it| now < limit(&it.client).1);
 
         let mut changes = self.setting_changes(|owner, key| {
             owner == PropertyOwner::Host(Peer::Producer(producer))
-                && (key == RECORD_SIZE || (key == limit_key && now < configured))
+                && (key == RECORD_SIZE || (key == limit_key && is_lowered))
         });
         attribute_to(changes.next())
     }
