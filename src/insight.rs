@@ -36,6 +36,7 @@ pub(crate) mod exposition;
 pub(crate) mod hazard;
 pub mod interval;
 pub mod ledger;
+pub(crate) mod load_scale;
 pub(crate) mod measure;
 mod message;
 pub(crate) mod metrics;
@@ -79,7 +80,7 @@ pub use record_trace::batch_history as diary;
 pub use record_trace::record as story;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -151,6 +152,8 @@ pub struct Insight {
     views: Views,
     monitor: Monitor,
     overview: Option<Overview>,
+    /// Only a dashboard needs it, so it is computed on first use and shared by snapshots.
+    pub(crate) load_scale: Arc<OnceLock<load_scale::LoadScale>>,
 }
 
 impl Insight {
@@ -168,6 +171,7 @@ impl Insight {
         Self {
             config: Arc::clone(config),
             initial_config: Arc::clone(config),
+            load_scale: Arc::default(),
             sampler,
             latency,
             transactions: Transactions::default(),

@@ -74,6 +74,8 @@ pub(crate) enum Obstacle {
     /// A condition about the broker, such as a full heap or a saturated network interface.
     Overloaded,
     Disconnected,
+    /// The link has healed, but TCP's backoff still delays what it dropped.
+    Retransmission,
     Retries,
     /// Nothing is at fault, but all in-flight slots are taken.
     InFlightLimit,
@@ -429,6 +431,11 @@ fn sign_of_load(
                 return None;
             }
             None => Obstacle::Disconnected,
+            _ if simulation
+                .awaits_retransmission(Peer::Producer(view.index), Peer::Broker(leader)) =>
+            {
+                Obstacle::Retransmission
+            }
             _ if awaits_replicas
                 && REPLICATION_SLOW <= replication_time(&partition, simulation) =>
             {

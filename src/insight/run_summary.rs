@@ -13,6 +13,7 @@ use super::{Insight, warning};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::view::batches::BatchTotals;
+pub(crate) use delivery::Delivery;
 pub(crate) use rows::RowKind;
 
 pub(crate) struct RunSummary {

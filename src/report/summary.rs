@@ -4,6 +4,7 @@
 
 mod clients;
 mod cluster;
+pub(crate) mod live;
 mod sparkline;
 mod text;
 

@@ -9,6 +9,7 @@ pub(crate) mod buffer_limit;
 mod client;
 mod cluster;
 pub(crate) mod environment;
+mod estimates;
 pub(crate) mod focus;
 mod indices;
 

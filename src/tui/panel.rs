@@ -39,6 +39,7 @@ pub mod room;
 mod runbook;
 pub mod settings;
 pub mod sheet;
+pub(super) mod summary;
 pub mod trend;
 pub mod wait;
 pub mod warnings;

@@ -99,7 +99,9 @@ impl DryRun {
             // The first link of a warning is the warning itself.
             let own = usize::from(matches!(problem.symptom, Symptom::Warning(_)));
             if let Some(root) = links.iter().skip(own).next_back() {
-                let at = part.cause.command().map_or(part.first, |(at, _)| at);
+                // The panes mark a bottleneck only once it has lasted.
+                let marked = self.key.at.min(part.first + SimSpan::from_seconds(1));
+                let at = part.cause.command().map_or(marked, |(at, _)| at);
                 stops.push(Stop::new(at, format!("The cause: {}.", root.text)));
             }
         } else {

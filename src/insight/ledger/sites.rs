@@ -211,11 +211,6 @@ impl PartitionSites {
 }
 
 impl Ledger {
-    /// Whether any log has ever lacked an acknowledged record, or had a duplicate or reordered one.
-    pub(crate) const fn has_harmed_log(&self) -> bool {
-        self.sites.has_harm
-    }
-
     pub(crate) fn sites_of(&self, partition: PartitionIndex) -> Option<&PartitionSites> {
         self.sites.partitions.get(&partition).map(Arc::as_ref)
     }

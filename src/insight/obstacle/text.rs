@@ -77,6 +77,9 @@ impl Obstacle {
                     .and_then(|&it| condition::overloading(it, simulation)),
             ),
             Self::Disconnected => format!("it is not connected to {at}"),
+            Self::Retransmission => {
+                format!("TCP has yet to resend what the cut link{s} to {at} dropped")
+            }
             Self::Retries => format!("it keeps retrying requests to {at}"),
             Self::InFlightLimit => format!(
                 "it is at the in-flight limit for {at} ({} without a response)",

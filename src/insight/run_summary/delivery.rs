@@ -17,9 +17,25 @@ const FOLLOWED_PRODUCERS_MAX: usize = 100;
 
 /// The records of a service, or of all of them.
 #[derive(Clone, Copy, Default)]
-struct Delivery {
+pub(crate) struct Delivery {
     offered: u64,
     delivered: u64,
+}
+
+impl Delivery {
+    /// Adds a producer's records that have a result, and `missing` ones that will get none.
+    pub(crate) fn add(&mut self, producer: ProducerIndex, missing: u64, insight: &Insight) {
+        let tally = insight.ledger().of(producer);
+        let completed = tally.acknowledged() + tally.failed() + tally.abandoned() + tally.refused;
+        let gone = tally.acknowledged_lost + insight.aborted().of(producer);
+        self.offered += completed + missing;
+        self.delivered += tally.acknowledged().saturating_sub(gone);
+    }
+
+    /// `None` without any record.
+    pub(crate) fn share(self) -> Option<f64> {
+        ratio(self.delivered, self.offered)
+    }
 }
 
 impl RunSummary {
@@ -82,23 +98,16 @@ impl RunSummary {
             ];
             self.measures.count(&Subject::Producer(producer), &counts);
 
-            let tally = insight.ledger().of(producer);
-            let completed =
-                tally.acknowledged() + tally.failed() + tally.abandoned() + tally.refused;
-            let gone = tally.acknowledged_lost + insight.aborted().of(producer);
             let service = services
                 .entry(names::service_of(simulation, producer))
                 .or_default();
             for delivery in [service, &mut total] {
-                delivery.offered += completed + never_sent + pending;
-                delivery.delivered += tally.acknowledged().saturating_sub(gone);
+                delivery.add(producer, never_sent + pending, insight);
             }
             if simulation.is_unpaced(producer) {
                 let seconds = active_seconds(producer, simulation, insight);
-                self.set(
-                    Measure::Throughput,
-                    Some(tally.acknowledged() as f64 / seconds),
-                );
+                let acknowledged = insight.ledger().of(producer).acknowledged();
+                self.set(Measure::Throughput, Some(acknowledged as f64 / seconds));
             }
         }
 
@@ -118,10 +127,10 @@ impl RunSummary {
         }
 
         self.set(Measure::Offered, Some(total.offered as f64));
-        self.set(Measure::Delivered, ratio(total.delivered, total.offered));
+        self.set(Measure::Delivered, total.share());
         if services.len() > 1 {
             for (&name, service) in &services {
-                let share = ratio(service.delivered, service.offered);
+                let share = service.share();
                 self.measures
                     .add(&Subject::Named(name.into()), Measure::LeastDelivered, share);
             }

@@ -78,6 +78,12 @@ impl<'a> Context<'a> {
         }))
     }
 
+    /// The latest command that cut a link, even if that has healed.
+    pub(super) fn last_cut(self, one: Peer, two: Peer) -> Cause {
+        let link = Property::Link(one, two);
+        attribute_to(self.last_change(|it| it.breaks(&link, Aspect::Cut)?.then_some(true)))
+    }
+
     /// A `link delay` that has ended, but whose last messages are still in transit.
     pub(super) fn delay_in_transit(self, one: Peer, two: Peer) -> Option<Cause> {
         let mut repair = None;

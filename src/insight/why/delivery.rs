@@ -108,6 +108,11 @@ impl Context<'_> {
                 });
                 return swallow.or_else(|| self.held_request(producer, Some(broker)));
             }
+            (Obstacle::Retransmission, Some(producer)) => {
+                let text = obstacle.text(&[broker], producer, self.simulation);
+                let cut = self.last_cut(Peer::Producer(producer), Peer::Broker(broker));
+                return Cause::Via(Mechanism::Detail, Link::now(text), Box::new(cut));
+            }
             (Obstacle::Overloaded, _) | (_, None) => {
                 return self.broker_condition(broker).unwrap_or(Cause::Unknown);
             }

@@ -11,14 +11,14 @@ use crate::sim::time::SimSpan;
 use crate::text::number;
 
 /// The least scale of a sparkline of latency, and of one of consumers' waits, in seconds.
-const LATENCY_SCALE: f32 = 2.0;
-const WAIT_SCALE: f32 = 20.0;
+pub(super) const LATENCY_SCALE: f32 = 2.0;
+pub(super) const WAIT_SCALE: f32 = 20.0;
 /// Consumers that were this many seconds behind have had a cost.
-const WAIT_COST: f32 = 5.0;
+pub(super) const WAIT_COST: f32 = 5.0;
 /// How far a p99 can exceed the limit for late records without a mark, as it does at start-up.
-const UNMARKED_DELAY: SimSpan = SimSpan::from_seconds(2);
+pub(super) const UNMARKED_DELAY: SimSpan = SimSpan::from_seconds(2);
 /// The fill from which a buffer has had a cost.
-const FILL_COST: f64 = 0.5;
+pub(super) const FILL_COST: f64 = 0.5;
 
 impl Source<'_> {
     /// Notes real clients, whose side brokers cannot see. Returns whether there is no other client.

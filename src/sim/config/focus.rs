@@ -11,7 +11,7 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::{Meaning, Subject, Target};
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::config::{Call, Config, HistoryDetail, Peer, ProducerConfig, Rate};
+use crate::sim::config::{Config, HistoryDetail, Peer, ProducerConfig, Rate};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
@@ -298,11 +298,7 @@ fn add_dependencies(
     let mut is_used = is_written.clone();
     for (service, _) in all.iter().zip(&*services).filter(|it| *it.1) {
         let producer = &config.producers[service.first().index()];
-        let scripted = producer.script.iter().filter_map(|it| match &it.call {
-            Call::Produce(record) => Some(record.topic),
-            _ => None,
-        });
-        for topic in service.topics(config).chain(scripted) {
+        for topic in producer.topics() {
             is_written[topic.index()] = true;
             is_used[topic.index()] = true;
         }

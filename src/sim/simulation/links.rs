@@ -195,4 +195,10 @@ impl Simulation {
         let states = links.into_iter().map(|link| self.network.state(link));
         states.max_by_key(worst).unwrap_or(LinkState::Up)
     }
+
+    /// Whether a connection between two peers waits for TCP to resend what its link has dropped.
+    pub(crate) fn awaits_retransmission(&self, a: Peer, b: Peer) -> bool {
+        let mut links = self.network.between(a, b).into_iter();
+        links.any(|link| self.network.awaits_retransmission(link))
+    }
 }

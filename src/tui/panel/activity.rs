@@ -221,7 +221,7 @@ impl Panel for Activity<'_> {
         let active = warnings.active().count();
         match (active, warnings.all().len() - active) {
             _ if self.scene.is_secret() => theme.dim("warnings hidden").into(),
-            (0, 0) => theme.dim("no warnings").into(),
+            (0, 0) => Line::default(),
             (active, past) => warnings::counts(theme, active, past),
         }
     }

@@ -1,5 +1,5 @@
 //! The dashboard's caption band above the footer: the tour, the scenario's narration and, in
-//! presenter mode, a large clock.
+//! presenter mode, a large clock. Without a caption, it has the worst problem and the last event.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,6 +7,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::insight::events::log::Marker;
+use crate::insight::triage::Symptom;
+use crate::insight::warning::Standing;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -15,6 +17,7 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::settings::Switch;
+use crate::tui::state::steady::{Part, State};
 use crate::tui::widget::digits;
 use crate::tui::{state::tour, style::text};
 
@@ -30,6 +33,8 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
+/// The lines for the worst problem and the last event.
+pub(crate) const STATUS_ROWS: u16 = 2;
 
 /// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
@@ -42,13 +47,9 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
     let text_width = width.saturating_sub(MARGINS).max(1);
     let captions = session.narration().iter();
     let rows = captions.map(|it| text::wrap(&text::visible(&it.say), text_width).len());
-    let rows = match rows.max() {
-        None => 0,
-        Some(longest) if !session.are_captions_outdated() => longest.min(ROWS_MAX) as u16,
-        Some(_) => u16::from(!session.insight().log().markers().is_empty()),
-    };
+    let rows = rows.max().unwrap_or(0).min(ROWS_MAX) as u16;
     let outcome = outcome(model, session).map(|it| text::wrap(&it, text_width).len());
-    let rows = outcome.map_or(rows, |lines| lines.min(ROWS_MAX) as u16);
+    let rows = outcome.map_or(rows, |lines| rows.max(lines.min(ROWS_MAX) as u16));
     let scripted = model
         .caption
         .as_ref()
@@ -94,6 +95,9 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     }
     let lead = match scene.model.settings.presenter {
         Switch::On => clock(scene),
+        Switch::Off if STATUS_ROWS <= area.height && shown(scene, area.width).is_none() => {
+            return draw_status(scene, area, buffer);
+        }
         Switch::Off => vec![theme.glyphs.selected.to_owned()],
     };
     let styles = theme.styles.text;
@@ -103,6 +107,52 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         Text::Question(text) => (text, styles.dim),
     };
     draw_text(scene, area, buffer, &lead, text);
+}
+
+/// Draws the worst current problem, unless a pane lists it, and below it the last event.
+fn draw_status(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
+    let theme = scene.theme();
+    let styles = theme.styles;
+    let width = area.width.saturating_sub(MARGINS);
+    let mut put = |row, (mark, tone), message: &str, style| {
+        let message = text::visible(message);
+        let cut = text::fit(&message, width, theme.glyphs.ellipsis);
+        let shown = text::clauses_in(&message, width).unwrap_or(&cut);
+        text::put(buffer, area, (1, row), mark, tone);
+        text::put(buffer, area, (4, row), shown, style);
+    };
+
+    if let Some(problem) = worst_problem(scene).filter(|_| !scene.shows_events()) {
+        put(
+            0,
+            (theme.glyphs.alert, styles.tone.warn),
+            &problem,
+            styles.text.plain,
+        );
+    }
+    let mark = (theme.glyphs.selected, styles.text.subject);
+    match latest_event(scene) {
+        Some(event) => put(1, mark, &event, styles.text.plain),
+        None if question(scene).is_empty() => {}
+        None => put(1, mark, &question(scene), styles.text.dim),
+    }
+}
+
+/// The headline of the most harmful active warning.
+fn worst_problem(scene: &Scene<'_>) -> Option<String> {
+    let warnings = scene.session.insight().warnings();
+    let active = warnings.all().iter().enumerate().filter_map(|(index, it)| {
+        let class = Symptom::Warning(it.kind()?).class();
+        (it.standing == Standing::Active && !scene.is_secret()).then_some((class, index))
+    });
+    let worst = active.min().map(|(_, index)| index);
+
+    let state = State {
+        rank: worst.is_some().into(),
+        kind: worst,
+        value: worst.map(|it| warnings.headline(it).to_owned()),
+    };
+    scene.hold(Part::Problem, state)
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.

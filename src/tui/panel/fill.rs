@@ -66,10 +66,26 @@ pub struct Fill<'a> {
     states: [Vec<Option<Sample>>; 4],
     /// The bytes in use before a what-if.
     previous: Vec<Option<Sample>>,
-    /// The top of the axis; 0 if there is nothing to draw.
+    /// The top of the axis: `buffer.memory`, or more if that was larger before a deploy.
     top: f64,
-    /// The lines in place of a chart that would be empty.
-    emptiness: Vec<String>,
+}
+
+/// The two parts of a buffer's pane, which the flow view places apart.
+pub(super) trait BufferPanel: Panel {
+    /// Draws one line that the buffer's limit fills.
+    fn draw_gauge(&self, line: Rect, buffer: &mut Buffer);
+
+    /// Draws the legend and the history.
+    fn draw_details(&self, area: Rect, buffer: &mut Buffer);
+
+    /// Draws the gauge, two lines high in a tall area, and the details below it.
+    fn draw_both(&self, area: Rect, buffer: &mut Buffer) {
+        let height = if area.height >= 14 { 2 } else { 1 };
+        for line in area.rows().take(height.into()) {
+            self.draw_gauge(line, buffer);
+        }
+        self.draw_details(below(area, height), buffer);
+    }
 }
 
 /// The forecast for the buffer pool.
@@ -178,15 +194,6 @@ impl Fill<'_> {
     }
 }
 
-/// Draws a bar at the top of `area`, two lines high if that is tall. Returns the area below.
-pub(super) fn draw_bar(bar: &StackedBar<'_>, area: Rect, buffer: &mut Buffer) -> Rect {
-    let height = if area.height >= 14 { 2 } else { 1 };
-    for line in (Rect { height, ..area }).rows() {
-        bar.render(line, buffer);
-    }
-    below(area, height)
-}
-
 impl Widget for &Fill<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
@@ -194,26 +201,35 @@ impl Widget for &Fill<'_> {
             return;
         }
         let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
-        if let Some(absence) = self.absence {
-            text::put(buffer, area, (0, 0), absence, self.theme.styles.text.dim);
-            if self.top > 0.0 {
-                text::put_line(buffer, area, 1, &self.keys(area.width));
-                self.draw_history(below(area, 2), buffer);
-            }
-            return;
-        }
-        let parts = self.parts().map(|(_, part)| part);
+        self.draw_both(area, buffer);
+    }
+}
+
+impl BufferPanel for Fill<'_> {
+    fn draw_gauge(&self, line: Rect, buffer: &mut Buffer) {
         let bar = StackedBar {
-            parts: &parts,
+            parts: &self.parts().map(|(_, part)| part),
             total: self.buffer.total_bytes,
             rest: self.free(),
         };
-        let mut rest = draw_bar(&bar, area, buffer);
-        let lines = self.text_lines(rest);
-        text::put_lines(buffer, rest, &lines);
+        bar.render(line, buffer);
+    }
+
+    fn draw_details(&self, area: Rect, buffer: &mut Buffer) {
+        if area.is_empty() {
+            return;
+        }
+
+        let lines = match self.absence {
+            Some(absence) => vec![self.keys(area.width), self.theme.dim(absence).into()],
+            None => self.text_lines(area),
+        };
+        text::put_lines(buffer, area, &lines);
         let used = lines.len() as u16;
-        rest = below(rest, used + u16::from(rest.height >= used + 12));
-        self.draw_history(rest, buffer);
+        self.draw_history(
+            below(area, used + u16::from(area.height >= used + 12)),
+            buffer,
+        );
     }
 }
 
@@ -222,12 +238,7 @@ impl Fill<'_> {
         if area.height < 3 {
             return;
         }
-        let top = self.top.max(self.top_beside);
-        if top == 0.0 && self.written.iter().any(Option::is_some) {
-            let style = self.theme.styles.text.dim;
-            text::put_lines(buffer, area, &text::styled(self.emptiness.clone(), style));
-            return;
-        }
+
         let states = self.states.iter().zip(self.parts());
         let bands: Vec<_> = states
             .map(|(samples, (_, part))| Band::new(samples, part))
@@ -242,7 +253,7 @@ impl Fill<'_> {
         let chart = Chart {
             theme: self.theme,
             window: self.window,
-            top,
+            top: self.top.max(self.top_beside),
             label: axis_label,
             layers: &[],
             thresholds: &self.thresholds,

@@ -2,8 +2,9 @@
 //! through its partition queues and connections to the leaders, and marks the bottleneck.
 //!
 //! ```text
-//! application  20 batches/cell      buffer  in flight  acked   leader
-//! 6,000/s  → ┬ events-2  ▓▓▓▓▓▓▓▞     16.3% ─ ·····      0/s ✗ ▲no leader
+//! ▓▓▓▓▓▓▓▓▓▓▞·······························································
+//! application  queue (sqrt scale)   buffer  in flight  acked   leader
+//! 6,000/s  → ┬ events-2  ▅▅▅▅■        16.3% ─ ·····      0/s ✗ ▲no leader
 //! 1 thread   ├ events-0  ▏            <0.1% ┬ ●····  3,010/s → broker 2
 //!            ╰ +5 more   ▏             0.2% ╯
 //! ```
@@ -15,9 +16,11 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
 
+use super::Panel;
+use super::fill::{self, BufferPanel};
 use super::metrics::{self, Metrics};
-use super::{Panel, list};
 use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, connection};
 use crate::insight::pipeline::Pipeline;
@@ -31,6 +34,8 @@ use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
+use crate::tui::style::theme::Charset;
+use crate::tui::widget::bar::{self, StackedBar};
 use crate::tui::widget::legend;
 use rows::Row;
 
@@ -41,8 +46,11 @@ const HEIGHT_STACKED: u16 = 22;
 /// The least height of a history below the flow, and of the flow above it.
 const HISTORY_LINES: u16 = 8;
 const FLOW_LINES: u16 = 6;
-/// Up to this many leaders get their row before the status gets a second line.
+/// This many rows come before the note gets a line.
 const ROWS_BEFORE_STATUS: u16 = 3;
+/// The most lines of the note below the rows.
+const STATUS_LINES_MAX: u16 = 4;
+const NAME_CELLS_MIN: u16 = 9;
 /// Widths of the flow from which it has a column for the application, for rates and
 /// shares, and for in-flight slots.
 const WIDTH_FULL: u16 = 68;
@@ -62,21 +70,21 @@ const JOINT_RIGHT_END: usize = 0b0011;
 const JOINT_LEFT: usize = 0b1101;
 const JOINT_LEFT_END: usize = 0b1001;
 
-/// The flow, and the buffer's history where there is space for both.
+/// The buffer's gauge, the flow, and the buffer's history where there is space for it.
 #[derive(Debug)]
 pub(super) struct FlowPane<'a> {
     scene: &'a Scene<'a>,
     /// `None` while the producer has no client.
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
-    /// The longest bar of this run, and of the one that it is compared with.
-    longest: u64,
-    /// The lines below the rows: the bottleneck and the latest error.
+    /// The note below the rows.
     status: Vec<Line<'static>>,
-    history: Box<dyn Panel + 'a>,
+    /// The lines that are kept for the note, or else for the legend.
+    status_lines: u16,
+    history: Box<dyn BufferPanel + 'a>,
     /// The metrics table below both, if the pane is expanded. Up and Down then scroll it.
     metrics: Option<Metrics<'a>>,
-    /// The areas of the flow and of the history; either may be empty.
+    /// The areas of the flow and of the history, which may be empty.
     areas: [Rect; 2],
 }
 
@@ -84,55 +92,37 @@ impl<'a> FlowPane<'a> {
     pub(super) fn read(
         scene: &'a Scene<'a>,
         area: Rect,
-        history: impl FnOnce(Rect) -> Box<dyn Panel + 'a>,
+        history: impl FnOnce(Rect) -> Box<dyn BufferPanel + 'a>,
     ) -> (Self, Vec<RowKey>) {
         let pipeline = pipeline(scene);
         let metrics = scene.is_expanded().then(|| Metrics::read(scene));
-        let area = metrics::above(metrics.as_ref(), area);
-        let mut areas = [Rect::ZERO, area];
-        let mut rows = Vec::new();
-        let mut status = Vec::new();
-        if let Some(pipeline) = &pipeline {
-            let queues = pipeline.routes.iter().map(|it| it.queues.len()).sum();
-            let wanted = list(queues, 0).lines.saturating_add(2);
-            // The width does not depend on the lines that are wanted.
-            let width = divide(area, wanted)[0].width;
-            let least = (pipeline.routes.len() as u16).clamp(2, ROWS_BEFORE_STATUS) + 1;
-            let most = divide(area, u16::MAX)[0].height.saturating_sub(least);
-            status = status::lines(scene, pipeline, width, most.max(1));
-            let below = status.len().max(1) as u16;
-            areas = divide(area, wanted.max(least + 1).saturating_add(below - 1));
-            let height = areas[0].height.saturating_sub(1 + below);
-            let severities = scene.settled(
-                Part::Queues(pipeline.view.index),
-                rows::severities(pipeline),
-            );
-            rows = rows::of(scene, pipeline, &severities, height.into());
-        }
+        let below_gauge = below(metrics::above(metrics.as_ref(), area), 1);
+        let areas = divide(below_gauge, scene.planned_partitions(None));
+
+        let height = areas[0].height.saturating_sub(1);
+        let most = height
+            .saturating_sub(ROWS_BEFORE_STATUS)
+            .min(STATUS_LINES_MAX);
+        let status = pipeline.as_ref().map_or_else(Vec::new, |it| {
+            status::lines(scene, it, areas[0].width, most)
+        });
+        let status_lines = (status.len().max(1) as u16).min(most);
+        let rows = pipeline.as_ref().map_or_else(Vec::new, |it| {
+            let severities = scene.settled(Part::Queues(it.view.index), rows::severities(it));
+            rows::of(scene, it, &severities, (height - status_lines).into())
+        });
+
         let keys = rows
             .iter()
             .filter(|_| metrics.is_none())
             .map(|row| row.key)
             .collect();
-        let beside = scene.counterpart().and_then(|other| {
-            let pipeline = self::pipeline(&other)?;
-            Some(rows::of(
-                &other,
-                &pipeline,
-                &rows::severities(&pipeline),
-                rows.len(),
-            ))
-        });
-        let lengths = rows
-            .iter()
-            .chain(beside.iter().flatten())
-            .map(|row| row.counts.iter().sum());
         let pane = Self {
             scene,
-            longest: lengths.max().unwrap_or(0),
             pipeline,
             rows,
             status,
+            status_lines,
             history: history(areas[1]),
             metrics,
             areas,
@@ -161,7 +151,7 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
         };
         route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
     }
-    super::fill::absence(Some(&pipeline.view))
+    fill::absence(Some(&pipeline.view))
         .is_none()
         .then_some(pipeline)
 }
@@ -171,17 +161,17 @@ pub(crate) fn bottleneck(scene: &Scene<'_>) -> Option<Line<'static>> {
     status::lines(scene, &pipeline(scene)?, u16::MAX, 1).pop()
 }
 
-/// The areas of a flow that could use `wanted` lines, and of the history.
-fn divide(area: Rect, wanted: u16) -> [Rect; 2] {
+/// The areas of a flow with up to this many queues, and of the history.
+fn divide(area: Rect, queues: usize) -> [Rect; 2] {
     if area.width >= WIDTH_BESIDE && area.height < HEIGHT_STACKED {
-        let width = (area.width * 3 / 5).max(WIDTH_FULL + 4);
+        let width = area.width / 3 * 2 + 2;
         return [Rect { width, ..area }, right_of(area, width + 2)];
     }
     if area.height < FLOW_LINES + HISTORY_LINES {
         return [area, Rect::ZERO];
     }
     let most = (area.height - HISTORY_LINES).min(area.height * 3 / 5);
-    let height = wanted.clamp(FLOW_LINES, most);
+    let height = (queues + 3).clamp(FLOW_LINES.into(), most.into()) as u16;
     [Rect { height, ..area }, below(area, height)]
 }
 
@@ -201,11 +191,20 @@ impl Panel for FlowPane<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let first = self.scene.model.scroll[Pane::Fill.index()];
         metrics::draw(self.metrics.as_ref(), first, area, buffer);
-        if let Some(pipeline) = &self.pipeline {
-            let area = self.areas[0].intersection(buffer.area);
-            Picture::new(self, pipeline, area).draw(area, buffer);
+        if let Some(line) = area.rows().next() {
+            self.history.draw_gauge(line, buffer);
         }
-        self.history.draw(self.areas[1], buffer);
+
+        let scene = self.scene;
+        let flow = self.areas[0].intersection(buffer.area);
+        if let Some(pipeline) = &self.pipeline {
+            Picture::new(self, pipeline, flow).draw(flow, buffer);
+        } else {
+            let view = scene.producer().map(|it| scene.view(it));
+            let absence = fill::absence(view.as_ref()).unwrap_or_default();
+            text::put(buffer, flow, (0, 0), absence, scene.theme().styles.text.dim);
+        }
+        self.history.draw_details(self.areas[1], buffer);
     }
 }
 
@@ -215,6 +214,7 @@ struct Picture<'a> {
     pipeline: &'a Pipeline,
     rows: &'a [Row],
     status: &'a [Line<'static>],
+    status_lines: u16,
     /// Widths of columns; 0 for those that are left out.
     application: u16,
     name: u16,
@@ -222,10 +222,6 @@ struct Picture<'a> {
     share: u16,
     slots: u16,
     rate: u16,
-    /// The history, which has a legend too, is not shown.
-    needs_legend: bool,
-    /// Batches or messages per cell of a bar.
-    unit: u64,
 }
 
 impl<'a> Picture<'a> {
@@ -237,45 +233,34 @@ impl<'a> Picture<'a> {
         let slots = from(WIDTH_SLOTS, SLOTS);
         let fixed = application + share + 3 + slots + rate + 3 + LEADER_CELLS + 1;
         let left = area.width.saturating_sub(fixed);
-        let widest = text::widest(pane.rows.iter().map(|row| row.name.as_str()));
-        let name = widest.max(9).min((left * 3 / 5).max(9)).min(left);
+        let widest = pane.scene.partition_name_cells(None);
+        let name = widest.min(left / 2).max(NAME_CELLS_MIN).min(left);
         let bar = left - name;
-        let unit = rows::unit(pane.longest, bar) as f64;
+
         Self {
             scene: pane.scene,
             pipeline,
             rows: &pane.rows,
             status: &pane.status,
+            status_lines: pane.status_lines,
             application,
             name,
             bar,
             share,
             slots,
             rate,
-            needs_legend: pane.areas[1].is_empty(),
-            unit: pane
-                .scene
-                .scale(Part::BatchesPerCell(pipeline.view.index), unit) as u64,
         }
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
-        if area.height < 3 {
-            let mut lines = vec![self.summary(area.width)];
-            lines.extend_from_slice(self.status);
-            // With only one line, show the bottleneck.
-            return text::put_lines(
-                buffer,
-                area,
-                &lines[lines.len().saturating_sub(area.height.into())..],
-            );
+        if area.height < 2 {
+            return text::put_line(buffer, area, 0, &self.summary(area.width));
         }
+
         self.draw_heading(area, buffer);
         let body = Rect {
-            height: area
-                .height
-                .saturating_sub(1 + self.status.len().max(1) as u16),
+            height: area.height.saturating_sub(1 + self.status_lines),
             ..below(area, 1)
         };
         self.draw_application(body, buffer);
@@ -312,21 +297,10 @@ impl<'a> Picture<'a> {
             );
         }
         let last = below(area, 1 + body.height);
-        if !self.status.is_empty() {
+        if self.status.is_empty() {
+            text::put_line(buffer, last, 0, &self.legend(area.width));
+        } else {
             text::put_lines(buffer, last, self.status);
-        } else if self.needs_legend {
-            text::put_line_cut(
-                buffer,
-                last,
-                0,
-                &self.legend(area.width),
-                theme.glyphs.ellipsis,
-            );
-        } else if !self.scene.is_secret()
-            && status::rank(self.pipeline.bottlenecks.first().map(|it| it.obstacle)) == 0
-            && !self.rows.iter().any(|row| row.is_backed_up)
-        {
-            text::put(buffer, last, (0, 0), "no bottleneck", theme.styles.text.dim);
         }
     }
 
@@ -347,17 +321,11 @@ impl<'a> Picture<'a> {
             return text::put_line(buffer, area, 0, &self.summary(area.width));
         }
         let is_java = self.pipeline.view.queue.is_none();
-        let queues = match (self.unit, is_java) {
-            (1, true) => "queued batches".to_owned(),
-            (1, false) => "queued messages".to_owned(),
-            (unit, true) => format!("{} batches/cell", number::count(unit)),
-            (unit, false) => format!("{} messages/cell", number::count(unit)),
-        };
         let share = self.application + self.name + 1 + self.bar;
         let rate = share + self.share + 3 + SLOTS;
         for (x, heading) in [
             (0, "application"),
-            (self.application, &queues),
+            (self.application, "queue (sqrt scale)"),
             (share, if is_java { "buffer" } else { " queue" }),
             (share + self.share + 1, "in flight"),
             (rate + self.rate - 5, "acked"),
@@ -410,15 +378,8 @@ impl<'a> Picture<'a> {
             _ => text::fit(&row.name, self.name, theme.glyphs.ellipsis),
         };
         text::put(buffer, line, (0, 0), &name, style);
-        let mut x = self.name + 1;
-        let cells = rows::cells(row.counts, self.unit);
-        for (cells, (glyph, _, style)) in cells.into_iter().zip(self.states()) {
-            x = text::put(buffer, line, (x, 0), &glyph.repeat(cells), style);
-        }
-        // Less than half a cell.
-        if x == self.name + 1 && row.counts.iter().any(|&count| count > 0) {
-            text::put(buffer, line, (x, 0), "▏", styles.buffer.ready);
-        }
+        self.draw_bar(row, right_of(line, self.name + 1), buffer);
+
         let end = self.name + 1 + self.bar + self.share;
         if self.share > 0 && row.share > 0.0 {
             let share = match row.share {
@@ -442,6 +403,39 @@ impl<'a> Picture<'a> {
             );
         }
         end + 1
+    }
+
+    /// The bar's length is the square root of the row's share, so that a backlog of 1% shows and the
+    /// whole buffer fits.
+    fn draw_bar(&self, row: &Row, line: Rect, buffer: &mut Buffer) {
+        let length = (row.share.min(1.0).sqrt() * f64::from(self.bar)).round() as u16;
+        let total = row.counts.iter().sum();
+        if length == 0 && total > 0 {
+            text::put(
+                buffer,
+                line,
+                (0, 0),
+                "▏",
+                self.scene.theme().styles.buffer.ready,
+            );
+        }
+
+        let states = self.states();
+        let parts: [_; 4] = std::array::from_fn(|index| {
+            let (glyph, _, style) = states[index];
+            bar::Part {
+                value: row.counts[index],
+                glyph,
+                style,
+            }
+        });
+        let bar = StackedBar {
+            parts: &parts,
+            total,
+            rest: parts[1],
+        };
+        let width = length.min(line.width);
+        bar.render(Rect { width, ..line }, buffer);
     }
 
     /// The first row of a route has the connection and the leader; the others join it.
@@ -523,20 +517,26 @@ impl<'a> Picture<'a> {
         ]
     }
 
-    /// The glyph, name and style of each state, in the order of [`Row::counts`].
+    /// The glyph, name and style of each state, in the order of [`Row::counts`]. No glyph has the
+    /// height of a cell, so the bars of adjacent rows stay apart.
     fn states(&self) -> [(&'static str, &'static str, Style); 4] {
-        let glyphs = self.scene.theme().glyphs;
-        let styles = self.scene.theme().styles.buffer;
+        let theme = self.scene.theme();
+        let glyphs = theme.glyphs;
+        let [open, ready, retrying, in_flight] = match theme.charset {
+            Charset::Unicode => ["▃", "▅", "■", "▇"],
+            Charset::Ascii => [glyphs.open, glyphs.ready, glyphs.retrying, glyphs.in_flight],
+        };
+        let styles = theme.styles.buffer;
         let is_java = self.pipeline.view.queue.is_none();
         [
-            (glyphs.open, "open", styles.open),
+            (open, "open", styles.open),
             (
-                glyphs.ready,
+                ready,
                 if is_java { "ready" } else { "waiting" },
                 styles.ready,
             ),
-            (glyphs.retrying, "retrying", styles.retrying),
-            (glyphs.in_flight, "in flight", styles.in_flight),
+            (retrying, "retrying", styles.retrying),
+            (in_flight, "in flight", styles.in_flight),
         ]
     }
 

@@ -69,11 +69,6 @@ pub(crate) fn lines(scene: &Scene<'_>) -> u16 {
     (first + others).min(26) as u16
 }
 
-/// Whether a log has had something to see, such as lost or duplicated records. It stays true.
-pub(crate) fn has_harm(scene: &Scene<'_>) -> bool {
-    scene.session.insight().ledger().has_harmed_log()
-}
-
 /// The content of the log view.
 #[derive(Debug)]
 pub(super) struct LogPane<'a> {

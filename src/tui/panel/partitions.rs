@@ -8,6 +8,7 @@ pub(super) mod heat_map;
 pub(crate) mod key_map;
 mod notes;
 mod read;
+mod scale;
 mod segments;
 pub(super) mod severity;
 mod table;
@@ -94,11 +95,11 @@ pub struct Partitions<'a> {
     pub unread: usize,
     /// The note of the worst visible partition, with its name.
     pub cause: Option<String>,
-    /// The spread of the most skewed topic, once it has enough records to judge.
+    /// The spread of all records of the most skewed topic, once it has enough records to judge.
     pub spread: Option<Spread>,
     /// The hottest keys of that topic.
     pub hottest: Vec<HotKey>,
-    /// The topic and time that `spread` covers, as a phrase.
+    /// The topic and the time that `spread` covers, as a phrase.
     scope: String,
     /// Whether that topic has a hot partition.
     is_hot: bool,
@@ -198,31 +199,47 @@ impl Widget for &Partitions<'_> {
 }
 
 /// The column by which the user has sorted the rows, of a view's `sorted` columns.
-fn sorted_field(scene: &Scene<'_>, sorted: &[Field]) -> Field {
-    let column = scene.model.orders[Pane::Partitions.index()].column;
-    column
-        .and_then(|it| sorted.get(it).copied())
-        .unwrap_or(Field::Rate)
+fn sorted_field(scene: &Scene<'_>, sorted: &[Field]) -> Option<Field> {
+    let column = scene.model.orders[Pane::Partitions.index()].column?;
+    sorted.get(column).copied()
 }
 
-/// Whether these are a few topics that differ in compression, so that their bytes tell more than
-/// their records.
-fn compares_bytes(scene: &Scene<'_>, topics: impl ExactSizeIterator<Item = TopicIndex>) -> bool {
-    let simulation = scene.session.simulation();
-    let is_few = topics.len() <= notes::COMPARED_TOPICS_MAX;
-    let mut codecs = topics.filter_map(|topic| {
-        let producer = placers(scene.config(), topic).next()?.producer;
-        let sent = simulation
-            .client_settings(producer)
-            .codec()
-            .compression
-            .codec;
-        Some((sent, simulation.topic_settings(topic)?.compression))
+/// Whether the pane shows a few topics side by side.
+fn compares_topics(scene: &Scene<'_>) -> bool {
+    let topics = scene.initial_config().topics.len();
+    scene.topic().is_none() && (2..=notes::COMPARED_TOPICS_MAX).contains(&topics)
+}
+
+/// Whether those topics differ in compression, so that their bytes tell more than their records.
+fn compares_bytes(scene: &Scene<'_>) -> bool {
+    let config = scene.initial_config();
+    let mut codecs = config.topic_indices().filter_map(|topic| {
+        let producer = &config.producers[placers(config, topic).next()?.producer.index()];
+        let stored = config.topics[topic.index()]
+            .existing
+            .as_ref()?
+            .settings
+            .compression;
+        Some((producer.client.codec().compression.codec, stored))
     });
-    is_few
+    compares_topics(scene)
         && codecs
             .next()
             .is_some_and(|first| codecs.any(|other| other != first))
+}
+
+/// What a bar of bytes shows for these partitions: their rate, or their bytes so far.
+fn bytes_of_bar(scene: &Scene<'_>, rate: f64, views: &[PartitionView]) -> f64 {
+    if scale::shows_totals(scene) {
+        views.iter().map(|it| it.bytes_in as f64).sum()
+    } else {
+        rate
+    }
+}
+
+/// The value of a full bar of bytes, if `top` is that of the bars of records.
+fn bytes_top<'a>(top: f64, rows: impl Iterator<Item = &'a [PartitionView]>) -> f64 {
+    top * rows.filter_map(table::record_size).fold(1.0, f64::max)
 }
 
 /// Whether the record counts of any of these partitions include transaction markers.
@@ -237,29 +254,16 @@ pub(super) fn topic_rate(scene: &Scene<'_>, topic: TopicIndex) -> f64 {
     rates.map(|rates| rates.records).sum()
 }
 
-/// The lines of a table of all partitions, with its heading and a legend. Partitions that the
-/// timeline will add count from the start.
+/// The lines of a table of all partitions, with its heading and a legend.
 fn bar_lines(scene: &Scene<'_>) -> u16 {
-    let config = scene.config();
-    let simulation = scene.session.simulation();
-    let of_topic = |topic| match simulation.partitions_of(topic) {
-        now if scene.is_fleet() || scene.is_secret() => now,
-        now => now.max(config.partitions_planned(topic)),
-    };
-    let rows = match scene.topic() {
-        Some(topic) => of_topic(topic),
-        None => config.topic_indices().map(of_topic).sum(),
-    };
-    u16::try_from(rows + 2).unwrap_or(u16::MAX)
+    u16::try_from(scene.planned_partitions(scene.topic()) + 2).unwrap_or(u16::MAX)
 }
 
 /// The lines that the pane's current view can fill, without charts.
 pub(crate) fn lines(scene: &Scene<'_>) -> u16 {
-    let with_keys = || bar_lines(scene).saturating_add(key_map::lines(scene));
     match scene.pane_view(Pane::Partitions) {
-        View::Topics => u16::try_from(scene.config().topics.len() + 2).unwrap_or(u16::MAX),
-        View::Keys => with_keys(),
-        View::Standard if key_map::may_split(scene) => with_keys(),
+        View::Topics => u16::try_from(scene.initial_config().topics.len() + 2).unwrap_or(u16::MAX),
+        View::Keys => bar_lines(scene).saturating_add(key_map::lines(scene)),
         _ => bar_lines(scene),
     }
 }

@@ -1,19 +1,21 @@
 //! The dashboard's queue pane for a librdkafka producer: the messages held from `produce()` until
 //! their delivery reports are polled, by state and over time.
 //!
-//! The queue is limited both by message count and by value bytes. The bar and the chart show
-//! messages, which is the limit that applications usually reach.
+//! The queue is limited both by message count and by value bytes. The gauge shows the share of the
+//! nearer limit, and the chart shows messages.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
 
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
+use crate::sim::config::ClientConfig;
 use crate::sim::view::{QueueView, RdkafkaFigure};
 use crate::text::number;
 use crate::tui::panel::Panel;
-use crate::tui::panel::fill::draw_bar;
+use crate::tui::panel::fill::{self, BufferPanel};
 use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
@@ -24,9 +26,7 @@ use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
-use crate::tui::widget::chart::{
-    Band, Chart, Extras, Sample, keep_peaks, nice_top, peak, plot_columns,
-};
+use crate::tui::widget::chart::{Band, Chart, Extras, Sample, keep_peaks, nice_top, plot_columns};
 use crate::tui::widget::legend::{keys, legend};
 use crate::tui::widget::timeline::Mark;
 
@@ -54,6 +54,8 @@ pub struct Queue<'a> {
     previous: Vec<Option<Sample>>,
     /// The top of the axis, which two branches share.
     top: f64,
+    /// Why there is no client, if there is none.
+    absence: Option<&'static str>,
     metrics: Option<Metrics<'a>>,
     first: u16,
 }
@@ -64,21 +66,24 @@ fn peaks(mut samples: Vec<Option<Sample>>) -> Vec<Option<Sample>> {
     samples
 }
 
-/// The top of the axis. It leaves headroom, so that only a full queue fills the chart.
-fn top(scene: &Scene<'_>, cells: u16) -> Option<f64> {
-    let metric = Metric::Rdkafka(
-        scene.producer()?,
-        RdkafkaFigure::Client(RdkafkaMetric::MsgCnt),
-    );
-    let peak = peak(&peaks(scene.samples(metric, cells)));
-    let peak = scene.thresholds(metric).into_iter().fold(peak, f64::max);
-    let limit = scene
-        .queue()?
+/// The top of the axis: the most messages that the queue can hold, at their expected size.
+fn top(scene: &Scene<'_>) -> Option<f64> {
+    let producer = scene.producer()?;
+    let simulation = scene.session.simulation();
+    let ClientConfig::Rdkafka(settings) = simulation.client_settings(producer) else {
+        return None;
+    };
+    let loads = scene.config().producers[producer.index()].loads.iter();
+    let smallest = loads.map(|it| it.mean_sizes().0).reduce(f64::min);
+    let by_bytes =
+        nice_top(settings.queue.value_bytes_max as f64 / smallest.unwrap_or(0.0).max(1.0));
+    let capacity = settings
+        .queue
         .messages_max
-        .map(f64::from)
-        .filter(|&limit| peak <= limit);
-    let even = (nice_top(peak * 1.25) / 2.0).ceil() * 2.0;
-    Some(limit.map_or(even, |limit| even.min(limit)))
+        .map_or(by_bytes, |it| by_bytes.min(it.into()));
+
+    let metric = Metric::Rdkafka(producer, RdkafkaFigure::Client(RdkafkaMetric::MsgCnt));
+    Some(capacity.max(scene.peak(metric.into())))
 }
 
 impl<'a> Queue<'a> {
@@ -104,24 +109,24 @@ impl<'a> Queue<'a> {
             }),
             in_flight: samples(metric_of(OwnFigure::InFlightMessages)),
             reported: samples(metric_of(OwnFigure::ReportedMessages)),
-            top: scene.pane_scale(
-                Pane::Fill,
-                scene
-                    .other()
-                    .iter()
-                    .chain([scene])
-                    .filter_map(|it| top(it, cells))
-                    .fold(2.0, f64::max),
-            ),
+            top: scene
+                .other()
+                .iter()
+                .chain([scene])
+                .filter_map(top)
+                .fold(2.0, f64::max),
+            absence: fill::absence(producer.map(|it| scene.view(it)).as_ref()),
             metrics: Metrics::if_shown(scene),
             first: scene.model.scroll[Pane::Fill.index()],
         }
     }
 
-    /// `queue.buffering.max.messages`, or the current count if that is unlimited.
+    /// The messages that would fill the queue, at the size of those in it.
     fn total(&self) -> u64 {
-        let limit = self.view.messages_max.map(u64::from);
-        limit.unwrap_or(self.view.messages).max(1)
+        match self.view.fill().0 {
+            share if share > 0.0 => (self.view.messages as f64 / share).round() as u64,
+            _ => self.view.messages_max.map_or(u64::MAX, u64::from),
+        }
     }
 
     fn parts(&self) -> [(&'static str, Part); 5] {
@@ -182,8 +187,7 @@ impl<'a> Queue<'a> {
                 .map(|(name, part)| (part.glyph, name, part.style));
             return keys(self.theme, width, parts);
         }
-        let parts = self.parts().into_iter().chain([("free", self.free())]);
-        legend(self.theme, width, parts, number::count)
+        legend(self.theme, width, self.parts(), number::count)
     }
 
     /// The value bytes, the oldest message's age, and the reports that await `poll()`.
@@ -221,25 +225,32 @@ impl<'a> Queue<'a> {
 
 impl Panel for Queue<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let share = self.view.messages as f64 / self.total() as f64;
+        let styles = self.theme.styles;
+        if let Some(absence) = self.absence {
+            return self.theme.dim(absence).into();
+        }
+
+        let queue = &self.view;
+        let (share, _) = queue.fill();
         let style = match share {
-            full if full >= 1.0 && self.view.messages_max.is_some() => self.theme.styles.tone.bad,
-            high if high > 0.8 && self.view.messages_max.is_some() => self.theme.styles.tone.warn,
-            _ => self.theme.styles.frame.value,
+            1.0.. => styles.tone.bad,
+            0.8.. => styles.tone.warn,
+            _ => styles.frame.value,
         };
-        let count = number::count(self.view.messages);
-        let text = match self.view.messages_max {
-            Some(most) => {
-                let share = number::percent(share);
-                let most = number::count(u64::from(most));
-                let long = format!("{count} of {most} messages  {share}");
-                if text::width(&long) <= width {
-                    long
-                } else {
-                    share
-                }
-            }
-            None => format!("{count} messages"),
+        let used = if queue.messages_max.map(u64::from) == Some(self.total()) {
+            let [count, most] = [queue.messages, self.total()].map(number::count);
+            format!("{count} of {most} messages")
+        } else {
+            let [bytes, most] = [queue.value_bytes, queue.value_bytes_max].map(number::bytes);
+            format!("{bytes} of {most}")
+        };
+
+        let share = number::percent(share);
+        let long = format!("{used}  {share}");
+        let text = if text::width(&long) <= width {
+            long
+        } else {
+            share
         };
         Line::from(Span::styled(text, style))
     }
@@ -258,20 +269,29 @@ impl Panel for Queue<'_> {
             return;
         }
         let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
-        let parts = self.parts().map(|(_, part)| part);
+        self.draw_both(area, buffer);
+    }
+}
+
+impl BufferPanel for Queue<'_> {
+    fn draw_gauge(&self, line: Rect, buffer: &mut Buffer) {
         let bar = StackedBar {
-            parts: &parts,
+            parts: &self.parts().map(|(_, part)| part),
             total: self.total(),
             rest: self.free(),
         };
-        let mut rest = draw_bar(&bar, area, buffer);
-        let mut lines = self.legend(rest.width);
-        if rest.height >= 7 + lines.len() as u16 {
-            lines.push(self.contents(rest.width));
+        bar.render(line, buffer);
+    }
+
+    fn draw_details(&self, area: Rect, buffer: &mut Buffer) {
+        let mut lines = self.legend(area.width);
+        if area.height >= 7 + lines.len() as u16 {
+            lines.push(self.contents(area.width));
         }
-        text::put_lines(buffer, rest, &lines);
+        text::put_lines(buffer, area, &lines);
+
         let used = lines.len() as u16;
-        rest = below(rest, used + u16::from(rest.height >= used + 12));
+        let rest = below(area, used + u16::from(area.height >= used + 12));
         if rest.height < 3 {
             return;
         }

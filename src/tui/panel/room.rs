@@ -12,7 +12,7 @@ use crate::sim::view::{QueueView, ThreadState};
 use crate::text::number::{self, plural};
 use crate::tui::panel::Panel;
 use crate::tui::panel::wait::{
-    LABEL_CELLS, TRUTH_SPAN, accepted, axis_label, axis_top, ratio, restart, threads, thresholds,
+    LABEL_CELLS, TRUTH_SPAN, accepted, axis_label, ratio, restart, threads,
 };
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
@@ -42,8 +42,6 @@ pub struct Room<'a> {
     /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
     history: Vec<Option<Sample>>,
-    /// The other branch's history, so that both charts share one scale.
-    beside: Vec<Option<Sample>>,
     /// The history of the run before a what-if.
     previous: Vec<Option<Sample>>,
     /// What a restart waits for.
@@ -81,12 +79,8 @@ impl<'a> Room<'a> {
             now: scene.now(),
             window: scene.window(),
             marks: &scene.marks,
-            thresholds: share.map_or_else(Vec::new, |metric| thresholds(scene, metric)),
+            thresholds: share.map_or_else(Vec::new, |metric| scene.thresholds(metric)),
             history: share.map_or_else(Vec::new, |metric| scene.samples(metric, cells)),
-            beside: match (share, scene.other()) {
-                (Some(metric), Some(other)) => other.samples(metric, cells),
-                _ => Vec::new(),
-            },
             previous: share.map_or_else(Vec::new, |it| scene.previous_samples(it, cells)),
             restart: restart(scene),
             threads: threads::lines(scene),
@@ -172,7 +166,11 @@ impl Panel for Room<'_> {
         let area = threads::draw(&self.threads, self.first, area, buffer);
         // The title has the refusals too.
         let lines = [self.refused(), self.shared(), self.status_line()];
-        let lines = &lines[usize::from(area.height < 9)..];
+        let lines = match area.height {
+            ..7 => &lines[1..2],
+            7..9 => &lines[1..],
+            _ => &lines,
+        };
         text::put_lines(buffer, area, lines);
         let rest = below(area, lines.len() as u16 + u16::from(area.height >= 12));
         if rest.height < 3 {
@@ -187,7 +185,7 @@ impl Panel for Room<'_> {
         let chart = Chart {
             theme: self.theme,
             window: self.window,
-            top: axis_top([&self.history, &self.beside]),
+            top: 1.0,
             label: axis_label,
             layers: &[],
             thresholds: &self.thresholds,

@@ -17,7 +17,6 @@ use crate::session::Session;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::Part;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -92,16 +91,11 @@ fn draw_all(
     areas: &[Rect],
     buffer: &mut Buffer,
 ) {
-    let other = scene.other();
-    let peak = |(trend, chart_area): (&Trend, &Rect)| {
-        let branches = other.iter().chain([scene]);
-        let means = branches.flat_map(|it| trend.means(it, usize::from(chart_area.width) * DOTS_X));
-        means
-            .flatten()
-            .chain(trend.thresholds(scene))
-            .fold(0.0, f64::max)
+    let peak = |trend: &Trend| {
+        let thresholds = trend.thresholds(scene).into_iter();
+        thresholds.fold(scene.peak(trend.metric), f64::max)
     };
-    let peaks: Vec<f64> = trends.iter().zip(areas).map(peak).collect();
+    let peaks: Vec<f64> = trends.iter().take(areas.len()).map(peak).collect();
     let Some(&first) = areas.first() else {
         return;
     };
@@ -133,10 +127,7 @@ fn draw_all(
         let is_peer = |it: &Trend| compare && it.metric.definition().name == definition.name;
         let peers = trends.iter().zip(&peaks).filter(|(it, _)| is_peer(it));
         let peak = peers.map(|(_, &peak)| peak).fold(peaks[index], f64::max);
-        let top = scene.scale(
-            Part::Trend(chart_area.x, chart_area.y),
-            unit::top(definition.unit, peak),
-        );
+        let top = unit::top(definition.unit, peak);
         let name = shortener.fit(&names[index], cells);
         let end = text::put(buffer, chart_area, (0, 0), &name, theme.styles.text.heading);
         if chart_area.height == 1 {

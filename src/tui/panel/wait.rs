@@ -2,7 +2,8 @@
 //! and the actual share of time that threads wait for `buffer.memory`.
 //!
 //! The client counts a wait when it ends, over two windows of 30 s: the metric climbs late, falls
-//! while a thread stays blocked, and then jumps.
+//! while a thread stays blocked, and then jumps. It sums the waits of all threads, so the pane shows
+//! the actual share as such a sum too.
 
 pub(super) mod threads;
 
@@ -42,7 +43,7 @@ pub struct Wait<'a> {
     pub theme: &'a Theme,
     /// The reported ratio, if the client has one.
     pub metric: Option<f64>,
-    /// The actual ratio over the last second, if it is known.
+    /// The mean share of the last second that a thread was blocked, if it is known.
     pub truth: Option<f64>,
     /// The metric's sample windows as text: `2 × 30 s`.
     pub metric_window: String,
@@ -62,13 +63,15 @@ pub struct Wait<'a> {
     thresholds: Vec<f64>,
     /// The reported ratio over the window, two samples per cell.
     pub metric_history: Vec<Option<Sample>>,
-    /// The actual ratio over the window, two samples per cell.
+    /// That share over the window, two samples per cell.
     pub truth_history: Vec<Option<Sample>>,
-    /// The least maximum of the axis, so that both branches and consecutive frames share one scale.
+    /// The least maximum of the axis, which holds every value so far in both branches.
     pub top_beside: f64,
     /// Each application thread's state, if the pane is expanded.
     pub threads: Vec<Line<'static>>,
     first: u16,
+    /// The number of application threads.
+    thread_count: f64,
     /// The actual ratio before a what-if.
     previous: Vec<Option<Sample>>,
     /// What a restart waits for.
@@ -97,15 +100,26 @@ pub fn axis_label(value: f64) -> String {
 
 /// The top of the chart's vertical axis for these values.
 pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
-    // Their halves are exact with two decimals.
-    const TOPS: [f64; 7] = [0.02, 0.04, 0.1, 0.2, 0.3, 0.5, 1.0];
-    let largest = histories.map(peak).into_iter().fold(0.0, f64::max);
-    if largest == 0.0 {
-        return 2.0 * SHARE_WARNED;
+    top_for(histories.map(peak).into_iter().fold(0.0, f64::max))
+}
+
+/// 1, unless a value needs more. A wait that straddles two samples can add a few percent.
+fn top_for(largest: f64) -> f64 {
+    if largest <= 1.05 {
+        1.0
+    } else {
+        nice_top(largest)
     }
-    TOPS.into_iter()
-        .find(|&top| largest <= top)
-        .unwrap_or_else(|| nice_top(largest))
+}
+
+/// A history of one thread's mean share, as the sum of all threads.
+fn summed(history: &[Option<Sample>], threads: f64) -> Vec<Option<Sample>> {
+    let sum = |it: Sample| Sample {
+        min: it.min * threads,
+        mean: it.mean * threads,
+        max: it.max * threads,
+    };
+    history.iter().map(|it| it.map(sum)).collect()
 }
 
 /// The alert thresholds of a wait ratio; without any, the ratio at which the title warns.
@@ -145,7 +159,14 @@ impl<'a> Wait<'a> {
         let truth = producer
             .and_then(|producer| scene.recent(Metric::Producer(producer, TRUTH), TRUTH_SPAN));
         let view = producer.map(|producer| scene.view(producer));
-        let mut pane = Self {
+        let loads = producer
+            .iter()
+            .flat_map(|it| &scene.config().producers[it.index()].loads);
+        let thread_count = f64::from(loads.map(|it| it.threads).sum::<u32>().max(1));
+        let peak = |kind| producer.map_or(0.0, |it| scene.peak(Metric::Producer(it, kind).into()));
+
+        Self {
+            thread_count,
             absence: fill::absence(view.as_ref()),
             theme: scene.theme(),
             metric: metric.filter(|value| value.is_finite()),
@@ -171,24 +192,18 @@ impl<'a> Wait<'a> {
             window: scene.window(),
             marks: &scene.marks,
             thresholds: producer.map_or_else(Vec::new, |producer| {
-                thresholds(scene, Metric::Producer(producer, METRIC))
+                scene.thresholds(Metric::Producer(producer, METRIC))
             }),
             metric_history: scene.of_producer(METRIC, cells),
             truth_history: scene.of_producer(TRUTH, cells),
-            top_beside: scene.other().map_or(0.0, |other| {
-                let history = |kind| other.of_producer(kind, cells);
-                axis_top([&history(METRIC), &history(TRUTH)])
-            }),
+            top_beside: top_for(peak(METRIC).max(peak(TRUTH) * thread_count)),
             previous: producer.map_or_else(Vec::new, |it| {
                 scene.previous_samples(Metric::Producer(it, TRUTH), cells)
             }),
             restart: restart(scene),
             threads: threads::lines(scene),
             first: scene.model.scroll[Pane::Wait.index()],
-        };
-        let top = axis_top([&pane.metric_history, &pane.truth_history]);
-        pane.top_beside = scene.pane_scale(Pane::Wait, top.max(pane.top_beside));
-        pane
+        }
     }
 }
 
@@ -272,12 +287,17 @@ impl Wait<'_> {
         Line::from(vec![
             Span::styled(ratio(self.metric), styles.frame.value),
             Span::styled("  actual ", styles.text.dim),
-            Span::styled(ratio(self.truth), style),
+            Span::styled(ratio(self.actual()), style),
         ])
     }
 
+    /// The actual ratio in the metric's unit.
+    fn actual(&self) -> Option<f64> {
+        self.truth.map(|it| it * self.thread_count)
+    }
+
     /// The reported and the actual ratio.
-    fn curves(&self) -> [Curve<'_>; 2] {
+    fn curves<'c>(&'c self, actual: &'c [Option<Sample>]) -> [Curve<'c>; 2] {
         let styles = self.theme.styles.chart;
         [
             Curve {
@@ -288,7 +308,7 @@ impl Wait<'_> {
             },
             Curve {
                 name: "actual",
-                samples: &self.truth_history,
+                samples: actual,
                 stroke: Stroke::Thin,
                 style: styles.truth,
             },
@@ -298,36 +318,51 @@ impl Wait<'_> {
     /// The lines above the chart. The legend explains the curves if there is space.
     fn heading(&self, area: Rect) -> Vec<Line<'static>> {
         let styles = self.theme.styles.text;
-        if let Some(absence) = self.absence {
-            return vec![Line::styled(absence, styles.dim)];
-        }
         let key = |curve: Curve<'_>, value| {
             Line::from(vec![
                 Span::styled(curve.stroke.key(self.theme), curve.style),
                 Span::styled(format!(" {} ", curve.name), styles.dim),
-                Span::styled(format!("{}  ", ratio(value)), styles.strong),
+                Span::styled(format!("{} ", ratio(value)), styles.strong),
             ])
         };
-        let [reported, actual] = self.curves();
+        let [reported, actual] = self.curves(&[]);
         let mut reported = key(reported, self.metric);
-        let mut actual = key(actual, self.truth);
+        let mut actual = key(actual, self.actual());
+        let unit = (self.thread_count > 1.0).then(|| {
+            Line::styled(
+                format!("both are sums of {} threads", self.thread_count),
+                styles.dim,
+            )
+        });
+
+        let mut lines = Vec::new();
         if area.height < 12 || area.width < 50 {
             reported.extend(actual);
-            // The flow view shows the blocked threads too, so a low pane gives this line to the
-            // chart.
-            let waiting = (!(4..8).contains(&area.height)).then(|| self.waiting(area.width));
-            return [reported].into_iter().chain(waiting).collect();
+            lines.push(reported);
+        } else {
+            let window = format!(" finished waits over {}", self.metric_window);
+            reported.push_span(Span::styled(window, styles.dim));
+            actual.spans.insert(2, Span::raw("  "));
+            actual.push_span(Span::styled(
+                " share of the last second blocked",
+                styles.dim,
+            ));
+            lines.extend([reported, actual]);
         }
-        let window = format!("finished waits over {}", self.metric_window);
-        reported.push_span(Span::styled(window, styles.dim));
-        actual.spans.insert(2, Span::raw("  "));
-        actual.push_span(Span::styled("share of thread time blocked", styles.dim));
-        vec![reported, actual, self.waiting(area.width)]
+        lines.extend(unit);
+        // The flow view shows the blocked threads too, so a low pane gives this line to the chart.
+        if !(4..9).contains(&area.height) {
+            lines.push(self.waiting(area.width));
+        }
+        lines
     }
 
     /// One line on the waiting threads. Short waits are summarised, or the line would flicker.
     fn waiting(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
+        if let Some(absence) = self.absence {
+            return self.theme.dim(absence).into();
+        }
         if let Some(restart) = &self.restart {
             return restart.clone();
         }
@@ -399,14 +434,16 @@ impl Widget for &Wait<'_> {
             text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
         }
         let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));
-        if rest.height < 3 || (self.absence.is_some() && peak(&self.truth_history) == 0.0) {
+        if rest.height < 3 {
             return;
         }
-        let [reported, actual] = self.curves();
+
+        let sums = summed(&self.truth_history, self.thread_count);
+        let [reported, actual] = self.curves(&sums);
         let chart = Chart {
             theme: self.theme,
             window: self.window,
-            top: axis_top([&self.metric_history, &self.truth_history]).max(self.top_beside),
+            top: axis_top([&self.metric_history, &sums]).max(self.top_beside),
             label: axis_label,
             layers: &[],
             thresholds: &self.thresholds,
@@ -416,7 +453,7 @@ impl Widget for &Wait<'_> {
             label_width: LABEL_CELLS,
             bands: &[],
             curves: &[actual, reported],
-            previous: &self.previous,
+            previous: &summed(&self.previous, self.thread_count),
         };
         chart.draw(&extras, rest, buffer);
     }

@@ -56,10 +56,11 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     };
     draw_slots(buffer, &dashboard.slots, plan.console, focused, scene);
     if plan.console.is_empty() {
-        slot::draw_absent(buffer, &dashboard.slots, scene);
+        slot::draw_bottom(buffer, &dashboard.slots, scene);
     }
     if let Some(other) = &other {
         draw_slots(buffer, &plan.beside, Rect::ZERO, None, other);
+        slot::draw_bottom(buffer, &plan.beside, other);
         draw_captions(buffer, &plan, scene, other);
     }
     console::draw(buffer, plan.console, scene.model);

@@ -7,9 +7,9 @@
 //! ┌ fill ────────────────┐  ┌ fill ───────────────────┐  ┌ fill ──────────────┬ activity ┐
 //! │                      │  │ flow          history   │  │ flow     history   ├ cluster ─┤
 //! ├ wait ─────┬ load ────┤  ├ wait ────┬ load ────────┤  ├ wait ───┬ load ────┼ expect. ─┤
-//! │           │          │  ├ activity ┴──────────────┤  │         │          ├ ledger ──┤
-//! ├ activity ─┴──────────┤  ├ ledger ─────────────────┤  ├ log ────┴──────────┤          │
-//! └──────────────────────┘  └─────────────────────────┘  └────────────────────┴──────────┘
+//! │           │          │  ├ markers ─┴──────────────┤  │         │          ├ summary ─┤
+//! ├ markers ──┴──────────┤  ├ summary ───┬ activity ──┤  ├ markers ┴──────────┤          │
+//! └ summary ─────────────┘  └────────────┴────────────┘  └────────────────────┴──────────┘
 //! footer                    footer                       footer
 //! ```
 
@@ -19,12 +19,12 @@ pub(crate) mod overview;
 use ratatui::layout::Rect;
 
 use crate::tui::state::pane::Pane;
-use overview::{Activity, Usage};
+use overview::Usage;
 
 /// The minimum terminal width of the dashboard.
 pub const WIDTH_MIN: u16 = 80;
-/// The minimum terminal height of the dashboard.
-pub const HEIGHT_MIN: u16 = 24;
+/// The minimum terminal height of the dashboard: 24 rows, less a multiplexer's status line.
+pub const HEIGHT_MIN: u16 = 23;
 
 /// The minimum size of a pane in a preset.
 const PANE_WIDTH_MIN: u16 = 38;
@@ -126,27 +126,19 @@ pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboar
     }
 }
 
-/// The slots of the overview layout in `body`.
+/// The slots of the overview layout in `body`, with one for every pane.
 pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
-    overview::slots(body, wants, Usage::default())
+    overview::slots(body, wants, Usage::of(wants, Pane::Warnings))
 }
 
 /// The slots of a preset, with as many rows and panes as fit. The first row is twice as high as the
 /// others, if it can use the space. A focused pane that the preset lacks takes the last slot, and
 /// an empty pane gives its space to its neighbours.
 pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
-    preset_slots(
-        body,
-        wanted,
-        wants,
-        Usage {
-            focus,
-            ..Usage::default()
-        },
-    )
+    preset_slots(body, wanted, wants, Usage::of(wants, focus))
 }
 
-/// [`preset`] for a run in which panes may be idle.
+/// [`preset`] for a run, whose pane 4 may show the log.
 pub(crate) fn preset_slots(
     body: Rect,
     wanted: &[Vec<Pane>],
@@ -156,19 +148,12 @@ pub(crate) fn preset_slots(
     let focus = usage.focus;
     let count = (wanted.len() as u16).min((body.height / PANE_HEIGHT_MIN).max(1));
     let mut wanted = wanted[..count.into()].to_vec();
-    for panes in &mut wanted {
-        for (pane, is_idle) in [
-            (
-                Pane::Markers,
-                wants.has_no_markers() && usage.log_lines == 0,
-            ),
-            (Pane::Warnings, usage.activity < Activity::Warnings),
-        ] {
-            if is_idle && panes.len() > 1 && focus != pane {
-                panes.retain(|it| *it != pane);
-            }
+    if wants.has_no_markers() && usage.log_lines == 0 && focus != Pane::Markers {
+        for panes in wanted.iter_mut().filter(|it| it.len() > 1) {
+            panes.retain(|it| *it != Pane::Markers);
         }
     }
+
     let mut slots = Vec::new();
     let mut rest = body;
     for (height, panes) in row_heights(body.height, &wanted, wants, usage)
@@ -206,8 +191,6 @@ fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) ->
     /// The lines that a chart or a second table below a pane's rows needs.
     const CHART: u16 = 6;
     const OFFSETS: u16 = 13;
-    /// The lines of one wrapped warning.
-    const WARNING: u16 = 4;
     let count = wanted.len() as u16;
     let lower = (height / (count + 1)).max(PANE_HEIGHT_MIN - 1);
     let mut heights = vec![lower; wanted.len()];
@@ -220,11 +203,6 @@ fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) ->
         }
         (Pane::Markers, _) if wants.lanes > 0 => wants.lanes.saturating_add(1),
         (Pane::Partitions, table) if height < table.saturating_add(CHART) => table,
-        (Pane::Warnings, _) => usage
-            .warnings
-            .saturating_mul(WARNING)
-            .saturating_add(1)
-            .max(PANE_HEIGHT_MIN - 1),
         _ => u16::MAX,
     };
     let is_lent = !wanted.iter().flatten().any(|&pane| pane == usage.focus);
@@ -351,14 +329,13 @@ mod tests {
             width in 0_u16..420, height in 0_u16..130, x in 0_u16..5, y in 0_u16..5,
             partitions in 0_u16.., machines in 0_u16.., consumers in 0_u16..,
             expectations in 0_u16.., lanes in 0_u16.., playbook in 0_u16..,
-            buffers in any::<bool>(), warnings in any::<bool>(),
+            focus in 0..Pane::ALL.len(),
         ) {
             let area = Rect::new(x, y, width, height);
             let wants = Wants {
                 partitions, machines, consumers, lanes, expectations, playbook,
             };
-            let activity = if warnings { Activity::Warnings } else { Activity::None };
-            let usage = Usage { are_buffers_idle: buffers, activity, ..Usage::default() };
+            let usage = Usage::of(wants, Pane::ALL[focus]);
             let dashboard = dashboard(area, |body| overview::slots(body, wants, usage));
             for slot in &dashboard.slots {
                 prop_assert_eq!(slot.outline.intersection(dashboard.body), slot.outline);
@@ -380,7 +357,7 @@ mod tests {
     #[test]
     fn the_four_panes_are_on_the_first_screen_at_every_size_that_is_large_enough() {
         for (width, height) in [
-            (80, 24),
+            (80, 23),
             (100, 34),
             (120, 36),
             (160, 24),

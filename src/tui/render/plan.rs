@@ -7,10 +7,8 @@
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
-use crate::tui::panel::{
-    caption, difference, end_card, lesson, markers, partition_log, partitions, producers, what_if,
-};
-use crate::tui::render::layout::overview::{self, Usage};
+use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
+use crate::tui::render::layout::overview::{self, RunKind, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Detail, Model};
@@ -47,19 +45,9 @@ impl Plan {
     pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
         let model = scene.model;
         let other = scene.other();
-        let focused = scene.usage();
-        let unfocused = other.as_ref().unwrap_or(scene).usage();
-        let usage = Usage {
-            are_buffers_idle: focused.are_buffers_idle && unfocused.are_buffers_idle,
-            has_content: std::array::from_fn(|it| {
-                focused.has_content[it] || unfocused.has_content[it]
-            }),
-            activity: focused.activity.max(unfocused.activity),
-            log_lines: log_lines(scene).max(other.as_ref().map_or(0, log_lines)),
-            load_lines: partitions::lines(scene),
-            ..focused
-        };
+        let usage = scene.usage();
         let wants = (scene.wants(), usage);
+
         // The end card takes the place of the captions and of the what-if's table.
         let card = end_card::height(scene, area);
         let what_if =
@@ -67,18 +55,28 @@ impl Plan {
         let differences = model
             .fork
             .map_or(what_if, |_| difference::lines(area.height));
-        let captions = if card > 0 {
+        let task = lesson::band(scene, area.width.saturating_sub(1)).len() as u16;
+        let mut captions = if card > 0 {
             card
         } else if model.view().hides_captions {
             caption::lines(model, area.width)
         } else {
             caption::height(model, scene.session, area.width)
         };
-        let task = lesson::band(scene, area.width.saturating_sub(1)).len() as u16;
-        let upper = Rect {
-            height: area.height.saturating_sub(differences + captions + task),
+        let above = |lines| Rect {
+            height: area.height.saturating_sub(lines),
             ..area
         };
+        let body = layout::dashboard(above(captions), |_| Vec::new()).body;
+        if overview::is_compact(body)
+            && scene.is_default_layout()
+            && usage.run != RunKind::Rehearsal
+            && differences + task == 0
+        {
+            captions = captions.max(caption::STATUS_ROWS);
+        }
+
+        let upper = above(differences + captions + task);
         let mut console = Rect::ZERO;
         let mut dashboard = layout::dashboard(upper, |body| {
             let panes;
@@ -158,19 +156,6 @@ impl Plan {
     }
 }
 
-/// The lines for the log view, once it has shown harm or was asked for; otherwise 0.
-fn log_lines(scene: &Scene<'_>) -> u16 {
-    if scene.pane_view(Pane::Markers) != View::Log {
-        return 0;
-    }
-    let is_chosen = scene.model.view().chosen[Pane::Markers.index()].is_some();
-    if is_chosen || scene.model.focus == Pane::Markers || partition_log::has_harm(scene) {
-        partition_log::lines(scene)
-    } else {
-        0
-    }
-}
-
 /// The height of the console's outline in a body of this height; 0 hides it.
 fn console_lines(model: &Model, body: u16) -> u16 {
     match model.console() {
@@ -199,49 +184,5 @@ fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot>
             outline: body,
             panes: model.focus.alone(),
         }],
-    }
-}
-
-impl Scene<'_> {
-    /// The number of rows that the run has for each pane.
-    pub fn wants(&self) -> Wants {
-        let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
-        let config = self.config();
-        let simulation = self.session.simulation();
-        let partitions = match (self.pane_view(Pane::Partitions), self.topic()) {
-            (View::Topics, _) => config.topics.len(),
-            (_, Some(topic)) => simulation.partitions_of(topic) as usize,
-            (_, None) => simulation.partitions().count(),
-        };
-        // The producers table gets as much space as a playbook.
-        let playbook = match self.pane_view(Pane::Expectations) {
-            View::Producers => producers::ranges(self).len() + 1,
-            _ => self.playbook_lines(),
-        };
-        Wants {
-            partitions: cells(partitions),
-            machines: cells(config.brokers.len().saturating_add(config.producers.len())),
-            consumers: cells(config.groups.len().saturating_add(config.consumers.len())),
-            lanes: cells(self.lane_lines()),
-            expectations: cells(self.session.insight().judgements().len()),
-            playbook: cells(playbook),
-        }
-    }
-
-    /// An estimate of the lines that the playbook may need; 0 without one.
-    fn playbook_lines(&self) -> usize {
-        let plan = self.session.scenario().plan.as_ref();
-        plan.map_or(0, |plan| {
-            2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
-        })
-    }
-
-    /// Lines that the transaction markers may come to need; 0 without transactions.
-    fn lane_lines(&self) -> usize {
-        if self.config().is_transactional() {
-            markers::timeline::rows(self).max(1)
-        } else {
-            0
-        }
     }
 }

@@ -4,6 +4,7 @@
 mod on_call;
 mod steady;
 mod views;
+mod wants;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,8 +12,8 @@ use std::fmt;
 use crate::command::screen::Branch;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
-use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
@@ -25,7 +26,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::Slot;
-use crate::tui::render::layout::overview::{self, Activity, Usage};
+use crate::tui::render::layout::overview;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
@@ -34,7 +35,7 @@ use crate::tui::state::view::Relation;
 use crate::tui::state::view::View;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::chart::{Sample, nice_top};
+use crate::tui::widget::chart::Sample;
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
 
@@ -44,6 +45,10 @@ const PARTITIONS_SAMPLED_MAX: usize = 128;
 const PRODUCERS_LIVE_MAX: usize = 32;
 /// The maximum number of topics with charts.
 const TOPICS_SAMPLED_MAX: usize = 4;
+/// A run up to this long is on the time axis whole from its start.
+const WHOLE_RUN_MAX: SimTime = SimTime::from_seconds(300);
+/// The first time axis of a longer run, in seconds.
+const FIRST_AXIS_SECONDS: u64 = 60;
 
 /// The UI model and the session, borrowed for drawing one frame.
 pub struct Scene<'a> {
@@ -187,60 +192,26 @@ impl<'a> Scene<'a> {
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
+    /// Whether a slot shows the live summary. The ledger takes its place while that has the focus.
+    pub(crate) fn shows_summary(&self, slot: &Slot) -> bool {
+        slot.panes == [Pane::Ledger]
+            && self.model.focus != Pane::Ledger
+            && self.is_default_layout()
+            && !self.is_secret()
+    }
+
+    /// Whether the layout is the overview, and not a preset's, a scenario's or an expanded pane.
+    pub(crate) fn is_default_layout(&self) -> bool {
+        let settings = &self.model.settings;
+        settings.scenario_rows().is_none()
+            && settings.layouts.rows(settings.preset).is_none()
+            && !self.is_expanded()
+            && !self.model.is_on_call()
+    }
+
     /// Whether the shown producer represents real, connected clients.
     pub(crate) fn is_real_producer(&self) -> bool {
         self.session.is_live() && self.producer() == self.session.simulation().external_producer()
-    }
-
-    /// Which panes are idle: they have had no content, and the scenario does not focus them.
-    pub(crate) fn usage(&self) -> Usage {
-        let insight = self.session.insight();
-        let pressure = insight.sampler().pressure();
-        // On call, the buffer charts show the alert thresholds before any pressure.
-        let is_watched = self.session.rehearsal().is_some() && !self.config().is_transactional();
-        let has_events = !insight.log().markers().is_empty()
-            || self.session.rehearsal().is_some()
-            || self.is_scripted();
-        Usage {
-            focus: self.model.focus,
-            shared: self.model.shared,
-            // `Plan` measures these.
-            log_lines: 0,
-            load_lines: 0,
-            has_content: [
-                pressure.was_seen,
-                pressure.loads.iter().any(|it| it.first_full.is_some()),
-                !self.is_scripted() && insight.partitions().len() > 1,
-                self.config().is_transactional() || !self.config().groups.is_empty(),
-            ],
-            charts: self.model.view().charted.len() as u16,
-            is_uneventful: !self.is_scripted() && self.marks.is_empty(),
-            compared: match self
-                .session
-                .simulation()
-                .exact_producers()
-                .take(COMPARED_MAX + 1)
-                .count()
-            {
-                count @ 2..=COMPARED_MAX => count as u16,
-                _ => 0,
-            },
-            warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
-            are_buffers_idle: !is_watched
-                && !self.session.is_live()
-                && !pressure.was_seen
-                && self.model.view().charted.is_empty()
-                && !self.is_narrated("fill")
-                && !self.is_narrated("wait")
-                && self.pane_view(Pane::Wait) != View::Latency,
-            activity: if !self.is_secret() && !insight.warnings().all().is_empty() {
-                Activity::Warnings
-            } else if has_events {
-                Activity::Events
-            } else {
-                Activity::None
-            },
-        }
     }
 
     /// Whether the producers only run scripts and no load, so that every call is worth showing.
@@ -267,7 +238,10 @@ impl<'a> Scene<'a> {
 
     /// The content of a pane in this run.
     pub fn content(&self, pane: Pane) -> Content {
-        let queue = pane.is_of_one_producer().then(|| self.queue()).flatten();
+        // The panes of librdkafka stay while its process is down.
+        let is_rdkafka = |it| self.settings(it).is_none();
+        let has_queue = pane.is_of_one_producer() && self.producer().is_some_and(is_rdkafka);
+        let queue = has_queue.then(|| self.queue().unwrap_or_default());
         match (pane, queue) {
             (Pane::Fill, Some(queue)) => Content::Queue(queue),
             (Pane::Wait, Some(queue)) => Content::Room(queue),
@@ -403,12 +377,20 @@ impl<'a> Scene<'a> {
             .map_or(self.now(), |it| it.now().max(self.now()))
     }
 
-    /// The end of the whole time axis. It grows with the run, in round steps.
+    /// The end of the whole time axis. In a long run, it doubles whenever it is used up.
     pub(crate) fn axis_end(&self) -> SimTime {
         let end = self.session.end();
-        let least = (end.as_seconds() / 10.0).clamp(2.0, 10.0);
-        let seconds = nice_top((self.latest().as_seconds() * 1.1).max(least));
-        end.min(SimTime::ZERO + SimSpan::from_millis((seconds * 1e3).round() as u64))
+        if end <= WHOLE_RUN_MAX {
+            return end;
+        }
+
+        let axes = self
+            .latest()
+            .as_millis()
+            .div_ceil(1_000 * FIRST_AXIS_SECONDS);
+        end.min(SimTime::from_seconds(
+            FIRST_AXIS_SECONDS * axes.next_power_of_two(),
+        ))
     }
 
     /// Whether a pane has the whole screen.
@@ -515,6 +497,14 @@ impl<'a> Scene<'a> {
         let span = span.max(series.bucket_span());
         let to = self.now() + SimSpan::from_nanos(1);
         series.columns(to - span, to, 1).first()?.mean()
+    }
+
+    /// A metric's highest sample so far, in this run and in the one that it is compared with.
+    pub(crate) fn peak(&self, metric: MetricId) -> f64 {
+        let runs = [self.session].into_iter().chain(self.beside);
+        runs.filter_map(|it| Some(it.insight().sampler().series_of(metric)?.total().max))
+            .filter(|it| it.is_finite())
+            .fold(0.0, f64::max)
     }
 
     /// A metric's latest sample, if it is sampled and had a value.

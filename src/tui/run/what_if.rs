@@ -252,6 +252,9 @@ pub(super) fn undo(run: &mut Run) -> Msg {
         return refused(match run.session.what_if_label(None) {
             Some(_) if run.model.fork.is_some() => "`drop b` discards the what-if".to_owned(),
             Some(_) => format!("no previous run is kept; {restart} restarts without what-ifs"),
+            None if run.session.change_label().is_some() => format!(
+                "no run without this what-if is kept; {restart} restarts without typed commands"
+            ),
             None => "there is no what-if to undo".to_owned(),
         });
     }

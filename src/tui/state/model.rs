@@ -243,7 +243,7 @@ impl Model {
             sheet_scroll: 0,
             tour: None,
             caption: None,
-            zoom: Zoom::fitting(facts.length),
+            zoom: Zoom::Whole,
             scroll: [0; PANES],
             extents: [Extent::default(); PANES],
             layer_extent: Extent::default(),

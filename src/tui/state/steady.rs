@@ -1,7 +1,7 @@
 //! What the last frames have shown, so that a playing dashboard does not flicker.
 //!
 //! Times are those of the screen, so a note can be read at any speed. A paused frame uses none of
-//! this, and shows exactly its instant.
+//! this, and shows exactly its instant. No scale is kept here.
 
 use std::any::{Any, TypeId};
 use std::fmt;
@@ -18,9 +18,6 @@ use crate::tui::state::pane::Pane;
 const READING: Duration = Duration::from_secs(2);
 /// A state that returns within this time has not ended.
 const GAP: Duration = Duration::from_millis(1_500);
-/// A scale shrinks once its values have needed under a third of it for this long.
-const SHRINK_AFTER: Duration = Duration::from_secs(12);
-const SHRINK_FACTOR: f64 = 3.0;
 
 /// A part of the screen that is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,12 +26,7 @@ pub(crate) enum Part {
     Order(Pane, usize),
     Severities(Pane, usize),
     Lags,
-    /// The main scale of a pane, for the producer that it shows.
-    Scale(Pane, Option<ProducerIndex>),
-    /// The scale of the trend chart at this column and row.
-    Trend(u16, u16),
     Queues(ProducerIndex),
-    BatchesPerCell(ProducerIndex),
     Stall(ProducerIndex),
     Errors(ProducerIndex),
     Bottleneck(ProducerIndex),
@@ -47,22 +39,19 @@ pub(crate) enum Part {
     Note(PartitionIndex),
     /// The partition that a topic's note is about.
     WorstOf(TopicIndex),
-    /// The load pane's column of this number.
-    Column(u8),
-    NoteWidth,
     /// The note below the load bars.
     Footer,
     /// The height of their legend.
     Segments,
-    /// Whether the load pane shows rates.
-    Rates,
-    /// The scale of its bars if it does not.
-    Totals,
     /// The legend of the transaction lanes.
     Legend,
     Warning(usize),
     Headline(usize),
     Comparison,
+    /// A row of the live summary, by its position.
+    Summary(usize),
+    /// The worst current problem.
+    Problem,
 }
 
 /// One state of a part. Its value, such as a note's text with its numbers, may change freely.
@@ -113,27 +102,6 @@ impl<K: PartialEq, V: Clone> Held<K, V> {
             held.seen = clock;
         }
         held.state.value.clone()
-    }
-}
-
-/// The top of a scale on the screen.
-#[derive(Default)]
-pub(crate) struct Scale {
-    top: f64,
-    /// When the values last made good use of it.
-    used: Duration,
-}
-
-impl Scale {
-    /// The top to show at `clock`, which is never below the one that is `needed`.
-    pub(crate) fn show(&mut self, needed: f64, clock: Duration) -> f64 {
-        if self.top < needed || self.used + SHRINK_AFTER <= clock {
-            self.top = needed;
-        }
-        if self.top <= SHRINK_FACTOR * needed {
-            self.used = clock;
-        }
-        self.top
     }
 }
 
@@ -226,21 +194,6 @@ mod tests {
             };
             let frames: String = (0..).zip(ranks.bytes()).map(show).collect();
             assert_eq!(frames, shown, "{ranks}");
-        }
-    }
-
-    #[test]
-    fn a_scale_grows_at_once_and_shrinks_only_after_long_disuse() {
-        let mut scale = Scale::default();
-        for (second, needed, top) in [
-            (0, 10, 10),
-            (1, 90, 90),
-            (9, 30, 90),
-            (20, 5, 90),
-            (21, 5, 5),
-        ] {
-            let shown = scale.show(needed.into(), Duration::from_secs(second));
-            assert_eq!(shown as u32, top, "at {second} s");
         }
     }
 }

@@ -20,7 +20,7 @@ pub enum Zoom {
 }
 
 impl Zoom {
-    /// The axis that suits a run of this length.
+    /// The whole run, or the last ten minutes of a longer one.
     pub fn fitting(run: SimSpan) -> Self {
         if run <= SimSpan::from_seconds(WHOLE_SECONDS_MAX) {
             Self::Whole

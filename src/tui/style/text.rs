@@ -99,6 +99,21 @@ pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
     Cow::Owned(out)
 }
 
+/// The longest beginning of `text` that fits into `cells` and ends with a whole clause.
+pub(crate) fn clauses_in(text: &str, cells: u16) -> Option<&str> {
+    let is_boundary = |at: &usize| {
+        let rest = &text[*at..];
+        [", ", "; ", ": ", " ("]
+            .iter()
+            .any(|it| rest.starts_with(it))
+    };
+    let ends = text.char_indices().map(|(at, _)| at).filter(is_boundary);
+    ends.chain([text.len()])
+        .map(|end| &text[..end])
+        .take_while(|it| width(it) <= cells)
+        .last()
+}
+
 /// `text` broken into lines of at most `cells`, between words where there are any.
 pub fn wrap(text: &str, cells: u16) -> Vec<String> {
     let mut spaced = String::with_capacity(text.len());

@@ -4,8 +4,10 @@
 use std::sync::Arc;
 
 use super::pressure::RATE_INTERVAL;
+use crate::insight::load_scale::Peak;
 use crate::insight::metrics::reading::Reading;
-use crate::sim::ids::PartitionIndex;
+use crate::insight::placing::placers;
+use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
@@ -15,6 +17,10 @@ const CELLS_MAX: usize = 1 << 18;
 const COLUMNS_MIN: usize = 8;
 /// Columns share their cells in chunks of this many, as long as none of them changes.
 const CHUNK: usize = 32;
+/// A rate is sustained if it lasts this long.
+const SUSTAINED: SimSpan = SimSpan::from_seconds(3);
+/// Traffic is a catch-up if more than this share of it comes out of the producers' queues.
+const DRAINED_MAX: f64 = 0.05;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Cell {
@@ -69,6 +75,18 @@ pub(crate) struct Traffic {
     resolution: SimSpan,
     recent: [Column; 2],
     current: Column,
+    /// The start of the interval in which sustained rates are being measured.
+    sustained_since: Column,
+    /// By topic.
+    sustained: Vec<Sustained>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Sustained {
+    /// In records per second.
+    peak: Peak,
+    /// The bytes that producers held for the topic at the start of the interval.
+    queued_bytes: u64,
 }
 
 impl Traffic {
@@ -77,6 +95,9 @@ impl Traffic {
         if now.since(self.recent[1].at) >= RATE_INTERVAL {
             self.recent.swap(0, 1);
             self.recent[1] = self.current.clone();
+        }
+        if now.since(self.sustained_since.at) >= SUSTAINED {
+            self.note_sustained(reading);
         }
         if self
             .history
@@ -91,6 +112,64 @@ impl Traffic {
             self.history = self.history.drain(..).step_by(2).collect();
             self.resolution = self.history[1].at.since(self.history[0].at);
         }
+    }
+
+    /// Ends an interval of [`SUSTAINED`]. What exceeds the offered load does not count.
+    fn note_sustained(&mut self, reading: &Reading<'_>) {
+        let simulation = reading.simulation;
+        let config = simulation.config();
+        let start = std::mem::replace(&mut self.sustained_since, self.current.clone());
+        let interval = Interval(&start, &self.current);
+        let seconds = self.current.at.since(start.at).as_seconds();
+        self.sustained
+            .resize(config.topics.len(), Sustained::default());
+
+        for partitions in reading
+            .partitions
+            .chunk_by(|one, next| one.topic == next.topic)
+        {
+            let topic = partitions[0].topic;
+            let Some(sustained) = self.sustained.get_mut(topic.index()) else {
+                continue;
+            };
+            let queued = partitions.iter().map(|it| it.queued_bytes).sum();
+            let drained =
+                std::mem::replace(&mut sustained.queued_bytes, queued).saturating_sub(queued);
+            let total = interval.totals(partitions);
+            if total.records == 0 || DRAINED_MAX * (total.bytes as f64) < drained as f64 {
+                continue;
+            }
+
+            let rates = partitions.iter().filter_map(|it| interval.rates(it.index));
+            let busiest = rates.fold(0.0, |max, it| it.records.max(max));
+            let all = total.records as f64 / seconds;
+            if busiest <= sustained.peak.partition && all <= sustained.peak.topic {
+                continue;
+            }
+
+            // Markers come on top of the offered records, and some writers have no known rate.
+            let writers =
+                placers(config, topic).filter_map(|it| reading.producers.get(it.producer.index()));
+            let offered: f64 = writers.map(|it| it.rate_asked).sum();
+            let has_markers = partitions
+                .iter()
+                .any(|it| simulation.has_transactions(it.index));
+            let share = if offered > 0.0 && !has_markers {
+                (offered / all).min(1.0)
+            } else {
+                1.0
+            };
+            sustained.peak = sustained.peak.max(Peak {
+                partition: busiest * share,
+                topic: all * share,
+            });
+        }
+    }
+
+    /// A topic's highest sustained rates so far, without catch-up bursts.
+    pub(crate) fn sustained(&self, topic: TopicIndex) -> Peak {
+        let sustained = self.sustained.get(topic.index());
+        sustained.map(|it| it.peak).unwrap_or_default()
     }
 
     /// The last complete second.

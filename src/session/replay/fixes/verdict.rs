@@ -301,6 +301,12 @@ impl Pair<'_> {
             threats.any(|it| harm.whole().victims.contains(&it.subject))
         };
 
+        let full_disk = Symptom::Warning(WarningKind::DiskFull);
+        let mut filling = after.amounts.ending.threats(Hazard::FillingDisk);
+        if after.amount(full_disk) < before.amount(full_disk) && filling.next().is_some() {
+            return true;
+        }
+
         match harm.symptom {
             Symptom::Records(Measure::Aborted)
             | Symptom::Warning(WarningKind::TransactionTimedOut) => {

@@ -5,21 +5,16 @@ use std::sync::Arc;
 
 use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::compression::{Codec, Curve, Writer};
-use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
-use crate::kafka::size::{BATCH_OVERHEAD, payload_bytes, record_bytes};
+use crate::kafka::size::BATCH_OVERHEAD;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::cluster::broker::bulk::Batching;
 use crate::sim::config::focus::Service;
-use crate::sim::config::{
-    ClientConfig, Config, KeyChoice, LinkConfig, LoadConfig, Rate, ValueConfig,
-};
+use crate::sim::config::{ClientConfig, Config, LinkConfig, LoadConfig, Rate};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::{Pace, payload};
 
-/// At most this many keys, evenly spaced, decide the partitions' shares of a uniform load.
-const KEYS_SAMPLED: usize = 20_000;
 /// About this many small requests fill a TCP window, whatever the client allows.
 const ON_LINK_MAX: u32 = 100;
 /// Each retry is a visit, so this bounds the cost of a partition that refuses its bulks.
@@ -76,7 +71,7 @@ impl Workload {
         producer.loads.iter().map(move |load| {
             let instances = service.producers.len() as f64;
             let client = &producer.client;
-            let (value_bytes, record_bytes) = mean_sizes(load);
+            let (value_bytes, record_bytes) = load.mean_sizes();
             let (batch_records, buffer_records, request_timeout_ms) = match client {
                 ClientConfig::Java(it) => (
                     f64::from(it.batch_size) / record_bytes,
@@ -130,36 +125,8 @@ impl Workload {
         self.pace.micro_rate(now) as f64 / 1e6
     }
 
-    /// Each partition's share of the records, and whether keys or the application decide that.
     pub(super) fn shares(&self, partitions: usize) -> (Vec<f64>, bool) {
-        let keys = &self.load.keys;
-        let count = partitions as u32;
-        if let Some(chosen) = keys.explicit_partition {
-            return ((0..count).map(|it| f64::from(it == chosen)).collect(), true);
-        }
-        let (weights, step) = match &keys.choice {
-            KeyChoice::Weighted(weights) => (&weights[..], 1),
-            KeyChoice::Uniform | KeyChoice::Cycle => (&[][..], keys.keys.len() / KEYS_SAMPLED + 1),
-        };
-        let mut shares = vec![0.0; partitions];
-        let mut free = 0.0;
-        for (position, key) in keys.keys.iter().enumerate().step_by(step) {
-            let partition = match &self.client {
-                ClientConfig::Java(it) => it.partitioner.partition_of(key, count),
-                ClientConfig::Rdkafka(it) => match it.partitioner.choice(Some(key), count) {
-                    Choice::Partition(number) => Some(number),
-                    Choice::Free => None,
-                },
-            };
-            let share = partition.and_then(|it| shares.get_mut(it as usize));
-            *share.unwrap_or(&mut free) += weights.get(position).copied().unwrap_or(1.0);
-        }
-        let keyed: f64 = shares.iter().sum();
-        let free = if keyed > 0.0 { free } else { 1.0 };
-        for share in &mut shares {
-            *share = (*share + free / partitions as f64) / (keyed + free);
-        }
-        (shares, keyed > 0.0)
+        self.load.shares(&self.client, partitions)
     }
 
     /// The requests that a connection completes in the route's period, but at least one. The broker
@@ -245,24 +212,6 @@ impl Workload {
             bytes: batches * (stored + f64::from(BATCH_OVERHEAD)),
         }
     }
-}
-
-/// The mean bytes of a value, and of a record in a batch.
-fn mean_sizes(load: &LoadConfig) -> (f64, f64) {
-    let value = match &load.values {
-        ValueConfig::Null => None,
-        ValueConfig::Fixed(bytes) => Some(*bytes),
-        ValueConfig::Uniform(least, most) => Some(least.midpoint(*most)),
-        ValueConfig::Sample(values) => mean_length(values.iter().map(|it| it.len())),
-    };
-    let key = mean_length(load.keys.keys.iter().map(Vec::len));
-    let record = record_bytes(0, 0, payload_bytes(key, value, &[]));
-    (value.unwrap_or(0).into(), record.into())
-}
-
-fn mean_length(lengths: impl ExactSizeIterator<Item = usize>) -> Option<u32> {
-    let count = lengths.len();
-    Some((lengths.sum::<usize>() + count / 2).checked_div(count)? as u32)
 }
 
 fn stored_codec(client: &ClientConfig, topic: TopicIndex, config: &Config) -> Codec {

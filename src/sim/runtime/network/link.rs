@@ -87,6 +87,13 @@ pub struct Stall {
     pub is_abandoned: bool,
 }
 
+impl Stall {
+    fn has_close(&self) -> bool {
+        let is_close = |it: &Message| matches!(it, Message::Closed(_) | Message::ConsumerClosed(_));
+        self.messages.iter().any(is_close)
+    }
+}
+
 impl Link {
     pub(super) fn new(
         number: u32,
@@ -229,10 +236,7 @@ impl Link {
         let waiting = self.stalls.iter_mut().filter(|stall| stall.until.is_none());
         let resume = |stall: &mut Stall| {
             let resent = resent(stall.due, now);
-            let is_close =
-                |it: &Message| matches!(it, Message::Closed(_) | Message::ConsumerClosed(_));
-            stall.is_abandoned =
-                resent.since(stall.due) > ORPHAN_LIFETIME && stall.messages.iter().any(is_close);
+            stall.is_abandoned = resent.since(stall.due) > ORPHAN_LIFETIME && stall.has_close();
             let until = match self.passing {
                 Passing::Refusing => now,
                 Passing::Open | Passing::Cut => resent + self.now.latency,
@@ -241,6 +245,16 @@ impl Link {
             (stall.direction, until)
         };
         waiting.map(resume).collect()
+    }
+
+    /// Whether a connection that is still open has messages that TCP has yet to retransmit.
+    pub(super) fn awaits_retransmission(&self) -> bool {
+        let is_closed = |socket| {
+            self.stalls
+                .iter()
+                .any(|it| it.socket == socket && it.has_close())
+        };
+        self.stalls.iter().any(|it| !is_closed(it.socket))
     }
 
     /// Removes a stall that is over.

@@ -364,6 +364,10 @@ impl Network {
         resent(self.links[link.0 as usize].stopped, now)
     }
 
+    pub(crate) fn awaits_retransmission(&self, link: LinkIndex) -> bool {
+        self.links[link.0 as usize].awaits_retransmission()
+    }
+
     /// How long it takes until everything that was sent on a connection has arrived.
     pub(crate) fn backlog(&self, socket: Socket, direction: Direction, now: SimTime) -> SimSpan {
         let stream = self.stream(socket, direction);

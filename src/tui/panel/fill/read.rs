@@ -13,12 +13,11 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::time::SimTime;
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
-use crate::text::number::{bytes_f64, moment};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::{Part, State};
-use crate::tui::widget::chart::{Sample, bytes_top, keep_peaks, plot_columns};
+use crate::tui::widget::chart::{Sample, keep_peaks, plot_columns};
 
 /// Time over which the pool's growth is measured.
 const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
@@ -26,8 +25,6 @@ const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
 const FULL_GRACE: SimSpan = SimSpan::from_seconds(1);
 /// A pool that fills more slowly than in this time is called steady.
 const OUTLOOK_MAX: SimSpan = SimSpan::from_seconds(600);
-/// Four batches of the default size: a single batch must not look like pressure.
-const TOP_MIN: f64 = 4.0 * 16_384.0;
 
 /// In the order of the bar.
 const STATES: [OwnFigure; 4] = [
@@ -51,17 +48,11 @@ impl<'a> Fill<'a> {
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
-        let axis_top = scene.pane_scale(Pane::Fill, top(scene, &states, total));
         Self {
             theme: scene.theme(),
             buffer,
             absence: absence(view.as_ref()),
-            top: axis_top,
-            emptiness: if axis_top > 0.0 {
-                Vec::new()
-            } else {
-                emptiness(scene)
-            },
+            top: top(scene),
             threads: view.map_or(0, |view| view.threads.len()),
             outlook: producer.map_or(Outlook::Steady, |producer| {
                 steady_outlook(scene, producer, &buffer)
@@ -79,12 +70,7 @@ impl<'a> Fill<'a> {
                 .zip(retrying)
                 .map(|(&a, &b)| Some(a?.plus(b?)))
                 .collect(),
-            top_beside: scene.other().map_or(0.0, |other| {
-                let total = other
-                    .producer()
-                    .map_or(0, |it| other.view(it).buffer.total_bytes);
-                top(&other, &self::states(&other, cells), total as f64)
-            }),
+            top_beside: scene.other().map_or(0.0, |other| top(&other)),
             states,
             previous: previous(scene, cells),
             metrics: Metrics::if_shown(scene),
@@ -114,32 +100,6 @@ fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
     states
 }
 
-/// The lines in place of an empty chart, whose window may begin after the buffer was last in use.
-fn emptiness(scene: &Scene<'_>) -> Vec<String> {
-    let insight = scene.session.insight();
-    let written = scene
-        .producer()
-        .and_then(|it| insight.own_series(it, OwnFigure::WrittenBytes));
-    let earlier = written
-        .filter(|it| it.total().max > 0.0)
-        .and_then(|series| {
-            let peak = series.total().max;
-            let (at, _) = series.timed().find(|(_, bucket)| bucket.max >= peak)?;
-            let (last, _) = series
-                .timed()
-                .filter(|(_, bucket)| bucket.max > 0.0)
-                .last()?;
-            Some(vec![
-                format!(
-                    "empty at every sample since {}",
-                    moment(last + series.bucket_span())
-                ),
-                format!("peak: {} written at {}", bytes_f64(peak), moment(at)),
-            ])
-        });
-    earlier.unwrap_or_else(|| vec!["empty at every sample".to_owned()])
-}
-
 /// The bytes in use in the run before a what-if.
 fn previous(scene: &Scene<'_>, cells: u16) -> Vec<Option<Sample>> {
     let Some(producer) = scene.producer() else {
@@ -161,20 +121,16 @@ fn thresholds(scene: &Scene<'_>, total: f64) -> Vec<f64> {
         .collect()
 }
 
-/// The top of the axis. It leaves headroom, so that only a full buffer fills the chart.
-fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 {
-    let used = |x: usize| states.iter().filter_map(|state| Some(state[x]?.mean)).sum();
-    let values = (0..states[0].len())
-        .map(used)
-        .chain(thresholds(scene, total));
-    let peak = values.fold(0.0, f64::max).round();
-    if peak <= 0.0 {
-        0.0
-    } else if peak <= total {
-        bytes_top(peak * 1.25).max(TOP_MIN).min(total)
-    } else {
-        bytes_top(peak)
-    }
+/// The largest `buffer.memory` that the producer has had, even while it has no client.
+fn top(scene: &Scene<'_>) -> f64 {
+    let Some(producer) = scene.producer() else {
+        return 0.0;
+    };
+    let settings = scene.session.simulation().client_settings(producer).java();
+    let earlier = scene.peak(Metric::client(producer, ProducerMetric::BufferAvailableBytes).into());
+    settings
+        .map_or(0.0, |it| it.buffer_memory as f64)
+        .max(earlier)
 }
 
 fn steady_outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {

@@ -14,7 +14,6 @@ use crate::sim::view::queues::PartitionQueue;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
-use crate::tui::widget::chart::nice_top;
 
 /// One partition, or the sum of several.
 #[derive(Debug)]
@@ -157,21 +156,4 @@ fn share_lines(routes: &[Route], orders: &[Vec<(Severity, usize)>], height: usiz
         }
     }
     lines
-}
-
-/// The least round number per cell at which `longest` fits into `cells`.
-pub(super) fn unit(longest: u64, cells: u16) -> u64 {
-    let needed = longest.div_ceil(cells.max(1).into());
-    nice_top(needed as f64).round() as u64
-}
-
-/// The cells for each count. Cumulative ends are rounded, so a tiny count may get none.
-pub(super) fn cells(counts: [u64; 4], unit: u64) -> [usize; 4] {
-    let mut sum = 0;
-    let mut end = 0;
-    counts.map(|count| {
-        sum += count;
-        let start = std::mem::replace(&mut end, (sum + unit / 2) / unit);
-        (end - start) as usize
-    })
 }

@@ -12,7 +12,6 @@ use crate::insight::names;
 use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::pipeline::{Pipeline, restart_text};
 use crate::insight::statement::Statement;
-use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -191,77 +190,40 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     parts
 }
 
-/// The bottleneck and, while sends fail, the latest error, in at most `height` lines. The error and
-/// then the symptom are left out if they do not fit.
+/// The pane's one note, in at most `height` lines: the latest error while sends fail, unless another
+/// pane has it, and otherwise the symptom and its cause.
 pub(super) fn lines(
     scene: &Scene<'_>,
     pipeline: &Pipeline,
     width: u16,
     height: u16,
 ) -> Vec<Line<'static>> {
-    let theme = scene.theme();
+    let producer = pipeline.view.index;
+    if scene.hold_flag(Part::Errors(producer), error_rate(scene, pipeline) > 0.0) {
+        let error = events::latest_exception(scene, Some(producer), width, height);
+        if !error.is_empty() {
+            return error;
+        }
+    }
+
     let stall = stall(scene, pipeline);
     let is_closing = stall
         .as_ref()
         .is_some_and(|it| matches!(it.kind, Kind::Closing));
     let cause = bottleneck(scene, pipeline).filter(|_| !is_closing);
-    let style = theme.styles.tone.warn;
-    let wrap = |message: &str| text::marked((theme.glyphs.alert, style), message, style, width);
-    let lines = match (stall.map(|it| it.text), cause) {
-        (Some(symptom), Some(cause)) => Some(wrap(&format!("{symptom}: {cause}")))
-            .filter(|lines| lines.len() <= height.into())
-            .unwrap_or_else(|| wrap(&cause)),
-        (symptom, cause) => cause.or(symptom).as_deref().map_or_else(Vec::new, wrap),
-    };
-    let mut lines = events::truncated(theme, lines, height.into(), width);
-    if scene.hold_flag(
-        Part::Errors(pipeline.view.index),
-        error_rate(scene, pipeline) > 0.0,
-    ) {
-        let producer = Some(pipeline.view.index);
-        let spare = height - lines.len() as u16;
-        lines.extend(events::latest_exception(scene, producer, width, spare));
-    }
-    if let Some(reaction) = reaction(scene, pipeline).filter(|_| !lines.is_empty()) {
-        let styles = theme.styles.text;
-        let more = text::marked(
-            (theme.glyphs.dot, styles.dim),
-            &reaction,
-            styles.plain,
-            width,
-        );
-        if lines.len() + more.len() <= height.into() {
-            lines.extend(more);
-        }
-    }
-    lines
-}
+    let symptom = stall.map(|it| it.text);
+    let both = symptom.as_ref().zip(cause.as_ref());
+    let whole = both.map(|(symptom, cause)| format!("{symptom}: {cause}"));
+    let main = cause.as_deref().or(symptom.as_deref());
+    let shortened = main.and_then(|it| text::clauses_in(it, width.saturating_sub(2)));
 
-/// How an application with one load throttles itself, and handles the errors that it has had.
-fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
-    let totals = pipeline.view.totals;
-    let [load] = &scene.config().producers[pipeline.view.index.index()].loads[..] else {
-        return None;
-    };
-    let throttle = load.throttle.map(|it| {
-        let share = f64::from(it.factor_ppm) / 1e4;
-        let metric = it.metric.name();
-        format!("slows to {share}% while {metric} > {}", it.above)
-    });
-    let refused = (totals.records_refused > 0).then(|| match load.on_refused {
-        OnRefused::Drop | OnRefused::Block => "drops refused records".to_owned(),
-        OnRefused::Retry => "retries refused records at once".to_owned(),
-        OnRefused::Spill => "spills refused records to a local queue".to_owned(),
-        OnRefused::Pause(span) => format!("retries refused records after {}", number::span(span)),
-    });
-    let failed = (totals.records_failed > 0).then(|| match load.on_failed {
-        OnFailed::Count => "drops failed records".to_owned(),
-        OnFailed::Resend => "resends failed records".to_owned(),
-        OnFailed::Spill => "spills failed records to a local queue".to_owned(),
-    });
-    let parts: Vec<_> = [throttle, refused, failed].into_iter().flatten().collect();
-    (!parts.is_empty() && load.transaction.is_none() && !scene.is_secret())
-        .then(|| format!("the application {}", parts.join(" and ")))
+    let theme = scene.theme();
+    let style = theme.styles.tone.warn;
+    let forms = [whole.as_deref(), main, shortened].into_iter().flatten();
+    forms
+        .map(|it| text::marked((theme.glyphs.alert, style), it, style, width))
+        .find(|lines| lines.len() <= height.into())
+        .unwrap_or_default()
 }
 
 /// A short description of an obstacle; `None` if the symptom already explains it.
@@ -394,6 +356,7 @@ const fn label(obstacle: Obstacle) -> &'static str {
         Obstacle::Disk => "disk busy",
         Obstacle::Withheld => "no reply",
         Obstacle::Disconnected => "no socket",
+        Obstacle::Retransmission => "was cut",
         Obstacle::Retries => "retries",
         Obstacle::InFlightLimit => "at limit",
         _ => "slow",

@@ -49,28 +49,17 @@ const OFFSETS_ROWS_MIN: u16 = 10;
 
 /// Up to this many partitions ask for a row with their LSO lag.
 const LAG_ROWS_WANTED: usize = 3;
-/// The rows for the note on what blocks consumers.
-const NOTE_ROWS: usize = 2;
+/// The lines of the axis, the legend and the note on what blocks consumers.
+const MARGIN_LINES: usize = 4;
 
-/// The rows that the lanes so far, the axis, the legend and the note need.
-pub(crate) fn rows(scene: &Scene<'_>) -> usize {
-    let history = scene.session.insight().transaction_history();
-    let lag_rows = Some(history.partitions.len())
-        .filter(|&it| it <= LAG_ROWS_WANTED)
-        .unwrap_or(0);
-    let mut partitions = history.partitions.values();
-    let has_stalled = partitions.any(|lane| lane.last(Activity::Stalled).is_some());
-    match history.producers.len() {
-        0 => 0,
-        producers => {
-            producers
-                + history.coordinators.len().max(1)
-                + history.partitions.len().max(1)
-                + lag_rows
-                + NOTE_ROWS * usize::from(has_stalled)
-                + 3
-        }
-    }
+/// The lines for the lanes of producers and their ids, and of this many partitions.
+pub(crate) const fn lines(client_lanes: usize, partitions: usize) -> usize {
+    let lag_rows = if partitions <= LAG_ROWS_WANTED {
+        partitions
+    } else {
+        0
+    };
+    client_lanes + partitions + lag_rows + MARGIN_LINES
 }
 
 #[derive(Debug)]
@@ -110,7 +99,7 @@ impl<'a> Timeline<'a> {
         legend_height += take((LEGEND_CELLS / area.width.max(1)).min(3));
         let mut footer = blocker::note(scene).map_or_else(Vec::new, |note| {
             let theme = scene.theme();
-            let blocked = Symbol::Blocked.appearance(scene.theme());
+            let blocked = Symbol::Stalled.appearance(theme);
             let mark = (blocked.glyph, blocked.style);
             text::marked(mark, &note, theme.styles.text.plain, area.width)
         });
@@ -183,7 +172,11 @@ impl<'a> Timeline<'a> {
         });
         let bar = |level: usize| level.checked_sub(1).map_or(" ", |level| levels[level]);
         let bars: String = cells.into_iter().map(bar).collect();
-        Line::styled(bars, theme.styles.tone.warn)
+        let style = match row.lane.last(Activity::Stalled) {
+            Some(_) => theme.styles.tone.warn,
+            None => theme.styles.buffer.ready,
+        };
+        Line::styled(bars, style)
     }
 
     /// As much of a row's status as fits.
@@ -278,9 +271,7 @@ impl<'a> Timeline<'a> {
         if scene.session.is_live() || loads.any(|it| it.transaction.is_some()) {
             return Scale::linear(bins);
         }
-        scene.remembering(Part::Scale(Pane::Markers, None), |previous, _| {
-            Scale::fitting(strips, bins, previous)
-        })
+        Scale::fitting(strips, bins)
     }
 
     /// The columns of names, lanes and status.

@@ -1,5 +1,5 @@
 //! The bar table of the load pane: a few columns, then a stacked bar with the mean marked, then a
-//! note. The partitions and the topics views both draw one.
+//! note. The partitions and the topics views both draw one. No note shortens a bar.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,14 +7,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::notes::Note;
+use super::notes::{Note, Tone};
 use crate::tui::render::layout::{below, right_of};
-use crate::tui::render::scene::Scene;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::Part;
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
 /// The number of segments that have a pattern of their own.
@@ -23,8 +19,6 @@ pub(super) const SEGMENTS_MAX: usize = 4;
 const BAR_CELLS_MIN: u16 = 4;
 /// Notes need this many cells for themselves and the bars.
 const NOTES_WIDTH_MIN: u16 = 34;
-/// A full bar is at least this many times the mean, so that an even load looks like one.
-const HEADROOM: f64 = 1.3;
 
 /// The pattern of a part of a bar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,9 +32,10 @@ pub(super) enum Fill {
 }
 
 impl Fill {
+    /// No glyph has the height of a cell, so the bars of adjacent rows stay apart.
     pub(super) fn glyph(self, theme: &Theme) -> &'static str {
         let (whole, segments, rest) = match theme.charset {
-            Charset::Unicode => ("▆", ["█", "▒", "▞", "▓"], "░"),
+            Charset::Unicode => ("▆", ["▇", "■", "▅", "●"], "▃"),
             Charset::Ascii => ("#", ["#", "=", "%", "+"], "-"),
         };
         match self {
@@ -52,12 +47,15 @@ impl Fill {
 
     pub(super) fn style(self, theme: &Theme) -> Style {
         let buffer = theme.styles.buffer;
-        let tone = theme.styles.tone;
+        let styles = theme.styles;
         match self {
             Self::Whole | Self::Rest => buffer.ready,
-            Self::Segment(index) => {
-                [buffer.in_flight, tone.warn, tone.good, buffer.open][index % SEGMENTS_MAX]
-            }
+            Self::Segment(index) => [
+                buffer.in_flight,
+                styles.tone.good,
+                styles.text.plain,
+                buffer.open,
+            ][index % SEGMENTS_MAX],
         }
     }
 }
@@ -93,42 +91,28 @@ pub(super) struct BarTable {
     pub(super) mean_label: Option<String>,
     /// The value of a full bar.
     pub(super) top: f64,
-    /// Whether the bars are records so far, and not rates.
-    pub(super) shows_totals: bool,
-    /// The cells that a full bar leaves for notes.
-    pub(super) reserved: u16,
+    /// Whether notes have a column beside the bars, if the pane is wide enough.
+    pub(super) has_notes: bool,
 }
 
 impl BarTable {
-    /// Chooses a scale for values up to `largest`, and gives a repeated note's detail once.
-    pub(super) fn scaled(mut self, largest: f64, width: u16) -> Self {
-        let means = self.rows.iter().filter_map(|row| row.mean);
-        let top = means.fold(largest, |top, mean| top.max(HEADROOM * mean));
-        self.top = nice_top(top);
-        let cells = self.note_cells(width);
+    /// Marks the value of each row whose note is a warning, and gives a repeated note's detail once.
+    pub(super) fn marked(mut self, theme: &Theme) -> Self {
         let mut said = Vec::new();
-        for note in self.rows.iter_mut().filter_map(|row| row.note.as_mut()) {
+        for row in &mut self.rows {
+            let Some(note) = &mut row.note else {
+                continue;
+            };
+            if let Some(value) = row.cells.last_mut().filter(|_| note.tone > Tone::Remark) {
+                let marked = format!("{}{}", note.tone.glyph(theme), value.content);
+                *value = Span::styled(marked, note.style(theme));
+            }
             if said.contains(&note.text) {
                 note.drop_detail();
             }
             said.push(note.text.clone());
-            self.reserved = self.reserved.max(text::width(note.fitting(cells)));
         }
         self
-    }
-
-    /// Widens the scale to that of the run that this one is compared with, and of earlier frames.
-    pub(super) fn share_scale(&mut self, scene: &Scene<'_>, other: Option<&Self>) {
-        if let Some(other) = other.filter(|it| it.shows_totals == self.shows_totals) {
-            self.top = self.top.max(other.top);
-            self.reserved = self.reserved.max(other.reserved);
-        }
-        self.top = if self.shows_totals {
-            scene.scale(Part::Totals, self.top)
-        } else {
-            scene.pane_scale(Pane::Partitions, self.top)
-        };
-        self.reserved = scene.scale(Part::NoteWidth, self.reserved.into()) as u16;
     }
 
     /// The cells that are left for bars and notes in a pane of this width.
@@ -136,12 +120,11 @@ impl BarTable {
         width.saturating_sub(total_cells(&self.columns) + 1)
     }
 
-    /// The cells that a note has beside a full bar. Bars without a mean need less detail.
+    /// The cells that a note has beside a full bar.
     pub(super) fn note_cells(&self, width: u16) -> u16 {
         match self.space(width) {
-            ..NOTES_WIDTH_MIN => 0,
-            space if self.rows.iter().all(|row| row.mean.is_none()) => space / 3 * 2,
-            space => space / 2,
+            space @ NOTES_WIDTH_MIN.. if self.has_notes => space / 5 * 3,
+            _ => 0,
         }
     }
 
@@ -188,9 +171,7 @@ impl BarTable {
         }
         let note_cells = self.note_cells(area.width);
         let area = right_of(area, area.width - self.space(area.width));
-        let reserved = self.reserved.min(note_cells);
-        let bar_cells = area.width - reserved - u16::from(reserved > 0);
-        // The cast turns the NaN of an empty table into 0.
+        let bar_cells = area.width - note_cells - u16::from(note_cells > 0);
         let cell_of =
             |value: f64| ((value / self.top * f64::from(bar_cells)).round() as u16).min(bar_cells);
         let mean_cell = |row: &BarRow| {
@@ -213,16 +194,20 @@ impl BarTable {
                     theme.styles.text.strong,
                 );
             }
-            if let Some(note) = row.note.as_ref().filter(|_| note_cells > 0) {
-                // A long note begins as far left as its bar allows.
-                let free = length.max(mean.map_or(0, |x| x + 1)) + 1;
-                let shown = note.fitting(note_cells);
-                let x = area
-                    .width
-                    .saturating_sub(text::width(shown))
-                    .clamp(free, bar_cells + 1);
-                let shown = Line::from(Span::styled(shown, note.style(theme)));
-                text::put_line_cut(buffer, right_of(line, x), 0, &shown, theme.glyphs.ellipsis);
+            if self.top < row.value {
+                let at = (bar_cells - 1, 0);
+                text::put(
+                    buffer,
+                    line,
+                    at,
+                    theme.glyphs.selected,
+                    theme.styles.text.strong,
+                );
+            }
+            if let Some(note) = &row.note
+                && let Some(shown) = text::clauses_in(&note.text, note_cells)
+            {
+                text::put(buffer, line, (bar_cells + 1, 0), shown, note.style(theme));
             }
         }
     }

@@ -8,8 +8,8 @@ use ratatui::text::{Line, Span};
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, PROFILE_CELLS, Request};
 use super::notes::{self, Note, Tone};
-use super::severity::{self, LAG_MIN, Lags};
-use super::{compares_bytes, has_markers, read, sorted_field, table};
+use super::severity::{self, Lags};
+use super::{bytes_of_bar, bytes_top, has_markers, read, scale, sorted_field, table};
 use crate::insight::events::message::count;
 use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
@@ -67,7 +67,7 @@ pub(in crate::tui::panel) fn read<'a>(
         ("out of sync", |row| row.out_of_sync() as f64),
         ("lag", |row| row.lag().unwrap_or(0.0)),
         ("skew", |row| {
-            row.load().map_or(0.0, |it| it.spread.max_over_mean)
+            row.load().map_or(0.0, |it| it.overall.max_over_mean)
         }),
         ("bytes/s", |row| row.rate(|it| it.bytes)),
     ];
@@ -80,42 +80,32 @@ pub(in crate::tui::panel) fn read<'a>(
     });
     let visible = scene.visible(PANE, &order, height).iter();
     let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();
-    let mut pane = Topics {
+    let largest = rows.iter().map(Row::value).fold(0.0, f64::max);
+    let top = scale::top(scene, |it| it.topic, largest);
+    let pane = Topics {
         theme: scene.theme(),
-        table: build(scene, &visible, area.width),
+        table: build(scene, &visible, top, area.width),
         all: rows.len(),
         listed: order.len(),
         listing: Listing::table(&sort_keys),
     };
-    let other = scene.counterpart().map(|it| read(&it, area).0.table);
-    pane.table.share_scale(scene, other.as_ref());
     let key = |&it: &usize| RowKey::Topic(rows[it].views[0].topic);
     (pane, order.iter().map(key).collect())
 }
 
 type Visible<'a> = (&'a Row<'a>, Option<TopicLoad>);
 
-fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTable {
+fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], top: f64, width: u16) -> BarTable {
     let topics: Vec<_> = visible.iter().map(|(row, _)| row.views[0].topic).collect();
-    let (fields, columns) = columns(
-        scene,
-        visible,
-        compares_bytes(scene, topics.iter().copied()),
-        width,
-    );
-    let has_bytes_bar = fields.contains(&Field::BytesBar);
-    let bytes = visible
-        .iter()
-        .filter(|_| has_bytes_bar)
-        .map(|(row, _)| row.rate(|it| it.bytes));
-    let bytes_max = bytes.fold(1.0, f64::max);
+    let (fields, columns) = columns(scene, width);
+    let bytes_max = bytes_top(top, visible.iter().map(|(row, _)| row.views));
     let bar_row = |((row, load), difference): (&Visible<'_>, Option<String>)| {
         let cells = fields.iter().zip(&columns);
         BarRow {
             cells: cells
                 .map(|it| row.cell(it, load.as_ref(), bytes_max))
                 .collect(),
-            value: row.rate(|it| it.records),
+            value: row.value(),
             segments: Vec::new(),
             mean: None,
             is_hot: false,
@@ -124,51 +114,40 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], width: u16) -> BarTa
     };
     let differences = notes::differences(scene, &topics);
     let rows: Vec<_> = visible.iter().zip(differences).map(bar_row).collect();
-    let largest = rows.iter().map(|row| row.value).fold(0.0, f64::max);
     let table = BarTable {
         columns,
         rows,
+        top,
+        has_notes: true,
         has_markers: has_markers(scene, visible.iter().flat_map(|(row, _)| row.views)),
         ..BarTable::default()
     };
-    table.scaled(largest, width)
+    table.marked(scene.theme())
 }
 
-fn columns(
-    scene: &Scene<'_>,
-    visible: &[Visible<'_>],
-    has_bytes: bool,
-    width: u16,
-) -> (Vec<Field>, Vec<Column>) {
-    let rows = || visible.iter().map(|(row, _)| row);
-    let views = || rows().flat_map(|row| row.views);
-    let loads = || visible.iter().filter_map(|(_, load)| load.as_ref());
-    let is_hot = loads().any(|load| !load.hot.is_empty());
-    let names = rows().map(|row| text::width(&row.name()));
+fn columns(scene: &Scene<'_>, width: u16) -> (Vec<Field>, Vec<Column>) {
+    let config = scene.initial_config();
+    let widest = text::widest(config.topics.iter().map(|it| it.name.as_str()));
+    let value = if scale::shows_totals(scene) {
+        Field::Records
+    } else {
+        Field::Rate
+    };
     let request = Request {
-        name: (Field::Topic, names.max().unwrap_or(0)),
-        needed: &[
-            (sorted_field(scene, &SORTED), true),
-            (Field::InSync, rows().any(|row| row.out_of_sync() > 0)),
-            (Field::Queued, views().any(|it| scene.backlogs().has(it))),
-            (Field::Offline, views().any(|view| view.leader.is_none())),
-            (Field::Lag, rows().any(|row| row.unread() >= LAG_MIN)),
-            (Field::Skew, is_hot),
-            (Field::Profile, is_hot),
-            (Field::Bytes, has_bytes),
-            (Field::BytesBar, has_bytes),
-            (Field::RecordSize, has_bytes),
-        ],
+        name: (Field::Topic, widest),
+        sorted: sorted_field(scene, &SORTED).unwrap_or(value),
+        value,
         optional: &[
-            (Field::Lag, rows().any(|row| row.lag().is_some())),
-            (Field::InSync, true),
-            (Field::Skew, loads().next().is_some()),
             (Field::Queued, !scene.session.is_live()),
-            (Field::Bytes, true),
+            (Field::Lag, !config.groups.is_empty()),
+            (Field::Skew, true),
+            (Field::InSync, true),
             (Field::Offline, true),
-            (Field::RecordSize, true),
             (Field::Profile, true),
+            (Field::Bytes, true),
+            (Field::RecordSize, true),
         ],
+        has_notes: true,
     };
     request.choose(scene, width)
 }
@@ -186,6 +165,15 @@ impl Row<'_> {
         rates.map(of).sum()
     }
 
+    /// What its bar shows.
+    fn value(&self) -> f64 {
+        if scale::shows_totals(self.scene) {
+            self.views.iter().map(|it| it.records_in as f64).sum()
+        } else {
+            self.rate(|it| it.records)
+        }
+    }
+
     fn queued(&self) -> f64 {
         self.views.iter().map(|it| it.queued_bytes as f64).sum()
     }
@@ -200,13 +188,6 @@ impl Row<'_> {
     fn lag(&self) -> Option<f64> {
         let lags = self.views.iter().filter_map(|it| self.lags.of(it));
         lags.reduce(|a, b| a + b).map(|it| it as f64)
-    }
-
-    fn unread(&self) -> u64 {
-        self.views
-            .iter()
-            .filter_map(|it| self.lags.unread(it))
-            .sum()
     }
 
     fn load(&self) -> Option<TopicLoad> {
@@ -300,7 +281,7 @@ impl Row<'_> {
             Field::Skew => {
                 let is_hot = load.is_some_and(|load| !load.hot.is_empty());
                 value(
-                    load.map(|it| it.spread.max_over_mean),
+                    load.map(|it| it.overall.max_over_mean),
                     number::ratio,
                     is_hot,
                 )
@@ -309,9 +290,11 @@ impl Row<'_> {
             Field::RecordSize => value(table::record_size(self.views), number::bytes_f64, false),
             Field::Bytes => cell(theme, self.rate(|it| it.bytes), number::bytes_f64, false),
             Field::BytesBar => {
-                bars::gauge(theme, self.rate(|it| it.bytes) / bytes_max, column.cells)
+                let bytes = bytes_of_bar(self.scene, self.rate(|it| it.bytes), self.views);
+                bars::gauge(theme, bytes / bytes_max, column.cells)
             }
             Field::Rate => cell(theme, self.rate(|it| it.records), number::short, false),
+            Field::Records => cell(theme, self.value(), number::short, false),
             _ => no_value(theme),
         }
     }

@@ -1,10 +1,10 @@
-//! Chooses the columns of the load pane's tables. Columns that explain a problem come first; the
-//! others appear only while they leave most of the width to the bars.
+//! Chooses the columns of the load pane's tables, from the scenario, the pane's width and the sort
+//! order. The state of the run has no say, so no column comes or goes.
 
+use super::compares_bytes;
 use crate::compact::Sort;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::Part;
 use crate::tui::state::view::View;
 use crate::tui::widget::table::Column;
 
@@ -64,14 +64,18 @@ impl Field {
     }
 }
 
-/// The fields that a table asks for, each list in falling importance.
+/// The fields that a table asks for, in falling importance.
 pub(super) struct Request<'a> {
     /// The field that names a row, and the width of the longest name.
     pub(super) name: (Field, u16),
-    /// Fields with whether they explain something now.
-    pub(super) needed: &'a [(Field, bool)],
-    /// Fields with whether they have any values.
+    /// The field by which the rows are sorted.
+    pub(super) sorted: Field,
+    /// The field that the bars show.
+    pub(super) value: Field,
+    /// Fields with whether the scenario gives them any values.
     pub(super) optional: &'a [(Field, bool)],
+    /// Whether notes want a column beside the bars.
+    pub(super) has_notes: bool,
 }
 
 impl Request<'_> {
@@ -79,17 +83,25 @@ impl Request<'_> {
     pub(super) fn choose(&self, scene: &Scene<'_>, width: u16) -> (Vec<Field>, Vec<Column>) {
         let name_cells = self.name.1.min(width / 3).max(NAME_CELLS_MIN);
         let cells = |field: Field| field.column(name_cells, width).cells + 1;
-        let mut fields = vec![self.name.0, Field::Rate];
-        let mut used = cells(self.name.0) + cells(Field::Rate) - 1;
+        let mut fields = vec![self.name.0, self.value];
+        let mut used = cells(self.name.0) + cells(self.value) - 1;
+
         let is_alone = scene.is_expanded() && scene.pane_view(Pane::Partitions) != View::Keys;
-        let is_wide = is_alone || WIDE <= width;
-        let hold = |(number, &(field, is_needed))| {
-            (field, scene.hold_flag(Part::Column(number), is_needed))
+        let fifths = if self.has_notes && !is_alone && width < WIDE {
+            2
+        } else {
+            3
         };
-        let needed: Vec<_> = (0..).zip(self.needed).map(hold).collect();
+        let has_bytes = compares_bytes(scene);
+        let needed = [
+            (self.sorted, true),
+            (Field::Bytes, has_bytes),
+            (Field::BytesBar, has_bytes),
+            (Field::RecordSize, has_bytes),
+        ];
         let budgets = [
             (&needed[..], (width / 3 * 2).max(width.min(NARROW))),
-            (self.optional, if is_wide { width / 2 } else { width / 3 }),
+            (self.optional, width * fifths / 5),
         ];
         for (wanted, budget) in budgets {
             for &(field, is_wanted) in wanted {
@@ -99,6 +111,7 @@ impl Request<'_> {
                 }
             }
         }
+
         fields.stable_sort();
         let columns = fields
             .iter()

@@ -68,8 +68,9 @@ pub(in crate::tui::panel) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> Selec
     let keys = rows.len() as u16;
     let least = keys.min(SHORT_ROWS as u16);
     let left = height.saturating_sub(least + 1);
-    let (visible, bars) = if BARS_LINES_MIN.min(super::bar_lines(scene)) <= left {
-        let visible = (least + left.saturating_sub(super::bar_lines(scene))).min(keys);
+    let bar_lines = super::bar_lines(scene);
+    let (visible, bars) = if BARS_LINES_MIN.min(bar_lines) <= left {
+        let visible = (least + left.saturating_sub(bar_lines)).min(keys);
         let rest = below(area, head.len() as u16 + visible + 1);
         (
             visible,
@@ -224,11 +225,10 @@ impl<'a> KeyMap<'a> {
         for (row, texts) in rows.iter().zip(&texts) {
             let mut line = line(texts, theme.styles.text.plain);
             let left = usize::from(width).saturating_sub(line.width()) as u16;
-            if let Some(note) = wording::note(scene, &self.placements, row) {
-                line.push_span(Span::styled(
-                    note.fitting(left).to_owned(),
-                    note.style(theme),
-                ));
+            if let Some(note) = wording::note(scene, &self.placements, row)
+                && let Some(shown) = text::clauses_in(&note.text, left)
+            {
+                line.push_span(Span::styled(shown.to_owned(), note.style(theme)));
             }
             lines.push(line);
         }

@@ -36,12 +36,22 @@ pub(super) enum Tone {
     Failure,
 }
 
+impl Tone {
+    pub(super) const fn glyph(self, theme: &Theme) -> &'static str {
+        match self {
+            Self::Remark => "",
+            Self::Warning => theme.glyphs.alert,
+            Self::Failure => theme.glyphs.failed,
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Note {
     pub(super) tone: Tone,
     /// Escaped for a terminal.
     pub(super) text: String,
-    /// The length in bytes of the part of `text` that is shown where all of it does not fit.
+    /// The length in bytes of `text` without its detail.
     short: usize,
 }
 
@@ -51,8 +61,7 @@ impl Note {
         let headline = text::visible(headline);
         let mut text = match tone {
             Tone::Remark => headline.into_owned(),
-            Tone::Warning => format!("{} {headline}", theme.glyphs.alert),
-            Tone::Failure => format!("{} {headline}", theme.glyphs.failed),
+            Tone::Warning | Tone::Failure => format!("{} {headline}", tone.glyph(theme)),
         };
         let short = text.len();
         if let Some(detail) = detail {
@@ -69,14 +78,18 @@ impl Note {
         }
     }
 
-    /// The note without a headline that is already shown in `cells`.
-    pub(super) fn rest(&self, cells: u16) -> Self {
-        let mut rest = self.clone();
-        if self.has_detail() && text::width(&self.text[..self.short]) <= cells {
-            rest.text.drain(self.start()..self.short + ": ".len());
-            rest.short = rest.text.len();
+    /// The longest form that fits into `cells`, with a partition's name: the whole note, its detail
+    /// or its headline.
+    pub(super) fn shortened(&self, name: &str, cells: u16) -> Option<Self> {
+        let mut detail = self.clone();
+        if self.has_detail() {
+            detail.text.drain(self.start()..self.short + ": ".len());
         }
-        rest
+        let mut headline = self.clone();
+        headline.drop_detail();
+
+        let forms = [self.clone(), detail, headline].map(|it| it.named(name));
+        forms.into_iter().find(|it| text::width(&it.text) <= cells)
     }
 
     /// The same note about the partition of this name.
@@ -94,15 +107,6 @@ impl Note {
 
     pub(super) const fn has_detail(&self) -> bool {
         self.short < self.text.len()
-    }
-
-    /// The whole text if it fits into `cells`, and otherwise the headline.
-    pub(super) fn fitting(&self, cells: u16) -> &str {
-        if text::width(&self.text) <= cells {
-            &self.text
-        } else {
-            &self.text[..self.short]
-        }
     }
 
     pub(super) const fn style(&self, theme: &Theme) -> Style {

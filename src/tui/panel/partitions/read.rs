@@ -86,7 +86,6 @@ impl<'a> Partitions<'a> {
                         views,
                         indices,
                         loads,
-                        lags: &lags,
                     },
                     area,
                 );
@@ -99,10 +98,6 @@ impl<'a> Partitions<'a> {
             }
             height = left;
         }
-        let other = scene
-            .counterpart()
-            .map(|it| Partitions::read_as(&it, area, role).0.table);
-        pane.table.share_scale(scene, other.as_ref());
         if role == Role::Main {
             pane.add_key_map(scene, area);
         }
@@ -117,16 +112,16 @@ impl<'a> Partitions<'a> {
         loads: &[TopicLoad],
     ) -> Self {
         let least_even = loads.iter().max_by(|one, other| {
-            one.spread
+            one.overall
                 .max_over_mean
-                .total_cmp(&other.spread.max_over_mean)
+                .total_cmp(&other.overall.max_over_mean)
         });
         Self {
             theme: scene.theme(),
             rows: read_rows(scene, views, lags),
             unread: 0,
             cause: None,
-            spread: least_even.map(|load| load.spread),
+            spread: least_even.map(|load| load.overall),
             hottest: Vec::new(),
             scope: least_even
                 .map(|load| scope(scene, views, load))
@@ -147,7 +142,7 @@ impl<'a> Partitions<'a> {
         self.table = table::build(scene, &mut self.rows, visible, &mut segments, area.width);
         let rows = visible.indices.iter().zip(&self.table.rows);
         let notes = rows.filter_map(|(&index, row)| Some((index, row.note.as_ref()?)));
-        let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark || note.has_detail());
+        let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark || !self.table.has_notes);
         let fullest = |index: usize| {
             self.spread
                 .is_some_and(|it| it.fullest == visible.views[index].index)
@@ -161,14 +156,15 @@ impl<'a> Partitions<'a> {
         let state = State {
             rank: cut.map_or(0, |(_, note)| 1 + note.tone as u8),
             kind: cut.map(|(index, _)| index),
-            value: cut.map(|(index, note)| note.rest(note_cells).named(&self.rows[index].name)),
+            value: cut.and_then(|(index, note)| note.shortened(&self.rows[index].name, area.width)),
         };
         self.cause = named.map(|it| it.text);
+
         let line = |note: Note| Line::from(Span::styled(note.text.clone(), note.style(self.theme)));
         let mut footer = Vec::from_iter(scene.hold(Part::Footer, state).map(line));
         let mut legend = Vec::new();
         if self.table.has_bars(area.width) {
-            legend.extend(segments.legend(area.width));
+            legend.extend(segments.legend(area.width, footer.is_empty()));
         }
         let state = State {
             rank: legend.len() as u8,
@@ -211,17 +207,14 @@ fn group_by_topic(order: &mut [usize], views: &[PartitionView]) {
         .stable_sort_by_cached_key(|&index| topics.iter().position(|&it| it == views[index].topic));
 }
 
-/// What a load was measured over: its window, and its topic if `views` are of several.
+/// What a load's overall spread covers, with its topic if `views` are of several.
 fn scope(scene: &Scene<'_>, views: &[PartitionView], load: &TopicLoad) -> String {
-    let topic = load.spread.fullest.name().topic;
-    let window = load.window_text();
+    let topic = load.overall.fullest.name().topic;
     if of_topic(views, topic).len() == views.len() {
-        return window;
+        return "since the start".to_owned();
     }
-    format!(
-        "in {}, {window}",
-        text::visible(names::topic(scene.config(), topic))
-    )
+    let name = text::visible(names::topic(scene.config(), topic));
+    format!("in {name}, since the start")
 }
 
 /// The load of each topic that has enough records to judge.

@@ -255,10 +255,14 @@ impl<'a> Segments<'a> {
     }
 
     /// The legend in lines of `width` cells; empty if no bar is divided.
-    pub(super) fn legend(&self, width: u16) -> Vec<Line<'static>> {
+    pub(super) fn legend(&self, width: u16, allows_remark: bool) -> Vec<Line<'static>> {
         let theme = self.scene.theme();
         let ((lead, subject), rest) = match (self.kinds.has_keys, self.kinds.has_producers) {
-            (false, false) => return self.remark.iter().map(|it| theme.dim(it).into()).collect(),
+            (false, false) => {
+                let remark = self.remark.as_deref().filter(|_| allows_remark);
+                let shown = remark.filter(|it| text::width(it) <= width);
+                return Vec::from_iter(shown.map(|it| theme.dim(it).into()));
+            }
             (true, false) => (("estimated", "by key:"), "other keys"),
             (false, true) if self.shows_totals => (("by", "producer:"), "others"),
             (false, true) => (("estimated", "by producer:"), "others"),

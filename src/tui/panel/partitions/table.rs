@@ -6,8 +6,7 @@ use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, HISTORY_CELLS, Request};
 use super::notes::{self, COMPARED_TOPICS_MAX, Note, Tone};
 use super::segments::{Division, Segments};
-use super::severity::{LAG_MIN, Lags, is_lag_outlier};
-use super::{Row, compares_bytes, has_markers, sorted_field};
+use super::{Row, bytes_of_bar, bytes_top, compares_topics, has_markers, scale, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
@@ -15,7 +14,6 @@ use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;
@@ -30,13 +28,15 @@ const SORTED: [Field; 6] = [
     Field::Leader,
 ];
 
+/// From this width on, topics that are compared have a column of notes.
+const NOTES_WIDTH_MIN: u16 = 76;
+
 /// The rows to show.
 pub(super) struct Visible<'a> {
     /// The partitions of all rows.
     pub(super) views: &'a [PartitionView],
     pub(super) indices: &'a [usize],
     pub(super) loads: &'a [TopicLoad],
-    pub(super) lags: &'a Lags,
 }
 
 /// A topic that has visible rows.
@@ -45,7 +45,6 @@ struct Topic<'a> {
     hot: &'a [Hot],
     /// The sum of its bars.
     total: f64,
-    mean_lag: u64,
     division: Division,
     /// A remark for the first of its rows that has no note.
     remark: Option<String>,
@@ -54,11 +53,9 @@ struct Topic<'a> {
 /// What cells share.
 struct Format {
     shortener: Shortener,
-    /// The largest byte rate, and the peak of the histories.
-    bytes_max: f64,
-    history_max: f64,
-    /// The column that the bars show, which has the flag of a hot partition.
-    flagged: Field,
+    /// The values that fill a history's cell, and a bar of bytes.
+    top: f64,
+    bytes_top: f64,
 }
 
 /// Builds the table, and reads the history of the visible rows if it is shown.
@@ -69,23 +66,24 @@ pub(super) fn build<'a>(
     segments: &mut Segments<'a>,
     width: u16,
 ) -> BarTable {
-    let is_busy = |row: &Row| row.records > Some(0.0) || row.queued_batches > 0;
-    let shows_totals = (scene.is_scripted() && !scene.session.is_live())
-        || !scene.hold_flag(Part::Rates, rows.iter().any(is_busy));
+    let shows_totals = scale::shows_totals(scene);
     let value = move |row: &Row| match row.records {
         _ if shows_totals => row.records_total as f64,
         rate => rate.unwrap_or(0.0),
     };
     segments.shows_totals = shows_totals;
     let mut topics = topics(scene, rows, visible, segments, &value);
-    let (fields, columns) = columns(scene, rows, visible, (&topics, shows_totals), width);
+    let has_notes = compares_topics(scene) && NOTES_WIDTH_MIN <= width;
+    let (fields, columns) = columns(scene, has_notes, width);
     if fields.contains(&Field::History) {
         for &index in visible.indices {
             rows[index].history = history(scene, &visible.views[index]);
         }
     }
-    let flagged = fields.last().copied().unwrap_or(Field::Rate);
-    let format = Format::of(scene, rows, visible.indices, (columns[0].cells, flagged));
+
+    let largest = rows.iter().map(value).fold(0.0, f64::max);
+    let top = scale::top(scene, |it| it.partition, largest);
+    let format = Format::of(scene, rows, visible, (columns[0].cells, top));
     let theme = scene.theme();
     let bar_row = |&index: &usize| {
         let row = &rows[index];
@@ -94,13 +92,11 @@ pub(super) fn build<'a>(
             .iter_mut()
             .find(|it| it.partitions[0].topic == row.topic)?;
         let note = notes::of(scene, view, topic.hot);
-        let note =
-            note.or_else(|| Some(Note::new(theme, Tone::Remark, &topic.remark.take()?, None)));
+        let mut remark = || topic.remark.take().filter(|_| has_notes);
+        let note = note.or_else(|| Some(Note::new(theme, Tone::Remark, &remark()?, None)));
         let cells = fields.iter().zip(&columns);
         Some(BarRow {
-            cells: cells
-                .map(|it| format.cell(scene, it, (row, view), topic))
-                .collect(),
+            cells: cells.map(|it| format.cell(scene, it, row, view)).collect(),
             value: value(row),
             segments: segments.of(&topic.division, view, value(row) / topic.total),
             mean: topic.mean(),
@@ -112,21 +108,17 @@ pub(super) fn build<'a>(
     let table = BarTable {
         columns,
         rows: bar_rows,
-        shows_totals,
-        heading: match flagged {
-            Field::Records => "so far",
-            _ if shows_totals => "records so far",
-            _ => "",
-        },
+        top,
+        has_notes,
+        heading: if shows_totals { "so far" } else { "" },
         has_markers: has_markers(scene, visible.indices.iter().map(|&it| &visible.views[it])),
         mean_label: match &topics[..] {
             [topic] if shows_totals => topic.mean().map(|_| "mean".to_owned()),
             [topic] => topic.mean().map(|it| format!("mean {}", number::rate(it))),
             _ => Some("mean of its topic".to_owned()),
         },
-        ..BarTable::default()
     };
-    table.scaled(rows.iter().map(value).fold(0.0, f64::max), width)
+    table.marked(theme)
 }
 
 fn topics<'a, 'v>(
@@ -151,17 +143,12 @@ fn topics<'a, 'v>(
             .iter()
             .find(|it| it.spread.fullest.name().topic == topic);
         let skew = load.filter(|_| (2..=COMPARED_TOPICS_MAX).contains(&shown.len()));
-        let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.spread.max_over_mean)));
+        let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.overall.max_over_mean)));
         let remarks: Vec<_> = skew.into_iter().chain(difference).collect();
         Topic {
             partitions,
             hot: load.map_or(&[], |load| &load.hot),
             total: rows.iter().map(value).sum(),
-            mean_lag: partitions
-                .iter()
-                .filter_map(|it| visible.lags.unread(it))
-                .sum::<u64>()
-                / rows.len() as u64,
             division: match shown.len() {
                 ..=COMPARED_TOPICS_MAX => segments.divide(partitions),
                 _ => Division::None,
@@ -182,55 +169,28 @@ impl Topic<'_> {
     }
 }
 
-fn columns(
-    scene: &Scene<'_>,
-    rows: &[Row],
-    visible: &Visible<'_>,
-    (topics, shows_totals): (&[Topic<'_>], bool),
-    width: u16,
-) -> (Vec<Field>, Vec<Column>) {
-    let shown = || visible.indices.iter().map(|&index| &rows[index]);
-    let views = || visible.indices.iter().map(|&index| &visible.views[index]);
-    let has_backlog = views().any(|it| scene.backlogs().has(it));
-    let is_offline = shown().any(|row| row.broker.is_none());
-    let is_behind = |view: &PartitionView| {
-        let mut topic = topics
-            .iter()
-            .filter(|it| it.partitions[0].topic == view.topic);
-        let lag = visible.lags.unread(view).unwrap_or(0);
-        LAG_MIN <= lag || topic.any(|it| is_lag_outlier(lag, it.mean_lag))
+fn columns(scene: &Scene<'_>, has_notes: bool, width: u16) -> (Vec<Field>, Vec<Column>) {
+    let config = scene.initial_config();
+    let value = if scale::shows_totals(scene) {
+        Field::Records
+    } else {
+        Field::Rate
     };
-    let has_bytes = compares_bytes(scene, topics.iter().map(|it| it.partitions[0].topic));
     let request = Request {
-        name: (
-            Field::Partition,
-            text::widest(rows.iter().map(|row| row.name.as_str())),
-        ),
-        needed: &[
-            (sorted_field(scene, &SORTED), true),
-            (Field::Records, shows_totals),
-            (Field::Queued, has_backlog),
-            (Field::Leader, is_offline || has_backlog),
-            (Field::Lag, views().any(is_behind)),
-            (Field::Isr, shown().any(|row| row.isr < row.replicas)),
-            (Field::Bytes, has_bytes),
-            (Field::BytesBar, has_bytes),
-            (Field::RecordSize, has_bytes),
-            (
-                Field::EndOffset,
-                views().any(|it| notes::lost_records(scene, it) > 0),
-            ),
-        ],
+        name: (Field::Partition, scene.partition_name_cells(scene.topic())),
+        sorted: sorted_field(scene, &SORTED).unwrap_or(value),
+        value,
         optional: &[
-            (Field::Lag, shown().any(|row| row.lag.is_some())),
             (Field::Leader, true),
-            (Field::Isr, shown().any(|row| row.replicas > 1)),
             (Field::Queued, !scene.session.is_live()),
+            (Field::Lag, !config.groups.is_empty()),
+            (Field::Isr, config.brokers.len() > 1),
             (Field::Bytes, true),
             (Field::EndOffset, true),
             (Field::HighWatermark, true),
-            (Field::History, true),
+            (Field::History, value == Field::Rate),
         ],
+        has_notes,
     };
     request.choose(scene, width)
 }
@@ -260,20 +220,19 @@ impl Format {
     fn of(
         scene: &Scene<'_>,
         rows: &[Row],
-        indices: &[usize],
-        (name_cells, flagged): (u16, Field),
+        visible: &Visible<'_>,
+        (name_cells, top): (u16, f64),
     ) -> Self {
-        let shown = || indices.iter().map(|&index| &rows[index]);
+        let shown = || visible.indices.iter().map(|&index| &rows[index]);
         let names = || shown().map(|row| topic_and_number(&row.name));
         let numbers = text::widest(names().map(|(_, number)| number));
         let topics = names().map(|(topic, _)| topic);
         let cells = name_cells.saturating_sub(numbers + 1);
-        let histories = shown().flat_map(|row| row.history.iter().flatten());
+        let views = visible.indices.iter().map(|&it| &visible.views[it..=it]);
         Self {
             shortener: Shortener::of(topics, cells, scene.theme().glyphs.ellipsis),
-            bytes_max: shown().filter_map(|row| row.bytes).fold(1.0, f64::max),
-            flagged,
-            history_max: histories.copied().fold(1.0, f64::max),
+            top,
+            bytes_top: bytes_top(top, views),
         }
     }
 
@@ -290,15 +249,14 @@ impl Format {
         &self,
         scene: &Scene<'_>,
         (field, column): (&Field, &Column),
-        (row, view): (&Row, &PartitionView),
-        topic: &Topic<'_>,
+        row: &Row,
+        view: &PartitionView,
     ) -> Span<'static> {
         let theme = scene.theme();
         let styles = scene.theme().styles;
-        let value = |value: Option<f64>, show, is_flagged| {
-            value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, is_flagged))
+        let value = |value: Option<f64>, show| {
+            value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, false))
         };
-        let is_hot = *field == self.flagged && topic.is_hot(view);
         match field {
             Field::Partition => theme.plain(self.name(&row.name, column.cells)),
             Field::Leader => row.leader.as_ref().map_or_else(
@@ -313,29 +271,23 @@ impl Format {
             Field::HighWatermark => theme.dim(number::count(row.high_watermark)),
             Field::Queued => {
                 let known = Some(row.queued_bytes as f64).filter(|_| !scene.session.is_live());
-                value(known, number::bytes_f64, false)
+                value(known, number::bytes_f64)
             }
-            Field::Lag => value(row.lag.map(|lag| lag as f64), number::short, false),
+            Field::Lag => value(row.lag.map(|lag| lag as f64), number::short),
             Field::History => {
                 let values = row.history.iter().map(|it| it.unwrap_or(0.0));
-                Span::styled(
-                    bars::levels(theme, values, self.history_max),
-                    styles.buffer.ready,
-                )
+                Span::styled(bars::levels(theme, values, self.top), styles.buffer.ready)
             }
-            Field::RecordSize => value(
-                record_size(std::slice::from_ref(view)),
-                number::bytes_f64,
-                false,
-            ),
-            Field::Bytes => value(row.bytes, number::bytes_f64, false),
+            Field::RecordSize => value(record_size(std::slice::from_ref(view)), number::bytes_f64),
+            Field::Bytes => value(row.bytes, number::bytes_f64),
             Field::BytesBar => bars::gauge(
                 theme,
-                row.bytes.unwrap_or(0.0) / self.bytes_max,
+                bytes_of_bar(scene, row.bytes.unwrap_or(0.0), std::slice::from_ref(view))
+                    / self.bytes_top,
                 column.cells,
             ),
-            Field::Rate => value(row.records, number::short, is_hot),
-            Field::Records => value(Some(row.records_total as f64), number::short, is_hot),
+            Field::Rate => value(row.records, number::short),
+            Field::Records => value(Some(row.records_total as f64), number::short),
             Field::Topic | Field::InSync | Field::Offline | Field::Skew | Field::Profile => {
                 no_value(theme)
             }

@@ -1,8 +1,6 @@
 //! Draws one slot of the dashboard: its title, its pane, trend charts in any spare lines and, in a
 //! forked run, a row comparing it with the other branch.
 
-use std::cmp::Reverse;
-
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -10,7 +8,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::names;
-use crate::tui::panel::{self, Panel, difference, trend};
+use crate::tui::panel::{self, Panel, difference, summary, trend};
 use crate::tui::render::layout::{Slot, below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Direction;
@@ -23,6 +21,10 @@ use crate::tui::widget::frame::{Title, inside};
 
 /// Draws a slot's title and content. The caller has drawn its borders.
 pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
+    if scene.shows_summary(slot) {
+        return summary::draw(scene, slot.outline, buffer);
+    }
+
     let pane = scene.shown(slot);
     let area = content_area(scene, slot);
     let (panel, rows) = panel::read_rows(scene, pane, area);
@@ -42,13 +44,21 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     }
 }
 
-/// Names the four main panes that a layout leaves out, on the bottom border, with their keys.
-pub(super) fn draw_absent(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
-    let outlines = slots.iter().map(|slot| slot.outline);
-    let corner = outlines.max_by_key(|outline| (outline.bottom(), Reverse(outline.x)));
-    let Some(outline) = corner.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
+/// Writes on the bottom border: the summary's main values unless a slot has them, and then the keys
+/// of the main panes that the layout leaves out.
+pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
+    let body = slots.iter().map(|slot| slot.outline).reduce(Rect::union);
+    let Some(body) = body.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
         return;
     };
+    let mut border = Rect {
+        width: body.width.saturating_sub(2),
+        ..right_of(below(body, body.height.saturating_sub(1)), 1)
+    };
+    if !scene.is_secret() && !slots.iter().any(|slot| scene.shows_summary(slot)) {
+        border = right_of(border, summary::draw_brief(scene, border, buffer));
+    }
+
     let theme = scene.theme();
     let mut line = Line::from(" ");
     for pane in &Pane::MAIN {
@@ -60,9 +70,10 @@ pub(super) fn draw_absent(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
             line.push_span(theme.dim(format!(" {} ", scene.short_name(*pane))));
         }
     }
-    if line.spans.len() > 1 && line.width() + 2 <= usize::from(outline.width) {
-        let border = right_of(outline, 1);
-        text::put_line(buffer, border, outline.height.saturating_sub(1), &line);
+    if line.spans.len() > 1
+        && let Some(x) = border.width.checked_sub(line.width() as u16)
+    {
+        text::put_line(buffer, right_of(border, x), 0, &line);
     }
 }
 
@@ -260,7 +271,7 @@ fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     format!(" {above}{below}")
 }
 
-/// Tabs such as `5 Cluster 6 Warn 7 Events`. If they do not fit, only the shown pane is named.
+/// Tabs such as `5 Cluster 6 Warn 7 Events`. If they do not fit, only the shown pane has one.
 fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
     let styles = scene.theme().styles;
     let width = slot.outline.width.saturating_sub(6);
@@ -271,11 +282,14 @@ fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
         .sum();
     let mut spans = Vec::new();
     for &pane in slot.panes {
+        if pane != shown && width < spelled {
+            continue;
+        }
         spans.push(Span::styled(pane.digit().to_string(), styles.text.accent));
         if pane == shown {
             let style = title_style(scene, pane);
             spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
-        } else if spelled <= width {
+        } else {
             spans.push(scene.theme().dim(format!(" {}", scene.short_name(pane))));
         }
         spans.push(Span::raw(" "));

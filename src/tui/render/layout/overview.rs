@@ -1,6 +1,7 @@
-//! The dashboard's default (overview) layout: the four main panes, the activity pane and the ledger
-//! pane. The other panes take turns in the activity pane's place, unless the terminal is wide.
-//! Space goes to panes that have something to show.
+//! The dashboard's default (overview) layout, and that of a scenario's own panes.
+//!
+//! Invariant: a layout depends on the scenario, the terminal's size and the user's keys, and never
+//! on the state of the run.
 
 use ratatui::layout::Rect;
 
@@ -11,7 +12,7 @@ use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wai
 
 /// From this width on, a column on the right has the other panes.
 const WIDTH_WIDE: u16 = 160;
-/// From this size on, each of the four main panes has its own slot.
+/// From this size on, the summary and the activity have a row below the main panes.
 const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
 /// The lines for notes below the brokers or the consumers.
@@ -21,54 +22,59 @@ const FILLER_LINES: u16 = 5;
 /// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
 
-/// Which panes have had content so far. A pane never turns idle again, so the layout is stable.
+/// What decides a layout besides [`Wants`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Usage {
-    pub(crate) are_buffers_idle: bool,
-    /// For each main pane, whether it has had anything to show.
+    /// For each main pane, whether the scenario gives it anything to show.
     pub(crate) has_content: [bool; 4],
-    pub(crate) activity: Activity,
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
     pub(crate) shared: Pane,
-    /// The number of warnings, active and past.
-    pub(crate) warnings: u16,
-    /// The lines that the log view can fill; 0 while it is idle or not shown.
+    pub(crate) run: RunKind,
+    /// The lines that the log view can fill; 0 unless it was asked for.
     pub(crate) log_lines: u16,
     /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
     pub(crate) load_lines: u16,
+    /// The rows of the live summary.
+    pub(crate) summary_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,
     /// The number of metrics in pane 2, if it is a chart.
     pub(crate) charts: u16,
-    /// Whether the run has had no error, and has no command.
-    pub(crate) is_uneventful: bool,
 }
 
-/// The most serious thing that the activity pane has had to show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Activity {
-    None,
-    Events,
-    Warnings,
+/// In a fleet or a rehearsal, pane 8 takes the summary's place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RunKind {
+    Usual,
+    Fleet,
+    Rehearsal,
 }
 
-impl Default for Usage {
-    fn default() -> Self {
+impl Usage {
+    /// For the released functions, which have no run.
+    pub(super) const fn of(wants: Wants, focus: Pane) -> Self {
         Self {
-            are_buffers_idle: false,
             has_content: [true; 4],
-            activity: Activity::Warnings,
-            focus: Fill,
+            focus,
             shared: Warnings,
-            warnings: u16::MAX,
+            run: if wants.playbook > 0 {
+                RunKind::Rehearsal
+            } else {
+                RunKind::Usual
+            },
             log_lines: 0,
             load_lines: 0,
+            summary_lines: 0,
             compared: 0,
             charts: 0,
-            is_uneventful: false,
         }
     }
+}
+
+/// Whether the four main panes get all of this body.
+pub(crate) const fn is_compact(body: Rect) -> bool {
+    body.width < WIDTH_FULL || body.height < BODY_HEIGHT_FULL
 }
 
 /// Which of a slot's panes is shown.
@@ -96,13 +102,9 @@ fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
 pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<Slot> {
     /// The least height of a row, with its border.
     const ROW_MIN: u16 = 5;
-    // The scenario has chosen these panes, so none of them counts as idle.
     let demand = Demand {
         wants,
-        usage: Usage {
-            are_buffers_idle: false,
-            ..usage
-        },
+        usage,
         is_chosen: true,
     };
     let mut added = demand.fillers(body, rows);
@@ -154,19 +156,26 @@ fn left_percent(left: Pane, right: Pane, width: u16) -> u16 {
     }
 }
 
-/// Slots for all panes, in the order of their digits.
+/// The slots of the overview, in the order of their digits.
 pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
     let mut demand = Demand {
         wants,
         usage,
         is_chosen: false,
     };
-    let mut slots = if body.width >= WIDTH_WIDE && body.height >= BODY_HEIGHT_FULL {
+    let percent = left_percent(Wait, Partitions, body.width);
+    let mut bands = vec![alone(Fill), pair(Wait, &[Partitions], percent)];
+
+    let mut slots = if is_compact(body) {
+        bands.extend(demand.compact_bottom());
+        demand.stack(body, &bands)
+    } else if body.width < WIDTH_WIDE {
+        bands.extend(demand.has_fourth().then(|| alone(Markers)));
+        bands.push(demand.full_bottom());
+        demand.stack(body, &bands)
+    } else {
         let [main, right] = columns(body, 69);
-        let mut bands = demand.named();
-        if !demand.is_fourth_wide() {
-            bands.push(alone(Markers));
-        }
+        bands.push(alone(Markers));
         let mut slots = demand.stack(main, &bands);
         demand.wants.machines = wants.machines.saturating_add(LATENCY_LINES);
         let activity = (vec![&[Warnings, Events][..]], 100);
@@ -175,10 +184,6 @@ pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
             &[activity, alone(Cluster), alone(Expectations), alone(Ledger)],
         ));
         slots
-    } else if body.width >= WIDTH_FULL && body.height >= BODY_HEIGHT_FULL {
-        demand.stack(body, &demand.full())
-    } else {
-        demand.stack(body, &demand.compact())
     };
     slots.stable_sort_by_key(|slot| slot.panes[0]);
     slots
@@ -205,40 +210,33 @@ struct Claim {
 impl Demand {
     fn claim(self, pane: Pane, width: u16) -> Claim {
         let wants = self.wants;
-        let is_idle = self.usage.are_buffers_idle;
-        let queues = wants.partitions.saturating_add(2);
+        let usage = self.usage;
         let machines = wants.machines.saturating_add(1);
         let (weight, lines, stretch) = match pane {
-            Markers if self.is_chosen && self.usage.log_lines > 0 => (20, self.usage.log_lines, 3),
+            Markers if self.is_chosen && usage.log_lines > 0 => (20, usage.log_lines, 3),
             Markers if self.is_chosen && wants.lanes > 0 => (20, wants.lanes, 3),
-            Partitions if self.is_chosen => (20, self.usage.load_lines.saturating_add(1), 2),
+            Partitions if self.is_chosen => (20, usage.load_lines.saturating_add(1), 2),
             Cluster if self.is_chosen => (14, machines.saturating_add(NOTE_LINES), 2),
-            Ledger if self.is_chosen && self.usage.compared > 0 => (14, self.usage.compared + 2, 0),
+            Ledger if self.is_chosen && usage.compared > 0 => (14, usage.compared + 2, 0),
             Ledger if self.is_chosen && width < 72 => (7, 6, 0),
             Ledger if self.is_chosen => (7, 2, 0),
-            Warnings if self.is_chosen && self.usage.is_uneventful => (5, 3, 0),
             Warnings if self.is_chosen => (5, if width < WIDTH_FULL { 8 } else { 6 }, 1),
-            Fill if is_idle && wants.lanes > 0 => (3, queues.min(5), 0),
-            Fill if is_idle => (7, queues.clamp(5, 14), 1),
             Fill => (11, 11, 3),
-            Wait if is_idle => (3, 3, 0),
             Wait => (10, 9, 2),
             // With a heading, and a line for the cause and the hottest keys.
-            Partitions if self.usage.load_lines > 0 => (9, self.usage.load_lines, 2),
-            Partitions => (9, queues, 2),
-            Markers if self.usage.log_lines > 0 => (10, self.usage.log_lines, 0),
-            Markers if wants.lanes > 0 => (10, wants.lanes, 0),
+            Partitions if usage.load_lines > 0 => (9, usage.load_lines, 2),
+            Partitions => (9, wants.partitions.saturating_add(2), 2),
+            Markers if usage.log_lines > 0 => (10, usage.log_lines, 0),
+            Markers if wants.lanes > 0 => (8, wants.lanes, 0),
             Markers if wants.consumers > 0 => (8, wants.consumers.saturating_add(NOTE_LINES), 1),
+            Markers => (6, 6, 0),
             Cluster => (7, machines, 1),
-            Warnings if self.usage.activity == Activity::None => (5, 2, 0),
             Warnings => (5, 6, 2),
             Events => (7, 8, 2),
             Expectations if wants.playbook > 0 => (9, wants.playbook, 0),
             Expectations => (6, wants.expectations, 0),
-            Ledger if width < 72 => (3, LEDGER_LINES, 0),
-            Ledger if width < WIDTH_FULL => (5, 4, 0),
-            Markers => (6, 6, 0),
-            Ledger => (1, 1, 0),
+            Ledger if usage.summary_lines > 0 => (20, usage.summary_lines, 0),
+            Ledger => (5, LEDGER_LINES, 0),
         };
         Claim {
             weight,
@@ -272,6 +270,7 @@ impl Demand {
     }
 
     /// The hidden main panes that have content, as far as they fit in the lines that `rows` leave.
+    /// The buffer panes give way first, since a scenario with a full buffer chooses them.
     fn fillers(self, body: Rect, rows: &[Vec<Pane>]) -> Vec<Vec<Pane>> {
         let is_hidden = |pane: &Pane| {
             let has_log = *pane == Markers && self.usage.log_lines > 0;
@@ -283,8 +282,8 @@ impl Demand {
             .map(|panes| panes.iter().copied().filter(is_hidden).collect())
             .collect();
         hidden.retain(|row| !row.is_empty() && body.width >= WIDTH_FULL);
-        hidden.truncate(((self.spare(body, rows) + 1) / (FILLER_LINES + 1)).into());
-        hidden
+        let fitting = (self.spare(body, rows) + 1) / (FILLER_LINES + 1);
+        hidden.split_off(hidden.len().saturating_sub(fitting.into()))
     }
 
     fn band_claim(self, (slots, percent): &Band, area: Rect) -> Claim {
@@ -313,59 +312,31 @@ impl Demand {
         stack(area, bands, &claims)
     }
 
-    /// Whether pane 4 has lanes or a log that need the whole width.
-    fn is_fourth_wide(self) -> bool {
-        self.wants.lanes > 0 || self.usage.log_lines > 0
+    /// Whether pane 4 has lanes, consumers or a log to show.
+    const fn has_fourth(self) -> bool {
+        !self.wants.has_no_markers() || self.usage.log_lines > 0
     }
 
-    /// The bands of the main panes, in order. Pane 4 is left out unless it needs the whole width.
-    fn named(self) -> Vec<Band> {
-        let mut bands = if self.usage.are_buffers_idle {
-            vec![pair(Fill, &[Wait], LEFT), alone(Partitions)]
+    /// The summary or pane 8, beside the other panes as tabs.
+    fn full_bottom(self) -> Band {
+        let first = usize::from(self.has_fourth());
+        if self.usage.run == RunKind::Usual {
+            const TABS: &[Pane] = &[Markers, Cluster, Warnings, Events, Expectations];
+            pair(Ledger, &TABS[first..], 52)
         } else {
-            vec![alone(Fill), pair(Wait, &[Partitions], 100 - LEFT)]
-        };
-        bands.extend(self.is_fourth_wide().then(|| alone(Markers)));
-        bands
-    }
-
-    fn full(self) -> Vec<Band> {
-        let wants = self.wants;
-        let mut bands = self.named();
-        let has_consumers = !self.is_fourth_wide() && wants.consumers > 0;
-        let is_fourth_idle = !self.is_fourth_wide() && !has_consumers;
-        // An idle pane 4 is the first tab of the shared slot.
-        let first = if is_fourth_idle { Markers } else { Cluster }.index();
-        let shared = &Pane::ALL[first..Ledger.index()];
-        if wants.playbook > 0 {
-            bands.extend(has_consumers.then(|| alone(Markers)));
-            bands.push(pair(Expectations, &shared[..shared.len() - 1], 50));
-        } else if has_consumers {
-            bands.push(pair(Markers, shared, 50));
-        } else {
-            bands.push((vec![shared], 100));
+            const TABS: &[Pane] = &[Markers, Cluster, Warnings, Events, Ledger];
+            pair(Expectations, &TABS[first..], 50)
         }
-        bands.push(alone(Ledger));
-        bands
     }
 
-    /// The bands for a small terminal, where idle panes share a slot with the pane beside them.
-    fn compact(self) -> Vec<Band> {
-        let has_fourth = self.is_fourth_wide() || self.wants.consumers > 0;
-        let shared = &Pane::ALL[Markers.index() + usize::from(has_fourth)..];
-        let last = if has_fourth {
-            pair(Markers, shared, 52)
-        } else {
-            (vec![shared], 100)
-        };
-        let buffers: Band = (vec![&[Fill, Wait]], 100);
-        match (self.usage.are_buffers_idle, self.is_fourth_wide()) {
-            (false, _) => vec![alone(Fill), pair(Wait, &[Partitions], 48), last],
-            (true, false) => vec![buffers, alone(Partitions), last],
-            (true, true) => {
-                let idle = (vec![&Pane::ALL[..Markers.index()]], 100);
-                vec![idle, alone(Markers), (vec![shared], 100)]
-            }
+    /// Pane 4, and a later pane while it has the focus. A rehearsal always has its playbook.
+    fn compact_bottom(self) -> Option<Band> {
+        let has_other = Markers < self.usage.focus || self.usage.run == RunKind::Rehearsal;
+        match (self.has_fourth(), has_other) {
+            (true, true) => Some(pair(Markers, &Pane::ALL[Cluster.index()..], 52)),
+            (true, false) => Some(alone(Markers)),
+            (false, true) => Some((vec![&Pane::ALL[Markers.index()..]], 100)),
+            (false, false) => None,
         }
     }
 }

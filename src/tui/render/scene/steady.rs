@@ -1,4 +1,4 @@
-//! The rules that keep a frame quiet: states and scales are held while the run plays, and a
+//! The rules that keep a frame quiet: states are held while the run plays, and a
 //! sentence appears once.
 
 use std::cmp::Reverse;
@@ -13,26 +13,17 @@ use crate::sim::time::SimSpan;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::{Held, Part, Scale, State};
+use crate::tui::state::steady::{Held, Part, State};
 
 /// What the panes of one frame share.
 #[derive(Default)]
 pub(super) struct Shared {
-    /// Whether the scene is only read for its scales, and so must not change what is held.
-    is_unseen: bool,
     backlogs: OnceLock<Backlogs>,
     shows_events: OnceLock<bool>,
     speakers: Mutex<SortedMap<Statement, Pane>>,
 }
 
 impl Scene<'_> {
-    /// The run that this one is compared with, as a pane would show it alone.
-    pub(crate) fn counterpart(&self) -> Option<Self> {
-        let mut other = self.other()?.beside(None);
-        other.shared.is_unseen = true;
-        Some(other)
-    }
-
     /// Calls `update` with the memory of a part, which is empty unless the run is playing.
     pub(crate) fn remembering<M: Default + Send + 'static, R>(
         &self,
@@ -40,10 +31,7 @@ impl Scene<'_> {
         update: impl FnOnce(&mut M, Duration) -> R,
     ) -> R {
         let steady = &self.model.view().steady;
-        if self.model.pace.motion == Motion::Running
-            && !self.shared.is_unseen
-            && steady.has_played_to(self.now())
-        {
+        if self.model.pace.motion == Motion::Running && steady.has_played_to(self.now()) {
             steady.with(part, self.branch, update)
         } else {
             update(&mut M::default(), Duration::ZERO)
@@ -99,17 +87,6 @@ impl Scene<'_> {
             value,
         };
         self.hold(part, state)
-    }
-
-    /// The top of a scale that `needed` fits into.
-    pub(crate) fn scale(&self, part: Part, needed: f64) -> f64 {
-        self.remembering(part, |scale: &mut Scale, clock| scale.show(needed, clock))
-    }
-
-    /// [`Self::scale`] for the main chart of a pane.
-    pub(crate) fn pane_scale(&self, pane: Pane, needed: f64) -> f64 {
-        let producer = self.producer().filter(|_| pane.is_of_one_producer());
-        self.scale(Part::Scale(pane, producer), needed)
     }
 
     /// Orders rows by falling severity if they exceed `height` and the user has not sorted them.

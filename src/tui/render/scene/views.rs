@@ -2,7 +2,6 @@
 //! a run, and which one it shows.
 
 use super::Scene;
-use crate::session::Session;
 use crate::sim::ids::TopicIndex;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
@@ -10,7 +9,7 @@ use crate::tui::state::view::View;
 /// Several topics with more partitions than this are rolled up.
 const PARTITIONS_LISTED_MAX: usize = 24;
 /// From this many producers on, their table comes before the expectations.
-const FLEET_MIN: usize = 8;
+pub(super) const FLEET_MIN: usize = 8;
 
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
@@ -29,7 +28,6 @@ impl Scene<'_> {
             Pane::Expectations if is_on_call => &[Standard],
             _ if is_on_call => &[View::Metrics],
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart, Latency],
-            Pane::Wait if self.is_latency_the_problem() => &[Latency, Standard],
             Pane::Wait if !self.is_real_producer() => &[Standard, Latency],
             Pane::Fill => &[View::Flow, Standard],
             Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
@@ -87,47 +85,6 @@ impl Scene<'_> {
         topic.filter(|it| it.index() < self.config().topics.len())
     }
 
-    /// Whether the producer's records have been late, and its wait ratio has had nothing to show.
-    /// Runs that are compared get the same view.
-    fn is_latency_the_problem(&self) -> bool {
-        let Some(producer) = self.producer() else {
-            return false;
-        };
-        let mut runs = [Some(self.session), self.beside, self.overlaid()]
-            .into_iter()
-            .flatten();
-        let has_been_full = |run: &Session| {
-            let load = run
-                .insight()
-                .sampler()
-                .pressure()
-                .loads
-                .get(producer.index());
-            load.is_some_and(|it| it.first_full.is_some())
-        };
-        runs.clone().any(|it| it.insight().has_been_late(producer))
-            && !runs.any(has_been_full)
-            && !self.needs_wait_ratio()
-    }
-
-    /// Whether the scenario chooses its panes, or has a lesson or alerts that can refer to that
-    /// ratio.
-    fn needs_wait_ratio(&self) -> bool {
-        self.session.rehearsal().is_some()
-            || self.session.loaded().changes.lesson.is_some()
-            || self.model.settings.scenario_rows().is_some()
-            || self.is_narrated("wait")
-    }
-
-    /// Whether the scenario or one of its captions focuses the pane with this name.
-    pub(super) fn is_narrated(&self, pane: &str) -> bool {
-        let captions = self.session.narration().iter().map(|it| &it.focus);
-        captions
-            .chain([&self.session.view().focus])
-            .flatten()
-            .any(|it| it == pane)
-    }
-
     /// Other presets list the events in a pane of their own.
     fn is_overview(&self) -> bool {
         let settings = &self.model.settings;
@@ -139,13 +96,13 @@ impl Scene<'_> {
 
     fn rolls_up(&self) -> bool {
         self.topic().is_none()
-            && self.config().topics.len() > 1
-            && self.session.simulation().partitions().count() > PARTITIONS_LISTED_MAX
+            && self.initial_config().topics.len() > 1
+            && self.planned_partitions(None) > PARTITIONS_LISTED_MAX
     }
 
     fn lists_producers(&self) -> bool {
         let has_expectations = !self.session.insight().judgements().is_empty();
         let least = if has_expectations { FLEET_MIN } else { 2 };
-        self.session.rehearsal().is_none() && self.config().producers.len() >= least
+        self.session.rehearsal().is_none() && self.initial_config().producers.len() >= least
     }
 }

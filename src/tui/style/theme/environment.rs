@@ -22,7 +22,8 @@ impl Environment {
         let set = |name: &&&str| std::env::var(name).is_ok_and(|value| !value.is_empty());
         Self {
             no_color: get("NO_COLOR"),
-            colorterm: get("COLORTERM"),
+            // GNU screen passes the variable on, but garbles 24-bit colours.
+            colorterm: get("COLORTERM").filter(|_| !set(&&"STY")),
             term: get("TERM"),
             locale: ["LC_ALL", "LC_CTYPE", "LANG"]
                 .iter()

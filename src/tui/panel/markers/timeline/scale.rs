@@ -46,14 +46,6 @@ pub(super) struct Scale {
     event_times: Vec<SimTime>,
 }
 
-/// The scale of the previous frame. A later one is never wider, so no marker moves back.
-#[derive(Clone, Copy)]
-pub(super) struct Previous {
-    detail: Detail,
-    /// The width of a quiet bin for each second of the window.
-    density: f64,
-}
-
 impl Scale {
     pub(super) fn linear(bins: Bins) -> Self {
         Self {
@@ -65,26 +57,19 @@ impl Scale {
     }
 
     /// The most detailed scale at which the strips fit into as many cells as there are bins.
-    pub(super) fn fitting(strips: &[Strip], bins: Bins, previous: &mut Option<Previous>) -> Self {
+    pub(super) fn fitting(strips: &[Strip], bins: Bins) -> Self {
         let count = usize::from(bins.count);
-        let seconds = bins.window.to.since(bins.window.from).as_seconds();
-        let widest = previous.map_or(CELL, |it| CELL.min((it.density * seconds).round() as usize));
-        let first = previous.map(|it| it.detail);
         let mut scale = Self::linear(bins);
-        for (detail, least) in DETAILS.into_iter().filter(|it| first <= Some(it.0)) {
+        for (detail, least) in DETAILS {
             let mut needs = needs(strips, detail, bins);
             let layout = |quiet| layout(&needs, strips.len(), count, quiet);
-            let widths: Vec<_> = (least..=widest).collect();
+            let widths: Vec<_> = (least..=CELL).collect();
             let fitting = widths.partition_point(|&quiet| layout(quiet).is_some());
             if let Some(columns) = widths[..fitting].last().and_then(|&quiet| layout(quiet)) {
                 if columns != scale.columns {
                     needs.dedup_by_key(|need| need.bin);
                     scale.event_times = needs.iter().map(|need| need.at).collect();
                 }
-                *previous = Some(Previous {
-                    detail,
-                    density: widths[fitting - 1] as f64 / seconds,
-                });
                 scale.detail = detail;
                 scale.columns = columns;
                 break;

@@ -27,7 +27,7 @@ const STATES: [(Activity, Symbol); 6] = [
     (Activity::Completing, Symbol::Completing),
     (Activity::Paused, Symbol::Paused),
     (Activity::Unstable, Symbol::Blocked),
-    (Activity::Stalled, Symbol::Blocked),
+    (Activity::Stalled, Symbol::Stalled),
 ];
 /// The most important first, because frequent outcomes hide routine events.
 const EVENTS: [(Activity, Symbol); 8] = [
@@ -145,7 +145,6 @@ impl Strip {
         let count = usize::from(bins.count);
         let mut states = vec![None; count];
         let mut lasting = vec![None; count];
-        let mut is_stalled = vec![false; count];
         for (activity, symbol) in STATES {
             if is_secret && activity == Activity::Paused {
                 continue;
@@ -156,8 +155,7 @@ impl Strip {
                 let covered = bins.of(run);
                 let end = covered.end.saturating_sub((run.to <= bins.now).into());
                 lasting[covered.start..end].fill(Some(symbol));
-                states[covered.clone()].fill(Some(symbol));
-                is_stalled[covered].fill(activity == Activity::Stalled);
+                states[covered].fill(Some(symbol));
             }
         }
         let mut frequent = vec![None; count];
@@ -203,9 +201,11 @@ impl Strip {
         events.stable_sort_by_key(|event| (event.bin, event.at, event.symbol));
         events.dedup_by_key(|event| (event.bin, event.symbol));
         // A stall matters more than the traffic behind it.
-        for bin in (0..count).filter(|&bin| frequent[bin].is_some() && !is_stalled[bin]) {
-            states[bin] = frequent[bin];
-            lasting[bin] = frequent.get(bin + 1).copied().flatten().or(lasting[bin]);
+        for bin in 0..count {
+            if frequent[bin].is_some() && states[bin] != Some(Symbol::Stalled) {
+                states[bin] = frequent[bin];
+                lasting[bin] = frequent.get(bin + 1).copied().flatten().or(lasting[bin]);
+            }
         }
         Self {
             background: states,
@@ -279,7 +279,7 @@ impl Strip {
                     && !covered
                         .iter()
                         .skip(1)
-                        .any(|&cell| cell == Some(Symbol::Blocked))
+                        .any(|&cell| matches!(cell, Some(Symbol::Blocked | Symbol::Stalled)))
             };
             let may_hide = event.symbol >= Symbol::Abort || event.width(detail) > 1;
             let span = match event.word(detail) {

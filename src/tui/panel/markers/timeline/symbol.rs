@@ -14,6 +14,8 @@ pub(super) enum Symbol {
     Paused,
     /// The last stable offset is below the high watermark.
     Blocked,
+    /// It has stayed there for longer than a routine commit takes.
+    Stalled,
     Write,
     Begin,
     Init,
@@ -47,7 +49,8 @@ impl Symbol {
             Self::Open => (glyphs.bar, "open", text.accent),
             Self::Completing => (either("┅", "~"), "markers pending", tone.warn),
             Self::Paused => (glyphs.threshold, "paused", text.plain),
-            Self::Blocked => (either("░", "#"), "blocks read_committed", tone.warn),
+            Self::Blocked => (either("░", "#"), "blocks read_committed", text.dim),
+            Self::Stalled => (either("▒", "&"), "blocked for long", tone.warn),
             Self::Write => (either("●", "*"), "write", text.accent),
             Self::Begin => (glyphs.selected, "begin", text.strong),
             Self::Init => (either("○", ":"), "init", text.plain),
@@ -93,7 +96,7 @@ impl Symbol {
             Self::Open => &["open"],
             Self::Completing => &["markers pending"],
             Self::Paused => &["paused"],
-            Self::Blocked => &["blocks read_committed", "blocked"],
+            Self::Blocked | Self::Stalled => &["blocks read_committed", "blocked"],
             Self::Write => &["writes"],
             Self::Commit => &["commits"],
             Self::Error => &["errors"],

@@ -1,0 +1,346 @@
+//! The summary of a run that is still going, cheap enough for every frame of the dashboard.
+//!
+//! Harmed records are totals. Everything else is current, so that a recovery shows.
+
+use strum::VariantArray;
+
+use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_SCALE};
+use super::{Mark, row_of};
+use crate::compact::SortedMap;
+use crate::insight::comparison::Measure;
+use crate::insight::condition::SATURATED;
+use crate::insight::run_summary::{Delivery, RowKind, simulated};
+use crate::insight::trend::curve::{Bucket, Curve};
+use crate::insight::trend::recorder::{in_sync, replication_factor};
+use crate::insight::triage::Symptom;
+use crate::insight::warning::Warning;
+use crate::insight::{Insight, names};
+use crate::session::Session;
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
+use crate::text::number;
+
+/// The time that counts as the present.
+const RECENT: SimSpan = SimSpan::from_seconds(1);
+/// How far back the latency of a slow load is looked for.
+const IDLE_MAX: SimSpan = SimSpan::from_seconds(10);
+/// Below this delivered share, records that were never sent are a problem.
+const DELIVERED_MIN: f64 = 0.99;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Status {
+    pub(crate) mark: Mark,
+    /// The main value with its name, in a few cells.
+    pub(crate) brief: String,
+    /// Clauses in falling importance. Not escaped.
+    pub(crate) text: String,
+}
+
+/// A row's history.
+#[derive(Clone, Copy)]
+pub(crate) struct Trace<'a> {
+    pub(crate) curve: &'a Curve,
+    pub(crate) level: fn(&Curve, Bucket) -> f32,
+    /// The level of a full bar.
+    pub(crate) top: f32,
+}
+
+impl<'a> Trace<'a> {
+    fn of_peaks(curve: &'a Curve, least_scale: f32) -> Self {
+        Self {
+            curve,
+            // A level of zero is drawn too, as the lowest bar.
+            level: |_, bucket| bucket.max.max(f32::MIN_POSITIVE),
+            top: curve.whole().max.max(least_scale),
+        }
+    }
+}
+
+type LiveRow<'a> = (Status, Option<Trace<'a>>);
+
+/// The rows of a run. The panes already show its batches and partitions.
+pub(crate) fn kinds(session: &Session) -> impl Iterator<Item = RowKind> {
+    RowKind::VARIANTS.iter().copied().filter(|it| {
+        !matches!(it, RowKind::Batches | RowKind::Partitions)
+            && it.exists(session.simulation(), session.insight())
+    })
+}
+
+pub(crate) fn row(session: &Session, kind: RowKind) -> LiveRow<'_> {
+    let run = Run {
+        simulation: session.simulation(),
+        insight: session.insight(),
+    };
+    let (row, name) = match kind {
+        RowKind::Delivery => (run.delivery(), "delivered"),
+        RowKind::Latency => (run.latency(), "latency"),
+        RowKind::Buffer => (run.buffer(), "buffer"),
+        RowKind::Transactions => (Some(run.transactions()), ""),
+        RowKind::Consumers => (run.consumers(), "lag"),
+        RowKind::Replicas => (run.replicas(), "replicas"),
+        RowKind::Disks => (Some(run.disks()), ""),
+        RowKind::Batches | RowKind::Partitions => (None, ""),
+    };
+    let (mut status, trace) = row.unwrap_or_else(|| {
+        let status = Status {
+            mark: Mark::Unknown,
+            brief: name.to_owned(),
+            text: "not measured".to_owned(),
+        };
+        (status, None)
+    });
+
+    // The warnings that the report puts under latency are about any bottleneck.
+    let mut warnings = run.insight.warnings().active().filter_map(Warning::kind);
+    if kind != RowKind::Latency && warnings.any(|it| row_of(Symptom::Warning(it)) == Some(kind)) {
+        status.mark = Mark::Problem;
+    }
+    (status, trace)
+}
+
+impl Mark {
+    /// This mark if the condition holds, and otherwise `Ok`.
+    const fn when(self, holds: bool) -> Self {
+        if holds { self } else { Self::Ok }
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Run<'a> {
+    simulation: &'a Simulation,
+    insight: &'a Insight,
+}
+
+impl<'a> Run<'a> {
+    /// `` in `name` ``, if there are several producers.
+    fn place(self, producer: ProducerIndex) -> String {
+        match self.simulation.config().producers.len() {
+            1 => String::new(),
+            _ => format!(" in `{}`", names::service_of(self.simulation, producer)),
+        }
+    }
+
+    /// What an application skips for its own waits counts only once it has stalled.
+    fn never_sent(self, producer: ProducerIndex) -> u64 {
+        let latency = self.insight.latency().by_record.producer(producer);
+        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak);
+        let config = &self.simulation.config().producers[producer.index()];
+        if config.waits_for_results() && !has_stalled {
+            return 0;
+        }
+
+        let unsent = self.simulation.records_unsent(producer);
+        unsent.skipped + unsent.postponed
+    }
+
+    fn delivery(self) -> Option<LiveRow<'a>> {
+        let mut total = Delivery::default();
+        let mut services = SortedMap::<&str, (ProducerIndex, Delivery)>::new();
+        let mut never_sent = 0;
+        let mut aborted = 0;
+        for producer in simulated(self.simulation) {
+            let missing = self.never_sent(producer);
+            let (_, service) = services
+                .entry(names::service_of(self.simulation, producer))
+                .or_insert_with(|| (producer, Delivery::default()));
+            service.add(producer, missing, self.insight);
+            total.add(producer, missing, self.insight);
+            never_sent += missing;
+            aborted += self.insight.aborted().of(producer);
+        }
+        let share = total.share()?;
+        let shares = services
+            .values()
+            .filter_map(|&(first, it)| Some((first, it.share()?)));
+        let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
+
+        let tally = self.insight.ledger().total();
+        let counts = [
+            (Measure::Lost, tally.acknowledged_lost),
+            (Measure::Failed, tally.failed()),
+            (Measure::NeverSent, never_sent),
+            (Measure::Refused, tally.refused),
+            (Measure::Abandoned, tally.abandoned()),
+            (Measure::Duplicated, tally.duplicated),
+            (Measure::Reordered, tally.reordered),
+            (Measure::Deleted, self.simulation.records_deleted()),
+            (Measure::Aborted, aborted),
+        ];
+        let harms = counts.iter().filter(|(_, count)| *count > 0);
+        let is_problem = harms.clone().any(|(measure, _)| match measure {
+            Measure::NeverSent => least < DELIVERED_MIN,
+            other => *other != Measure::Aborted,
+        });
+        let mut clauses: Vec<_> = harms
+            .map(|(measure, count)| format!("{} {}", number::count(*count), measure.label()))
+            .collect();
+
+        let delivered = Measure::Delivered.text(Some(share));
+        let brief = match clauses.first() {
+            Some(harm) if share >= 1.0 || tally.acknowledged_lost > 0 => harm.clone(),
+            _ => format!("delivered {delivered}"),
+        };
+        let mark = Mark::Problem
+            .when(is_problem)
+            .max(Mark::Cost.when(!clauses.is_empty()));
+        clauses.insert(0, delivered);
+        if least < share {
+            clauses.push(Measure::Delivered.text(Some(least)) + &self.place(worst));
+        }
+
+        let trace = self.insight.curves.producers.get(&worst).map(|it| Trace {
+            curve: &it.fill,
+            level: Curve::rate,
+            top: 1.7 * it.backlog.rate(it.backlog.whole()).max(1.0),
+        });
+        let text = clauses.join("; ");
+        Some((Status { mark, brief, text }, trace))
+    }
+
+    /// The slowest record that has just completed or still waits.
+    fn latency(self) -> Option<LiveRow<'a>> {
+        let now = self.simulation.now();
+        let of_producer = |producer| {
+            let latency = self.insight.latency().by_record.producer(producer)?;
+            let series = latency.slowest.as_ref()?;
+            let buckets = |span: SimSpan| span.as_nanos().div_ceil(series.bucket_span().as_nanos());
+            let latest = series.buckets().rev().take(buckets(IDLE_MAX) as usize);
+            let recent = latest
+                .skip_while(|it| it.is_empty())
+                .take(buckets(RECENT) as usize);
+            let millis = recent.fold(0.0, |max, it| it.max.max(max));
+            let slowest = SimSpan::from_micros((millis * 1e3) as u64);
+
+            let is_late = latency.last_late.is_some_and(|it| now.since(it) < RECENT);
+            let is_paced = !self.simulation.is_unpaced(producer);
+            let mark = Mark::Problem
+                .when(is_late && is_paced && UNMARKED_DELAY < slowest)
+                .max(Mark::Cost.when(is_late));
+            Some((mark, slowest, producer))
+        };
+        let (mark, slowest, producer) = simulated(self.simulation).filter_map(of_producer).max()?;
+
+        let value = number::span(slowest);
+        let (brief, text) = if slowest == SimSpan::ZERO {
+            ("latency: idle".to_owned(), "no recent record".to_owned())
+        } else {
+            let place = self.place(producer);
+            (format!("latency {value}"), format!("up to {value}{place}"))
+        };
+        let trace = Trace::of_peaks(&self.insight.curves.latency, LATENCY_SCALE);
+        Some((Status { mark, brief, text }, Some(trace)))
+    }
+
+    /// The buffer that has been fullest.
+    fn buffer(self) -> Option<LiveRow<'a>> {
+        let curves = &self.insight.curves.producers;
+        let peaks = simulated(self.simulation)
+            .filter_map(|it| Some((it, curves.get(&it)?.fill.whole().max)));
+        let (producer, peak) = peaks.max_by(|one, other| one.1.total_cmp(&other.1))?;
+        let curves = curves.get(&producer)?;
+        let load = self
+            .insight
+            .sampler()
+            .pressure()
+            .loads
+            .get(producer.index())?;
+
+        let blocked = self.simulation.producer_totals(producer).true_wait + curves.metadata_wait;
+        let text = if blocked > SimSpan::ZERO {
+            format!("blocked for {} so far", number::span(blocked))
+        } else {
+            format!(
+                "peak {}; never blocked",
+                Measure::PeakFill.text(Some(peak.into()))
+            )
+        };
+        let is_blocked = load.wait_ratio > 0.0 && !self.simulation.is_unpaced(producer);
+        let status = Status {
+            mark: Mark::Problem
+                .when(is_blocked)
+                .max(Mark::Cost.when(FILL_COST <= load.fill)),
+            brief: format!("buffer {}", number::share(load.fill)),
+            text,
+        };
+        Some((status, Some(Trace::of_peaks(&curves.fill, 1.0))))
+    }
+
+    fn transactions(self) -> LiveRow<'a> {
+        let curve = &self.insight.curves.readers_blocked;
+        let wait = number::seconds(curve.last().into());
+        let status = Status {
+            mark: Mark::Cost.when(WAIT_COST <= curve.last()),
+            brief: format!("txn open {wait}"),
+            text: format!("readers blocked for {wait}"),
+        };
+        (status, Some(Trace::of_peaks(curve, WAIT_SCALE)))
+    }
+
+    /// The group that is behind by the most seconds of its own traffic.
+    fn consumers(self) -> Option<LiveRow<'a>> {
+        let groups = self
+            .insight
+            .groups()
+            .iter()
+            .zip(&self.insight.curves.groups);
+        let behind = groups.map(|(view, curves)| {
+            let curve = &curves.backlog;
+            ((curve.last() / curve.notable_level()) as u64, view, curve)
+        });
+        let (seconds, view, curve) = behind.rev().max_by_key(|(seconds, ..)| *seconds)?;
+
+        let lag = number::count(view.lag()?);
+        let name = names::group(self.simulation.config(), view.index);
+        let status = Status {
+            mark: Mark::Problem
+                .when(WAIT_SCALE <= seconds as f32)
+                .max(Mark::Cost.when(WAIT_COST <= seconds as f32)),
+            brief: format!("lag {lag}"),
+            text: format!("lag {lag} in `{name}`"),
+        };
+        let trace = Trace::of_peaks(curve, WAIT_SCALE * curve.notable_level());
+        Some((status, Some(trace)))
+    }
+
+    /// The partition that lacks the most replicas, or else the one that has the fewest.
+    fn replicas(self) -> Option<LiveRow<'a>> {
+        let curve = &self.insight.curves.in_sync;
+        let partitions = self.insight.partitions().iter();
+        let weakest = if curve.last() < 1.0 {
+            partitions.min_by_key(|it| {
+                let left = in_sync(it, self.simulation);
+                (replication_factor(it) <= left, it.min_isr <= left, left)
+            })
+        } else {
+            partitions.min_by_key(|it| replication_factor(it))
+        }?;
+
+        let left = in_sync(weakest, self.simulation);
+        let all = replication_factor(weakest);
+        let status = Status {
+            mark: Mark::Problem
+                .when(left < weakest.min_isr.max(1))
+                .max(Mark::Cost.when(left < all)),
+            brief: format!("replicas {left}/{all}"),
+            text: format!("{left} of {all} in sync"),
+        };
+        let trace = Trace {
+            curve,
+            level: |_, bucket| bucket.min,
+            top: 1.0,
+        };
+        Some((status, Some(trace)))
+    }
+
+    fn disks(self) -> LiveRow<'a> {
+        let curve = &self.insight.curves.disk;
+        let used = f64::from(curve.last());
+        let status = Status {
+            mark: Mark::Cost.when(SATURATED <= used),
+            brief: format!("disk {}", number::share(used)),
+            text: format!("the fullest at {}", number::share(used)),
+        };
+        (status, Some(Trace::of_peaks(curve, 1.0)))
+    }
+}

@@ -1,0 +1,48 @@
+//! The scale of the load pane's bars. It follows the offered load, and never shrinks.
+
+use crate::insight::load_scale::{LoadScale, Peak};
+use crate::tui::render::scene::Scene;
+use crate::tui::widget::chart::nice_top;
+
+/// A full bar is this many times the expected peak.
+const HEADROOM: f64 = 1.25;
+
+fn planned<'a>(scene: &Scene<'a>) -> &'a LoadScale {
+    let session = scene.session;
+    let compute = || LoadScale::of(&session.loaded().setup, session.rehearsal().is_some());
+    session.insight().load_scale.get_or_init(compute)
+}
+
+/// Whether the bars are records so far, and not rates.
+pub(super) fn shows_totals(scene: &Scene<'_>) -> bool {
+    planned(scene).shows_totals
+}
+
+/// The value of a full bar, for the shown topics of this run and of the one that it is compared
+/// with. `select` chooses a partition's load or a topic's, and `largest` is the longest bar now.
+pub(super) fn top(scene: &Scene<'_>, select: fn(Peak) -> f64, largest: f64) -> f64 {
+    let mut expected = Peak::default();
+    let mut sustained = Peak::default();
+    for run in scene.other().iter().chain([scene]) {
+        let traffic = run.session.insight().sampler().traffic();
+        let topics = run.config().topic_indices();
+        for topic in topics.filter(|&it| scene.topic().is_none_or(|shown| shown == it)) {
+            let peak = planned(run).peaks.get(topic.index());
+            expected = expected.max(peak.copied().unwrap_or_default());
+            sustained = sustained.max(traffic.sustained(topic));
+        }
+    }
+
+    let top = (HEADROOM * select(expected)).ceil();
+    let needed = match select(sustained) {
+        _ if shows_totals(scene) => largest,
+        // Without a schedule, the first seconds have nothing else to go by.
+        0.0 if top == 0.0 => largest,
+        sustained => sustained,
+    };
+    if needed <= top {
+        top.max(1.0)
+    } else {
+        nice_top(HEADROOM * needed)
+    }
+}
