@@ -573,7 +573,6 @@ impl Ledger {
             tally.replace(&before, entry.tally());
             self.total.replace(&before, entry.tally());
         }
-        self.sites.has_harm |= self.total.acknowledged_lost > 0;
     }
 }
 

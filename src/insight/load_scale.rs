@@ -124,7 +124,7 @@ fn per_second(micro_records: u64) -> Option<f64> {
 }
 
 /// A load's highest rate, or its first.
-fn scheduled_rate(load: &LoadConfig, is_first: bool) -> Option<f64> {
+pub(crate) fn scheduled_rate(load: &LoadConfig, is_first: bool) -> Option<f64> {
     let Rate::Steps(steps) = &load.rate else {
         return None;
     };

@@ -5,11 +5,13 @@
 
 mod track;
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use strum::EnumCount;
 
 use super::events::log::{exception_of, producer_of};
+use super::load_scale::scheduled_rate;
 use super::metrics::series::Series;
 use super::names::transactional_id;
 use crate::compact::SortedMap;
@@ -17,7 +19,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
 use crate::sim::command::{Command, ProducerFault};
-use crate::sim::config::{Call, Config};
+use crate::sim::config::{Call, Config, LoadConfig, TransactionEnd};
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicPartition};
@@ -32,8 +34,22 @@ pub(crate) const LANES_MAX: usize = 512;
 const LAG_BUCKETS_MAX: usize = 512;
 /// The number of a producer's latest initializations whose epochs are kept.
 const EPOCHS_MAX: usize = 16;
-/// A last stable offset that stays in place behind the high watermark for this long is stalled.
+/// How much longer than planned a routine transaction may hold a last stable offset.
 const STALL: SimSpan = SimSpan::from_seconds(2);
+
+/// The longest that the loads' transactions block readers when nothing is wrong.
+pub(crate) fn routine_wait(config: &Config) -> SimSpan {
+    let planned = |load: &LoadConfig| match load.transaction?.ends {
+        TransactionEnd::Every(span) => Some(span),
+        TransactionEnd::Records(records) => {
+            let seconds =
+                f64::from(records) / scheduled_rate(load, false).filter(|&it| it > 0.0)?;
+            Some(SimSpan::from_millis((1e3 * seconds) as u64))
+        }
+    };
+    let loads = config.producers.iter().flat_map(|it| &it.loads);
+    loads.filter_map(planned).max().unwrap_or_default() + STALL
+}
 
 /// What a lane records: states, then events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumCount)]
@@ -129,7 +145,12 @@ impl Lane {
         self.set(Activity::Open, at, false);
     }
 
-    fn sample_offsets(&mut self, view: Option<&PartitionView>, now: SimTime, interval: SimSpan) {
+    fn sample_offsets(
+        &mut self,
+        view: Option<&PartitionView>,
+        now: SimTime,
+        [interval, routine]: [SimSpan; 2],
+    ) {
         let lag = view.map(|it| it.high_watermark.saturating_sub(it.last_stable_offset));
         self.lag
             .get_or_insert_with(|| Series::new(now, interval, LAG_BUCKETS_MAX))
@@ -147,7 +168,7 @@ impl Lane {
         if let Some((offset, since)) = self.held_at
             && held == Some(offset)
         {
-            self.set(Activity::Stalled, since, now.since(since) >= STALL);
+            self.set(Activity::Stalled, since, now.since(since) >= routine);
         } else {
             self.set(Activity::Stalled, changed, false);
             self.held_at = held.map(|offset| (offset, now));
@@ -198,9 +219,15 @@ impl TransactionHistory {
                 lane.set(Activity::Paused, now, view.state == ProcessState::Paused);
             }
         }
+
+        let routine = LazyCell::new(|| routine_wait(config));
         for (name, lane) in self.partitions.iter_mut() {
             let found = partitions.binary_search_by_key(name, PartitionView::name);
-            lane.sample_offsets(found.ok().map(|at| &partitions[at]), now, config.sample);
+            lane.sample_offsets(
+                found.ok().map(|at| &partitions[at]),
+                now,
+                [config.sample, *routine],
+            );
         }
     }
 

@@ -6,6 +6,7 @@ mod comparison;
 mod controls;
 pub mod end_card;
 mod first_minute;
+mod fixed_frame;
 mod fleet;
 mod flow;
 mod fork;

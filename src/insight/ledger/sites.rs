@@ -68,7 +68,6 @@ pub(crate) struct PartitionSites {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sites {
     partitions: SortedMap<PartitionIndex, Arc<PartitionSites>>,
-    pub(super) has_harm: bool,
 }
 
 impl Sites {
@@ -164,7 +163,6 @@ impl Sites {
         let offset = |ordinal: u64| batch.base_offset + (ordinal - batch.first_ordinal);
         let offsets = offset(ordinals.start)..offset(ordinals.end);
         self.note(batch.partition, offsets, kind, batch.at);
-        self.has_harm = true;
     }
 
     pub(super) fn note(

@@ -9,7 +9,9 @@ use super::{Mark, row_of};
 use crate::compact::SortedMap;
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
+use crate::insight::load_scale::scheduled_rate;
 use crate::insight::run_summary::{Delivery, RowKind, simulated};
+use crate::insight::transaction_history::routine_wait;
 use crate::insight::trend::curve::{Bucket, Curve};
 use crate::insight::trend::recorder::{in_sync, replication_factor};
 use crate::insight::triage::Symptom;
@@ -27,6 +29,9 @@ const RECENT: SimSpan = SimSpan::from_seconds(1);
 const IDLE_MAX: SimSpan = SimSpan::from_seconds(10);
 /// Below this delivered share, records that were never sent are a problem.
 const DELIVERED_MIN: f64 = 0.99;
+/// The acknowledgements that fill a bar, as a multiple of the offered rate. That rate then lies in
+/// the middle of a level, so noise stays flat.
+const HEADROOM: f32 = 1.7;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Status {
@@ -189,10 +194,18 @@ impl<'a> Run<'a> {
             clauses.push(Measure::Delivered.text(Some(least)) + &self.place(worst));
         }
 
+        let loads = self.simulation.config().producers[worst.index()]
+            .loads
+            .iter();
+        let scheduled: f64 = loads.filter_map(|it| scheduled_rate(it, false)).sum();
         let trace = self.insight.curves.producers.get(&worst).map(|it| Trace {
             curve: &it.fill,
             level: Curve::rate,
-            top: 1.7 * it.backlog.rate(it.backlog.whole()).max(1.0),
+            top: HEADROOM
+                * it.backlog
+                    .rate(it.backlog.whole())
+                    .max(scheduled as f32)
+                    .max(1.0),
         });
         let text = clauses.join("; ");
         Some((Status { mark, brief, text }, trace))
@@ -226,7 +239,10 @@ impl<'a> Run<'a> {
             ("latency: idle".to_owned(), "no recent record".to_owned())
         } else {
             let place = self.place(producer);
-            (format!("latency {value}"), format!("up to {value}{place}"))
+            (
+                format!("latency {value}"),
+                format!("now up to {value}{place}"),
+            )
         };
         let trace = Trace::of_peaks(&self.insight.curves.latency, LATENCY_SCALE);
         Some((Status { mark, brief, text }, Some(trace)))
@@ -268,10 +284,11 @@ impl<'a> Run<'a> {
 
     fn transactions(self) -> LiveRow<'a> {
         let curve = &self.insight.curves.readers_blocked;
+        let routine = routine_wait(self.simulation.config()).as_seconds();
         let wait = number::seconds(curve.last().into());
         let status = Status {
-            mark: Mark::Cost.when(WAIT_COST <= curve.last()),
-            brief: format!("txn open {wait}"),
+            mark: Mark::Cost.when(WAIT_COST <= curve.last() && routine < curve.last().into()),
+            brief: format!("blocked {wait}"),
             text: format!("readers blocked for {wait}"),
         };
         (status, Some(Trace::of_peaks(curve, WAIT_SCALE)))

@@ -13,7 +13,9 @@ use crate::insight::events::kind::Severity;
 use crate::insight::events::row::Event;
 use crate::insight::statement::Statement;
 use crate::insight::warning::Standing;
+use crate::insight::warning::WarningKind::AcknowledgedLoss;
 use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
@@ -89,7 +91,8 @@ impl Arranged {
     }
 }
 
-/// The active warnings: whole if the pane is expanded, and otherwise one headline per service.
+/// The active warnings: whole if the pane is expanded, and otherwise one headline per service. The
+/// overview's summary has the lost records.
 fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> {
     let theme = scene.theme();
     let warnings = scene.session.insight().warnings();
@@ -99,6 +102,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
     for (index, warning) in warnings.all().iter().enumerate() {
         if !scene.hold_flag(Part::Warning(index), warning.standing == Standing::Active)
             || scene.is_secret()
+            || (scene.is_default_layout() && warning.kind() == Some(AcknowledgedLoss))
             || !scene.shows(Pane::Warnings, || warning.text.clone())
         {
             continue;
@@ -151,9 +155,14 @@ impl<'a> Activity<'a> {
         let config = scene.config();
         let active = warning_blocks(scene, area.width);
         let is_scripted = scene.is_scripted();
+        let shows_log = scene.is_default_layout() && scene.is_log_asked_for();
         let items = events::items(scene);
         let is_shown =
             |item: &Item<'_>| scene.shows(Pane::Warnings, || item.row.event.text(config));
+        // The overview's log view draws the truncated offsets.
+        let is_in_log = |item: &Item<'_>| {
+            shows_log && matches!(item.row.event, Event::Fact(Fact::RecordsTruncated { .. }))
+        };
         let block = |key, item: &Item<'_>| Block {
             key,
             lines: events::wrapped(scene, item, area.width),
@@ -161,7 +170,7 @@ impl<'a> Activity<'a> {
         };
         let latest = events::latest_errors(&items).first().copied();
         let latest = latest
-            .filter(|&index| is_shown(&items[index]))
+            .filter(|&index| is_shown(&items[index]) && !is_in_log(&items[index]))
             .and_then(|index| {
                 let mut block = block(events::keys(&items).nth(index)?, &items[index]);
                 block.lines = events::fitted(scene, &items[index], block.lines, area);
@@ -176,7 +185,7 @@ impl<'a> Activity<'a> {
                 Event::Occurrence(Occurrence::Symptom(symptom)) => {
                     scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
                 }
-                _ => true,
+                _ => !is_in_log(it),
             })
             .take(EVENTS_MAX)
             .map(|(key, it)| block(key, it));

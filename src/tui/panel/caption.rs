@@ -133,7 +133,7 @@ fn draw_status(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     let mark = (theme.glyphs.selected, styles.text.subject);
     match latest_event(scene) {
         Some(event) => put(1, mark, &event, styles.text.plain),
-        None if question(scene).is_empty() => {}
+        None if question(scene).is_empty() => put(1, mark, "no event yet", styles.text.dim),
         None => put(1, mark, &question(scene), styles.text.dim),
     }
 }

@@ -221,7 +221,7 @@ impl BufferPanel for Fill<'_> {
         }
 
         let lines = match self.absence {
-            Some(absence) => vec![self.keys(area.width), self.theme.dim(absence).into()],
+            Some(_) => vec![self.keys(area.width), Line::default()],
             None => self.text_lines(area),
         };
         text::put_lines(buffer, area, &lines);

@@ -33,6 +33,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use bars::BarTable;
 use columns::Field;
+pub(super) use scale::rate_top;
 
 const SORT_KEYS: [SortKey<Row>; 6] = [
     ("records/s", |row| row.records.unwrap_or(0.0)),

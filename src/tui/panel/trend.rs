@@ -20,7 +20,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
-use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, nice_top, plot_columns};
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
 
@@ -38,10 +38,6 @@ const VALUE_CELLS: u16 = 11;
 /// Cells of a value such as `12.5 KiB`, with the space before it.
 const VALUE_CELLS_USUAL: u16 = 9;
 
-const OF_TOPIC: [(&str, TopicFigure); 2] = [
-    ("records/s", TopicFigure::RecordsInRate),
-    ("queued", TopicFigure::QueuedBytes),
-];
 const OF_GROUP: [(&str, GroupFigure); 2] = [
     ("lag", GroupFigure::Lag),
     ("records/s", GroupFigure::ConsumeRate),
@@ -59,6 +55,16 @@ struct Trend {
     metric: MetricId,
 }
 
+/// What decides the top of a trend's axis.
+#[derive(Clone, Copy, PartialEq)]
+enum Scaling {
+    /// Its highest value so far.
+    Own,
+    /// That of all trends of the same metric.
+    Shared,
+    Fixed(f64),
+}
+
 /// Draws as many trends of a pane as fit into `area`, and returns their number. If charts would
 /// leave most of them out, each gets a sparkline.
 pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u16 {
@@ -67,27 +73,29 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     }
     let mut trends = trends(scene, pane);
     trends.retain(|trend| trend.series(scene).is_some());
-    let mut wanted = trends.len().min(TRENDS_MAX);
-    if pane == Pane::Partitions {
-        // A metric is shown for all topics or for none.
-        let kind = |index: usize| trends.get(index).map(|it| it.metric.definition().name);
-        let is_whole = |&count: &usize| {
-            kind(count) != kind(count - 1) && areas_for_all(area, count as u16).len() == count
-        };
-        wanted = (1..=wanted).rfind(is_whole).unwrap_or(0);
+    trends.truncate(TRENDS_MAX);
+    let areas = areas_for_all(area, trends.len() as u16);
+    // The load is shown for all topics or for none.
+    if areas.is_empty() || (pane == Pane::Partitions && areas.len() < trends.len()) {
+        return 0;
     }
-    trends.truncate(wanted);
-    let areas = areas_for_all(area, wanted as u16);
-    let compare = matches!(pane, Pane::Cluster | Pane::Partitions);
-    draw_all(scene, &trends, compare, &areas, buffer);
+
+    let scaling = match pane {
+        Pane::Partitions => {
+            super::partitions::rate_top(scene).map_or(Scaling::Shared, Scaling::Fixed)
+        }
+        Pane::Cluster => Scaling::Shared,
+        _ => Scaling::Own,
+    };
+    draw_all(scene, &trends, scaling, &areas, buffer);
     areas.len() as u16
 }
 
-/// Draws a trend in each area. With `compare`, trends of the same metric share their scale.
+/// Draws a trend in each area.
 fn draw_all(
     scene: &Scene<'_>,
     trends: &[Trend],
-    compare: bool,
+    scaling: Scaling,
     areas: &[Rect],
     buffer: &mut Buffer,
 ) {
@@ -124,10 +132,15 @@ fn draw_all(
     );
     for (index, (trend, &chart_area)) in trends.iter().zip(areas).enumerate() {
         let definition = trend.metric.definition();
-        let is_peer = |it: &Trend| compare && it.metric.definition().name == definition.name;
+        let is_peer = |it: &Trend| {
+            scaling == Scaling::Shared && it.metric.definition().name == definition.name
+        };
         let peers = trends.iter().zip(&peaks).filter(|(it, _)| is_peer(it));
         let peak = peers.map(|(_, &peak)| peak).fold(peaks[index], f64::max);
-        let top = unit::top(definition.unit, peak);
+        let top = match scaling {
+            Scaling::Fixed(top) => nice_top(top),
+            _ => unit::top(definition.unit, peak),
+        };
         let name = shortener.fit(&names[index], cells);
         let end = text::put(buffer, chart_area, (0, 0), &name, theme.styles.text.heading);
         if chart_area.height == 1 {
@@ -193,11 +206,9 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     };
     match (pane, scene.producer()) {
         (Pane::Partitions, _) => {
-            for (what, kind) in OF_TOPIC {
-                for topic in config.topic_indices() {
-                    let name = names::topic(config, topic);
-                    add(name, what, Metric::Topic(topic, kind));
-                }
+            for topic in config.topic_indices() {
+                let metric = Metric::Topic(topic, TopicFigure::RecordsInRate);
+                add(names::topic(config, topic), "records/s", metric);
             }
         }
         (Pane::Cluster, _) => {

@@ -318,11 +318,12 @@ impl Wait<'_> {
     /// The lines above the chart. The legend explains the curves if there is space.
     fn heading(&self, area: Rect) -> Vec<Line<'static>> {
         let styles = self.theme.styles.text;
-        let key = |curve: Curve<'_>, value| {
+        let key = |curve: Curve<'_>, value: Option<f64>| {
+            let value = value.map_or_else(|| self.theme.glyphs.none.to_owned(), number::ratio);
             Line::from(vec![
                 Span::styled(curve.stroke.key(self.theme), curve.style),
                 Span::styled(format!(" {} ", curve.name), styles.dim),
-                Span::styled(format!("{} ", ratio(value)), styles.strong),
+                Span::styled(value + " ", styles.strong),
             ])
         };
         let [reported, actual] = self.curves(&[]);

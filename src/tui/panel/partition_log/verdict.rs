@@ -147,6 +147,12 @@ pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (V
     let all = length(offsets);
     let records = message::count(all, "record");
     let number = count(all);
+    let tally = log
+        .scene
+        .session
+        .insight()
+        .ledger()
+        .of_partition(log.view.index);
     match log.lost_in(offsets) {
         Some(0) => {
             let long = format!("{records} {state}; no acknowledged one lost");
@@ -159,6 +165,11 @@ pub(super) fn truncation(log: &Log<'_>, offsets: &Range<u64>, state: &str) -> (V
                 ],
                 tone.warn,
             )
+        }
+        // The heading has the partition's loss.
+        Some(lost) if lost == all && lost == tally.acknowledged_lost => {
+            let texts = [format!("acknowledged, but {state}"), "lost".to_owned()];
+            (texts.into(), tone.bad)
         }
         Some(lost) => {
             let some = if lost == all {

@@ -159,7 +159,9 @@ impl BarTable {
                 (x.saturating_sub(cells), format!("{label} {glyph}"))
             };
             let x = x.max(end + 2 * u16::from(end > 0));
-            text::put(buffer, area, (x, 0), &label, theme.styles.text.heading);
+            if x + text::width(&label) <= area.width {
+                text::put(buffer, area, (x, 0), &label, theme.styles.text.heading);
+            }
         }
     }
 

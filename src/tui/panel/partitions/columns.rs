@@ -105,10 +105,14 @@ impl Request<'_> {
         ];
         for (wanted, budget) in budgets {
             for &(field, is_wanted) in wanted {
-                if is_wanted && !fields.contains(&field) && used + cells(field) <= budget {
-                    used += cells(field);
-                    fields.push(field);
+                if !is_wanted || fields.contains(&field) {
+                    continue;
                 }
+                if budget < used + cells(field) {
+                    break;
+                }
+                used += cells(field);
+                fields.push(field);
             }
         }
 

@@ -14,7 +14,6 @@ use crate::insight::skew::load::{Hot, Reason, unaware_producer};
 use crate::kafka::config::shown;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
-use crate::text::number;
 use crate::tui::panel::flow::status::obstacle_text;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::steady::{Part, State};
@@ -133,9 +132,8 @@ pub(super) fn of(scene: &Scene<'_>, view: &PartitionView, hot: &[Hot]) -> Option
             Some(detail),
         ));
     }
-    if let lost @ 1.. = lost_records(scene, view) {
-        let headline = format!("{} acked but lost", number::count(lost));
-        return Some(Note::new(theme, Tone::Failure, &headline, None));
+    if has_lost_records(scene, view) {
+        return Some(Note::new(theme, Tone::Failure, "lost acked records", None));
     }
     let mut state = State {
         rank: 0,
@@ -205,13 +203,11 @@ fn unused(scene: &Scene<'_>, view: &PartitionView) -> Option<Note> {
     Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
 }
 
-/// The acknowledged records that a partition has lost.
-pub(super) fn lost_records(scene: &Scene<'_>, view: &PartitionView) -> u64 {
+fn has_lost_records(scene: &Scene<'_>, view: &PartitionView) -> bool {
     let ledger = scene.session.insight().ledger();
-    if scene.is_secret() || ledger.total().acknowledged_lost == 0 {
-        return 0;
-    }
-    ledger.of_partition(view.index).acknowledged_lost
+    !scene.is_secret()
+        && ledger.total().acknowledged_lost > 0
+        && ledger.of_partition(view.index).acknowledged_lost > 0
 }
 
 /// For each of a few topics that one service writes to, how that differs from the others.

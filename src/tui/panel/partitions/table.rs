@@ -171,6 +171,7 @@ impl Topic<'_> {
 
 fn columns(scene: &Scene<'_>, has_notes: bool, width: u16) -> (Vec<Field>, Vec<Column>) {
     let config = scene.initial_config();
+    let mut topics = config.topics.iter().filter_map(|it| it.existing.as_ref());
     let value = if scale::shows_totals(scene) {
         Field::Records
     } else {
@@ -184,7 +185,10 @@ fn columns(scene: &Scene<'_>, has_notes: bool, width: u16) -> (Vec<Field>, Vec<C
             (Field::Leader, true),
             (Field::Queued, !scene.session.is_live()),
             (Field::Lag, !config.groups.is_empty()),
-            (Field::Isr, config.brokers.len() > 1),
+            (
+                Field::Isr,
+                topics.any(|it| it.replicas.iter().any(|all| all.len() > 1)),
+            ),
             (Field::Bytes, true),
             (Field::EndOffset, true),
             (Field::HighWatermark, true),

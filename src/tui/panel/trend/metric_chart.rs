@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::{Trend, WIDTH_MIN, areas_for_all, draw_all};
+use super::{Scaling, Trend, WIDTH_MIN, areas_for_all, draw_all};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, ProducerFigure};
@@ -66,7 +66,13 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
             text::put(buffer, whole, (0, area.height), &note, dim);
         }
     }
-    draw_all(scene, &trends, true, &areas_for_all(area, wanted), buffer);
+    draw_all(
+        scene,
+        &trends,
+        Scaling::Shared,
+        &areas_for_all(area, wanted),
+        buffer,
+    );
 }
 
 /// `app ack-rate` for the path `producer.app.kdrill-ack-rate`, which ends with `name`.

@@ -50,9 +50,6 @@ impl<'a> Scene<'a> {
     pub(crate) fn usage(&self) -> Usage {
         let config = self.initial_config();
         let has_load = !self.is_scripted();
-        let is_log_asked_for = self.pane_view(Pane::Markers) == View::Log
-            && (self.model.view().chosen[Pane::Markers.index()].is_some()
-                || self.model.focus == Pane::Markers);
 
         Usage {
             has_content: [
@@ -70,7 +67,7 @@ impl<'a> Scene<'a> {
             } else {
                 RunKind::Usual
             },
-            log_lines: if is_log_asked_for {
+            log_lines: if self.is_log_asked_for() {
                 partition_log::lines(self)
             } else {
                 0
@@ -83,6 +80,13 @@ impl<'a> Scene<'a> {
             },
             charts: cells(self.model.view().charted.len()),
         }
+    }
+
+    /// Whether a key, a caption or a demo has opened the log view.
+    pub(crate) fn is_log_asked_for(&self) -> bool {
+        let is_chosen = self.model.view().chosen[Pane::Markers.index()].is_some();
+        self.pane_view(Pane::Markers) == View::Log
+            && (is_chosen || self.model.focus == Pane::Markers)
     }
 
     /// The partitions of one topic or of all. Those that the timeline will add count from the
