@@ -9,7 +9,10 @@ use crate::kafka::settings::PartitionerClass;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::config::{ClientConfig, LoadConfig, Peer, RATE_MAX, Rate};
 use crate::sim::extension::Setup;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
+
+/// A load ends early if it needs at most this share of the run.
+const EARLY: f64 = 0.75;
 
 /// The load of a topic's busiest partition, and of the whole topic.
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,7 +36,7 @@ pub(crate) struct LoadScale {
     /// traffic is over early.
     pub(crate) shows_totals: bool,
     /// By topic. A load without a scheduled rate adds nothing.
-    pub(crate) peaks: Vec<Peak>,
+    peaks: Vec<Peak>,
 }
 
 /// The loads of one topic.
@@ -62,12 +65,16 @@ impl Offered {
 }
 
 impl LoadScale {
+    pub(crate) fn of_topic(&self, topic: TopicIndex) -> Peak {
+        self.peaks.get(topic.index()).copied().unwrap_or_default()
+    }
+
     /// With `is_secret`, only each load's first rate counts, since a surge can be a hidden fault.
     pub(crate) fn of(setup: &Setup, is_secret: bool) -> Self {
         let config = &setup.config;
         let ends_early = |load: &LoadConfig| {
             let rate = scheduled_rate(load, false).unwrap_or(f64::INFINITY);
-            let records = rate * config.duration.as_seconds() / 2.0;
+            let records = rate * config.duration.as_seconds() * EARLY;
             load.records_max.is_some_and(|it| it as f64 <= records)
         };
         let mut loads = config.producers.iter().flat_map(|it| &it.loads);
@@ -83,7 +90,8 @@ impl LoadScale {
         let mut known = SortedMap::new();
         for (index, producer) in config.producer_indices().zip(&config.producers) {
             let commanded = commanded.get(&index).unwrap_or(&0.0) / producer.loads.len() as f64;
-            for load in &producer.loads {
+            // The rate of a copy is only a limit, and its keys are those of its source.
+            for load in producer.loads.iter().filter(|it| it.replay.is_none()) {
                 let amount = match load.records_max {
                     Some(records) if shows_totals => records as f64,
                     _ => scheduled_rate(load, is_secret)

@@ -36,6 +36,8 @@ const LAG_BUCKETS_MAX: usize = 512;
 const EPOCHS_MAX: usize = 16;
 /// How much longer than planned a routine transaction may hold a last stable offset.
 const STALL: SimSpan = SimSpan::from_seconds(2);
+/// The planned length of a transaction that has no schedule, such as a script's.
+const SCRIPTED: SimSpan = SimSpan::from_seconds(2);
 
 /// The longest that the loads' transactions block readers when nothing is wrong.
 pub(crate) fn routine_wait(config: &Config) -> SimSpan {
@@ -48,7 +50,7 @@ pub(crate) fn routine_wait(config: &Config) -> SimSpan {
         }
     };
     let loads = config.producers.iter().flat_map(|it| &it.loads);
-    loads.filter_map(planned).max().unwrap_or_default() + STALL
+    loads.filter_map(planned).max().unwrap_or(SCRIPTED) + STALL
 }
 
 /// What a lane records: states, then events.

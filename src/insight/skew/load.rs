@@ -33,8 +33,6 @@ const SALTED_MAX: usize = 8;
 #[derive(Clone, Debug)]
 pub(crate) struct TopicLoad {
     pub(crate) spread: Spread,
-    /// The spread of all its records.
-    pub(crate) overall: Spread,
     /// The hot partitions, hottest first.
     pub(crate) hot: Vec<Hot>,
     /// The start and end of the window.
@@ -117,10 +115,15 @@ impl TopicLoad {
             }
         }
         hot.stable_sort_by(|one, other| other.factor.total_cmp(&one.factor));
-
+        let ranked = partitions.iter().zip(factors);
+        let (fullest, &max_over_mean) = ranked.max_by(|one, other| one.1.total_cmp(other.1))?;
+        let squares: f64 = factors.iter().map(|it| (it - 1.0) * (it - 1.0)).sum();
         Some(Self {
-            spread: spread(partitions, factors)?,
-            overall: spread(partitions, &sustained)?,
+            spread: Spread {
+                fullest: fullest.index,
+                max_over_mean,
+                cv: libm::sqrt(squares / factors.len() as f64),
+            },
             hot,
             window: window.times(),
             is_current: traffic.recent().times().1 == window.times().1,
@@ -141,17 +144,6 @@ impl TopicLoad {
             (false, false) => format!("from {from:.0} s to {to:.0} s"),
         }
     }
-}
-
-fn spread(partitions: &[PartitionView], factors: &[f64]) -> Option<Spread> {
-    let ranked = partitions.iter().zip(factors);
-    let (fullest, &max_over_mean) = ranked.max_by(|one, other| one.1.total_cmp(other.1))?;
-    let squares: f64 = factors.iter().map(|it| (it - 1.0) * (it - 1.0)).sum();
-    Some(Spread {
-        fullest: fullest.index,
-        max_over_mean,
-        cv: libm::sqrt(squares / factors.len() as f64),
-    })
 }
 
 fn is_high(factor: f64) -> bool {

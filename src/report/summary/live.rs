@@ -4,8 +4,8 @@
 
 use strum::VariantArray;
 
+use super::Mark;
 use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_SCALE};
-use super::{Mark, row_of};
 use crate::compact::SortedMap;
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
@@ -14,8 +14,7 @@ use crate::insight::run_summary::{Delivery, RowKind, simulated};
 use crate::insight::transaction_history::routine_wait;
 use crate::insight::trend::curve::{Bucket, Curve};
 use crate::insight::trend::recorder::{in_sync, replication_factor};
-use crate::insight::triage::Symptom;
-use crate::insight::warning::Warning;
+use crate::insight::warning::{Subject, Warning, WarningKind};
 use crate::insight::{Insight, names};
 use crate::session::Session;
 use crate::sim::Simulation;
@@ -27,7 +26,7 @@ use crate::text::number;
 const RECENT: SimSpan = SimSpan::from_seconds(1);
 /// How far back the latency of a slow load is looked for.
 const IDLE_MAX: SimSpan = SimSpan::from_seconds(10);
-/// Below this delivered share, records that were never sent are a problem.
+/// Below this delivered share, records that were never sent or were abandoned are a problem.
 const DELIVERED_MIN: f64 = 0.99;
 /// The acknowledgements that fill a bar, as a multiple of the offered rate. That rate then lies in
 /// the middle of a level, so noise stays flat.
@@ -87,27 +86,27 @@ pub(crate) fn row(session: &Session, kind: RowKind) -> LiveRow<'_> {
         RowKind::Disks => (Some(run.disks()), ""),
         RowKind::Batches | RowKind::Partitions => (None, ""),
     };
-    let (mut status, trace) = row.unwrap_or_else(|| {
+    row.unwrap_or_else(|| {
         let status = Status {
             mark: Mark::Unknown,
             brief: name.to_owned(),
-            text: "not measured".to_owned(),
+            text: "not measured so far".to_owned(),
         };
         (status, None)
-    });
-
-    // The warnings that the report puts under latency are about any bottleneck.
-    let mut warnings = run.insight.warnings().active().filter_map(Warning::kind);
-    if kind != RowKind::Latency && warnings.any(|it| row_of(Symptom::Warning(it)) == Some(kind)) {
-        status.mark = Mark::Problem;
-    }
-    (status, trace)
+    })
 }
 
 impl Mark {
     /// This mark if the condition holds, and otherwise `Ok`.
     const fn when(self, holds: bool) -> Self {
         if holds { self } else { Self::Ok }
+    }
+
+    /// For consumers that are this many seconds behind.
+    fn of_wait(seconds: f32) -> Self {
+        Self::Problem
+            .when(WAIT_SCALE <= seconds)
+            .max(Self::Cost.when(WAIT_COST <= seconds))
     }
 }
 
@@ -126,6 +125,24 @@ impl<'a> Run<'a> {
         }
     }
 
+    fn warnings(self, kind: WarningKind) -> impl Iterator<Item = &'a Warning> {
+        self.insight
+            .warnings()
+            .active()
+            .filter(move |it| it.kind() == Some(kind))
+    }
+
+    /// The records without a result, once the oldest of them is far overdue.
+    fn stuck(self, producer: ProducerIndex) -> u64 {
+        let latency = self.insight.latency().by_record.producer(producer);
+        match latency.and_then(|it| it.overdue) {
+            Some(age) if UNMARKED_DELAY < age => {
+                self.simulation.records_pending(producer).unwrap_or(0)
+            }
+            _ => 0,
+        }
+    }
+
     /// What an application skips for its own waits counts only once it has stalled.
     fn never_sent(self, producer: ProducerIndex) -> u64 {
         let latency = self.insight.latency().by_record.producer(producer);
@@ -139,29 +156,11 @@ impl<'a> Run<'a> {
         unsent.skipped + unsent.postponed
     }
 
-    fn delivery(self) -> Option<LiveRow<'a>> {
-        let mut total = Delivery::default();
-        let mut services = SortedMap::<&str, (ProducerIndex, Delivery)>::new();
-        let mut never_sent = 0;
-        let mut aborted = 0;
-        for producer in simulated(self.simulation) {
-            let missing = self.never_sent(producer);
-            let (_, service) = services
-                .entry(names::service_of(self.simulation, producer))
-                .or_insert_with(|| (producer, Delivery::default()));
-            service.add(producer, missing, self.insight);
-            total.add(producer, missing, self.insight);
-            never_sent += missing;
-            aborted += self.insight.aborted().of(producer);
-        }
-        let share = total.share()?;
-        let shares = services
-            .values()
-            .filter_map(|&(first, it)| Some((first, it.share()?)));
-        let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
-
+    /// The count of each kind of harm, the worst first.
+    fn harms(self, never_sent: u64, stuck: u64) -> [(Measure, u64); 10] {
         let tally = self.insight.ledger().total();
-        let counts = [
+        let aborted = simulated(self.simulation).map(|it| self.insight.aborted().of(it));
+        [
             (Measure::Lost, tally.acknowledged_lost),
             (Measure::Failed, tally.failed()),
             (Measure::NeverSent, never_sent),
@@ -170,20 +169,48 @@ impl<'a> Run<'a> {
             (Measure::Duplicated, tally.duplicated),
             (Measure::Reordered, tally.reordered),
             (Measure::Deleted, self.simulation.records_deleted()),
-            (Measure::Aborted, aborted),
-        ];
+            (Measure::Aborted, aborted.sum()),
+            (Measure::Unsettled, stuck),
+        ]
+    }
+
+    fn delivery(self) -> Option<LiveRow<'a>> {
+        let mut total = Delivery::default();
+        let mut services = SortedMap::<&str, (ProducerIndex, Delivery)>::new();
+        let mut never_sent = 0;
+        let mut stuck = 0;
+        for producer in simulated(self.simulation) {
+            let [unsent, pending] = [self.never_sent(producer), self.stuck(producer)];
+            let missing = unsent + pending;
+            let (_, service) = services
+                .entry(names::service_of(self.simulation, producer))
+                .or_insert_with(|| (producer, Delivery::default()));
+            service.add(producer, missing, self.insight);
+            total.add(producer, missing, self.insight);
+            never_sent += unsent;
+            stuck += pending;
+        }
+        let share = total.share()?;
+        let shares = services
+            .values()
+            .filter_map(|&(first, it)| Some((first, it.share()?)));
+        let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
+
+        let counts = self.harms(never_sent, stuck);
         let harms = counts.iter().filter(|(_, count)| *count > 0);
         let is_problem = harms.clone().any(|(measure, _)| match measure {
-            Measure::NeverSent => least < DELIVERED_MIN,
-            other => *other != Measure::Aborted,
+            Measure::NeverSent | Measure::Abandoned => least < DELIVERED_MIN,
+            Measure::Aborted | Measure::Unsettled => least < 0.5,
+            _ => true,
         });
         let mut clauses: Vec<_> = harms
             .map(|(measure, count)| format!("{} {}", number::count(*count), measure.label()))
             .collect();
 
         let delivered = Measure::Delivered.text(Some(share));
+        let has_lost = self.insight.ledger().total().acknowledged_lost > 0;
         let brief = match clauses.first() {
-            Some(harm) if share >= 1.0 || tally.acknowledged_lost > 0 => harm.clone(),
+            Some(harm) if share >= 1.0 || has_lost => harm.clone(),
             _ => format!("delivered {delivered}"),
         };
         let mark = Mark::Problem
@@ -227,9 +254,11 @@ impl<'a> Run<'a> {
 
             let is_late = latency.last_late.is_some_and(|it| now.since(it) < RECENT);
             let is_paced = !self.simulation.is_unpaced(producer);
+            let is_long =
+                self.simulation.client_settings(producer).linger() + UNMARKED_DELAY < slowest;
             let mark = Mark::Problem
-                .when(is_late && is_paced && UNMARKED_DELAY < slowest)
-                .max(Mark::Cost.when(is_late));
+                .when(is_late && is_paced && is_long)
+                .max(Mark::Cost.when(is_late || is_long));
             Some((mark, slowest, producer))
         };
         let (mark, slowest, producer) = simulated(self.simulation).filter_map(of_producer).max()?;
@@ -284,38 +313,48 @@ impl<'a> Run<'a> {
 
     fn transactions(self) -> LiveRow<'a> {
         let curve = &self.insight.curves.readers_blocked;
-        let routine = routine_wait(self.simulation.config()).as_seconds();
         let wait = number::seconds(curve.last().into());
+        let routine = routine_wait(self.simulation.config()).as_seconds();
+        let excess = if routine < curve.last().into() {
+            curve.last()
+        } else {
+            0.0
+        };
         let status = Status {
-            mark: Mark::Cost.when(WAIT_COST <= curve.last() && routine < curve.last().into()),
+            mark: Mark::of_wait(excess),
             brief: format!("blocked {wait}"),
             text: format!("readers blocked for {wait}"),
         };
         (status, Some(Trace::of_peaks(curve, WAIT_SCALE)))
     }
 
-    /// The group that is behind by the most seconds of its own traffic.
+    /// The group with the worst mark, or else the one with the most lag.
     fn consumers(self) -> Option<LiveRow<'a>> {
         let groups = self
             .insight
             .groups()
             .iter()
             .zip(&self.insight.curves.groups);
-        let behind = groups.map(|(view, curves)| {
+        let judged = groups.filter_map(|(view, curves)| {
             let curve = &curves.backlog;
-            ((curve.last() / curve.notable_level()) as u64, view, curve)
+            let mut rising = self.warnings(WarningKind::LagGrows);
+            let is_rising = rising.any(|it| it.subject == Subject::Group(view.index));
+            let skipped = self.simulation.offsets_skipped(view);
+            let mark = Mark::of_wait(curve.last() / curve.notable_level())
+                .max(Mark::Problem.when(is_rising || skipped > 0));
+            Some(((mark, skipped, view.lag()?), is_rising, view.index, curve))
         });
-        let (seconds, view, curve) = behind.rev().max_by_key(|(seconds, ..)| *seconds)?;
+        let ((mark, skipped, lag), is_rising, group, curve) = judged.max_by_key(|it| it.0)?;
 
-        let lag = number::count(view.lag()?);
-        let name = names::group(self.simulation.config(), view.index);
-        let status = Status {
-            mark: Mark::Problem
-                .when(WAIT_SCALE <= seconds as f32)
-                .max(Mark::Cost.when(WAIT_COST <= seconds as f32)),
-            brief: format!("lag {lag}"),
-            text: format!("lag {lag} in `{name}`"),
+        let lag = number::count(lag);
+        let name = names::group(self.simulation.config(), group);
+        let brief = match skipped {
+            0 if is_rising => format!("lag {lag}, rising"),
+            0 => format!("lag {lag}"),
+            _ => format!("{} skipped", number::count(skipped)),
         };
+        let text = format!("{brief} in `{name}`");
+        let status = Status { mark, brief, text };
         let trace = Trace::of_peaks(curve, WAIT_SCALE * curve.notable_level());
         Some((status, Some(trace)))
     }
@@ -353,8 +392,13 @@ impl<'a> Run<'a> {
     fn disks(self) -> LiveRow<'a> {
         let curve = &self.insight.curves.disk;
         let used = f64::from(curve.last());
+        let mut warnings = self
+            .warnings(WarningKind::DiskFilling)
+            .chain(self.warnings(WarningKind::DiskFull));
         let status = Status {
-            mark: Mark::Cost.when(SATURATED <= used),
+            mark: Mark::Problem
+                .when(warnings.next().is_some())
+                .max(Mark::Cost.when(SATURATED <= used)),
             brief: format!("disk {}", number::share(used)),
             text: format!("the fullest at {}", number::share(used)),
         };

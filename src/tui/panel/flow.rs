@@ -74,7 +74,7 @@ const JOINT_LEFT_END: usize = 0b1001;
 #[derive(Debug)]
 pub(super) struct FlowPane<'a> {
     scene: &'a Scene<'a>,
-    /// `None` while the producer has no client.
+    /// `None` without a producer.
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
     /// The note below the rows.
@@ -131,7 +131,7 @@ impl<'a> FlowPane<'a> {
     }
 }
 
-/// The followed producer's pipeline, while it has a client.
+/// The followed producer's pipeline, which is empty while it has no client.
 fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
     use Obstacle::{Broker, Linger, NoLeader, NoMetadata, Unpolled};
     let mut pipeline = Pipeline::of(scene.producer()?, scene.session.simulation());
@@ -151,9 +151,11 @@ fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
         };
         route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
     }
-    fill::absence(Some(&pipeline.view))
-        .is_none()
-        .then_some(pipeline)
+    if fill::absence(Some(&pipeline.view)).is_some() {
+        pipeline.routes.clear();
+        pipeline.bottlenecks.clear();
+    }
+    Some(pipeline)
 }
 
 /// The status line alone, for plain mode.
@@ -195,14 +197,9 @@ impl Panel for FlowPane<'_> {
             self.history.draw_gauge(line, buffer);
         }
 
-        let scene = self.scene;
-        let flow = self.areas[0].intersection(buffer.area);
         if let Some(pipeline) = &self.pipeline {
+            let flow = self.areas[0].intersection(buffer.area);
             Picture::new(self, pipeline, flow).draw(flow, buffer);
-        } else {
-            let view = scene.producer().map(|it| scene.view(it));
-            let absence = fill::absence(view.as_ref()).unwrap_or_default();
-            text::put(buffer, flow, (0, 0), absence, scene.theme().styles.text.dim);
         }
         self.history.draw_details(self.areas[1], buffer);
     }
@@ -288,13 +285,8 @@ impl<'a> Picture<'a> {
             }
         }
         if self.rows.is_empty() {
-            text::put(
-                buffer,
-                queues,
-                (0, 0),
-                "nothing queued yet",
-                theme.styles.text.dim,
-            );
+            let note = fill::absence(Some(&self.pipeline.view)).unwrap_or("nothing queued yet");
+            text::put(buffer, queues, (0, 0), note, theme.styles.text.dim);
         }
         let last = below(area, 1 + body.height);
         if self.status.is_empty() {
@@ -302,6 +294,10 @@ impl<'a> Picture<'a> {
         } else {
             text::put_lines(buffer, last, self.status);
         }
+    }
+
+    fn is_java(&self) -> bool {
+        self.scene.settings(self.pipeline.view.index).is_some()
     }
 
     /// The application in one line, where it has no column.
@@ -320,7 +316,7 @@ impl<'a> Picture<'a> {
         if self.application == 0 {
             return text::put_line(buffer, area, 0, &self.summary(area.width));
         }
-        let is_java = self.pipeline.view.queue.is_none();
+        let is_java = self.is_java();
         let share = self.application + self.name + 1 + self.bar;
         let rate = share + self.share + 3 + SLOTS;
         for (x, heading) in [
@@ -527,7 +523,7 @@ impl<'a> Picture<'a> {
             Charset::Ascii => [glyphs.open, glyphs.ready, glyphs.retrying, glyphs.in_flight],
         };
         let styles = theme.styles.buffer;
-        let is_java = self.pipeline.view.queue.is_none();
+        let is_java = self.is_java();
         [
             (open, "open", styles.open),
             (
@@ -542,7 +538,7 @@ impl<'a> Picture<'a> {
 
     fn legend(&self, width: u16) -> Line<'static> {
         // librdkafka builds a batch only when it sends it.
-        let skipped = usize::from(self.pipeline.view.queue.is_some());
+        let skipped = usize::from(!self.is_java());
         let states = self.states().into_iter().skip(skipped);
         legend::keys(self.scene.theme(), width, states).swap_remove(0)
     }

@@ -96,7 +96,7 @@ pub struct Partitions<'a> {
     pub unread: usize,
     /// The note of the worst visible partition, with its name.
     pub cause: Option<String>,
-    /// The spread of all records of the most skewed topic, once it has enough records to judge.
+    /// The spread of the most skewed topic, once it has enough records to judge.
     pub spread: Option<Spread>,
     /// The hottest keys of that topic.
     pub hottest: Vec<HotKey>,
@@ -227,20 +227,6 @@ fn compares_bytes(scene: &Scene<'_>) -> bool {
         && codecs
             .next()
             .is_some_and(|first| codecs.any(|other| other != first))
-}
-
-/// What a bar of bytes shows for these partitions: their rate, or their bytes so far.
-fn bytes_of_bar(scene: &Scene<'_>, rate: f64, views: &[PartitionView]) -> f64 {
-    if scale::shows_totals(scene) {
-        views.iter().map(|it| it.bytes_in as f64).sum()
-    } else {
-        rate
-    }
-}
-
-/// The value of a full bar of bytes, if `top` is that of the bars of records.
-fn bytes_top<'a>(top: f64, rows: impl Iterator<Item = &'a [PartitionView]>) -> f64 {
-    top * rows.filter_map(table::record_size).fold(1.0, f64::max)
 }
 
 /// Whether the record counts of any of these partitions include transaction markers.

@@ -170,8 +170,10 @@ fn areas_for_all(area: Rect, wanted: u16) -> Vec<Rect> {
 
 /// Areas for up to `wanted` trends, stacked in preference to side by side, to keep time axes wide.
 pub(super) fn chart_areas(area: Rect, wanted: u16) -> Vec<Rect> {
-    let rows_max = (area.height / HEIGHT_STACKED).max(1);
     let columns_max = (area.width + GAP) / (WIDTH_MIN + GAP);
+    // Low charts are better than none.
+    let rows_needed = wanted.div_ceil(columns_max).min(area.height / HEIGHT_MIN);
+    let rows_max = (area.height / HEIGHT_STACKED).max(rows_needed).max(1);
     let columns_min = wanted.div_ceil(rows_max).clamp(1, columns_max);
     let without_hole = (columns_min..=columns_max).find(|&columns| wanted.is_multiple_of(columns));
     let columns = without_hole.unwrap_or(columns_min);

@@ -41,8 +41,8 @@ fn the_timeline_shows_a_takeover_in_every_lane() {
         assert_in_order(row(&screen, "a"), "● paused ABORT FENCED error fenced by b");
         assert_in_order(row(&screen, "b"), "init ● COMMIT idle");
         assert_in_order(row(&screen, "txn.id fares"), "open ABORT COMMIT committed");
-        assert_in_order(row(&screen, "fares-2"), "● ░ ABORT ● COMMIT not blocked");
-        for key in ["━ open", "╌ paused", "░ blocks read_committed", "● write"] {
+        assert_in_order(row(&screen, "fares-2"), "● ▒ ABORT ● COMMIT not blocked");
+        for key in ["━ open", "╌ paused", "▒ blocked for long", "● write"] {
             assert!(screen.contains(key), "{key}\n{screen}");
         }
     }
@@ -53,7 +53,7 @@ fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
     let screen = shot("zombie --at 20s --pane markers --ascii --colors none");
     assert_in_order(
         row(&screen, "fares-2"),
-        "* ## blocks read_committed ## blocked, 1 offset behind",
+        "* && blocked && blocked, 1 offset behind",
     );
     // The log starts at 40.
     assert!(screen.contains("is blocked at offset 40"), "{screen}");
@@ -71,28 +71,27 @@ fn a_fault_does_not_displace_a_tick_label() {
 
 #[test]
 fn both_wait_ratios_are_named_in_the_plot() {
-    let screen = shot("full-buffer --at 20s --pane wait");
+    let screen = shot("full-buffer --at 50s --pane wait");
     let (_, plot) = screen.split_once('┤').expect("an axis");
     // The reported ratio lags behind, so it is the lower line.
     assert_in_order(plot, "actual reported └");
 }
 
 #[test]
-fn the_accumulator_history_is_stacked_and_scaled_to_its_peak() {
-    // 32 MiB fill in 7.7 s, so 8.3 MiB in 2 s; the next power of two is 16. Five rows are
-    // 40 eighths, of which the 960 KiB in flight take 40 × 0.94 / 16 = 2.3.
+fn the_accumulator_history_is_stacked_and_scaled_to_the_buffer() {
+    // 32 MiB fill in 7.7 s, so 8.3 MiB in 2 s, and the axis still ends at `buffer.memory`.
     let screen = shot("full-buffer --at 2s --pane fill --size 200x55");
-    assert_in_order(&screen, "16.0 MiB┤ ▓ 0┤ ▂▂▂▂ └");
+    assert_in_order(&screen, "32.0 MiB┤ 16.0 MiB┤ ▓ 0┤ └");
 }
 
 #[test]
-fn a_producer_without_a_client_has_no_axis() {
-    for pane in ["fill", "wait"] {
+fn a_producer_without_a_client_keeps_its_axes() {
+    for (pane, top) in [("fill", "32.0 MiB┤"), ("wait", "1.00┤")] {
         let screen = shot(&format!(
             "full-buffer --set producer.trips.start=5s --at 1s --pane {pane}"
         ));
         assert!(screen.contains("not started"), "{screen}");
-        assert!(!screen.contains("0┤"), "{screen}");
+        assert!(screen.contains(top), "{screen}");
     }
 }
 
@@ -132,7 +131,8 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 
 #[test]
 fn a_narrow_ledger_pane_names_each_outcome_and_has_no_equation() {
-    let screen = shot("stalled-fleet --at 80s --size 200x55");
+    let stage = Stage::new("stalled-fleet", (200, 55)).at(80.0);
+    let screen = stage.type_in("9").text();
     let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
     assert_in_order(ledger, "unsent acknowledged pending");
     assert!(!ledger.contains(" + "), "{screen}");

@@ -76,13 +76,13 @@ fn a_changed_run_shows_its_latest_event_instead_of_a_caption() {
     };
     let stage = command(stage, "what-if linger.ms=1");
     assert!(!words(&stage.text()).contains(&said));
-    // The comparison's heading, its two rows and the footer.
-    assert_eq!(lines_below_panes(&stage), 4);
+    // The comparison's heading and two rows, the caption's two lines and the footer.
+    assert_eq!(lines_below_panes(&stage), 6);
 
     let stage = command(stage.type_in("u"), "broker kill 2");
     let stage = stage.shows("▸  1.0s ").lacks("Outdated");
-    // The event and the footer.
-    assert_eq!(lines_below_panes(&stage), 2);
+    // The event keeps the caption's two lines, so the panes stay.
+    assert_eq!(lines_below_panes(&stage), 3);
     let rewound = command(stage, "goto 0.5s");
     assert!(words(&rewound.text()).contains(&said));
 }

@@ -77,7 +77,7 @@ fn regex(pattern: &str) -> Regex {
 fn skeleton(screen: &str) -> Vec<(usize, usize, String)> {
     static PARTS: LazyLock<Regex> = LazyLock::new(|| {
         regex(concat!(
-            r"^[╭├╰]|[╭├┬┼] (\d [A-Za-z_-]+|Summary)|┬ \d",
+            r"[╭├┬┼] (\d [A-Za-z_-]+|Summary)|^╰",
             r"|partition( +[a-zA-Z/]+)* +records/s|queue \(sqrt scale\).*leader"
         ))
     });
@@ -179,7 +179,7 @@ fn assert_is_fixed(number: usize, size: (u16, u16)) {
         }
     }
 
-    assert!(first.len() >= 9, "{first:?}");
+    assert!(first.len() >= 6, "{first:?}");
     assert!(seen.contains_key("gauge") && seen.contains_key("load"));
     let (_, is_stall) = FAULTS[number % FAULTS.len()];
     let is_skewed = text.contains("zipf");
@@ -235,7 +235,7 @@ fn a_catch_up_is_clipped_with_a_mark_and_a_steady_hot_partition_is_not() {
 
     // The scale cannot foresee this: after a deploy, every record goes to the same partition.
     let moved = scenario(8)
-        .replace("key = { uniform = 9000 }", "key = { cycle = [''] }")
+        .replace("key = { uniform = 9000 }", "key = ['']")
         .replace(FAULTS[0].0, "deploy app partitioner=consistent");
     let stage = open(&moved, MEDIUM).at(20.0);
     let shown = bars(&stage.text());

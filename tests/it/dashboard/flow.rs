@@ -99,7 +99,7 @@ fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
         stage = stage.shows(title);
     }
     let stage = stage
-        .shows("sent 3")
+        .shows("Delivery")
         .lacks("…")
         .lacks("write rate")
         .lacks("has free memory");
@@ -197,14 +197,25 @@ fn fault_marks_stay_on_the_time_axis() {
 }
 
 #[test]
-fn the_window_grows_with_the_run() {
+fn the_window_is_the_whole_of_a_short_run_and_doubles_in_a_long_one() {
     let span = |stage: &Stage| stage.run.scene().window().span().as_seconds().round() as u64;
     let spans = [1.0, 8.0, 70.0, 190.0].map(|at| span(&Stage::new("full-buffer", SIZE).at(at)));
-    assert_eq!(spans, [10, 10, 80, 190]);
+    assert_eq!(spans, [190; 4]);
+
+    let long = "scenario = { title = 'Long', duration = '400s' }
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 1 }] }]";
+    let at = |second| span(&Stage::monochrome(crate::support::written(long)).at(second));
+    assert_eq!(
+        [1.0, 60.0, 61.0, 200.0, 300.0].map(at),
+        [60, 60, 120, 240, 400]
+    );
+
     // Zooming starts from what is shown.
     assert_eq!(
         span(&Stage::new("full-buffer", SIZE).at(8.0).type_in("+")),
-        5
+        120
     );
 }
 

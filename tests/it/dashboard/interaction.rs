@@ -171,7 +171,7 @@ fn a_click_focuses_a_pane_unless_shift_selects_text() {
 
 #[test]
 fn the_wheel_moves_through_the_rows_under_the_pointer() {
-    let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 5, 15); 3]);
+    let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 60, 15); 3]);
     // The first notch selects the first row.
     stage.shows("▸events-2");
 }

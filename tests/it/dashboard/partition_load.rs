@@ -113,7 +113,7 @@ fn check_agreement(name: &str) -> usize {
     let warned = Regex::new(
         r"^(\S+) is a hot partition: it received (\S+) times the mean of topic \S+ (?:since|in the last (\d+) s|from (\d+) s to (\d+) s)",
     );
-    let flag = Regex::new(r"(?m)^(\S+-\d+) .*▲ (\S+)× mean").expect("well-formed");
+    let flag = Regex::new(r"(?m)^(?:▲ )?(\S+-\d+)(?::| .*▲) (\S+)× mean").expect("well-formed");
     let warned = warned.expect("well-formed");
     let mut stage = Stage::new(name, MEDIUM);
     let mut history = vec![counts(&stage.run.session)];
@@ -164,11 +164,10 @@ fn check_agreement(name: &str) -> usize {
         for found in active().filter_map(|it| warned.captures(&it.text)) {
             let partition = &found[1];
             let factor = &found[2];
-            let is_failing = words(&pane, partition).contains(&"✗");
-            assert!(
-                flags.contains(&[partition, factor]) || is_failing,
-                "{context}"
-            );
+            let row = words(&pane, partition).concat();
+            assert!(row.contains(['▲', '✗']), "{context}");
+            let mut notes = flags.iter().filter(|[name, _]| *name == partition);
+            assert!(notes.all(|[_, noted]| *noted == factor), "{context}");
             let [from, to] = window(&found, second);
             let expected = factor_between(&history[from], &history[to], partition);
             // The text rounds the factor to 0.1, and the window to whole seconds.
@@ -198,7 +197,7 @@ fn skew_is_computed_from_the_most_recent_records() {
     // Two of six equal keys are on each of users-2 and users-5: twice the mean, and no more.
     let stage = stage("grow-compacted", 50.1);
     let (title, pane) = bars(&stage);
-    assert!(title.starts_with("max/mean 2.00 in the last"), "{title}");
+    assert!(title.starts_with("max/mean 2.00 recently"), "{title}");
     assert!(!pane.contains("× mean"), "{pane}");
     let mut active = stage.run.session.insight().warnings().active();
     assert!(active.all(|warning| warning.name != "skewed-partitions"));
@@ -237,12 +236,12 @@ fn a_keys_bar_segment_is_proportional_to_its_share_of_records() {
     let row = words(&pane, &format!("events-{}", partition(1)));
     let bar = row
         .iter()
-        .find(|word| word.starts_with('█'))
+        .find(|word| word.starts_with('▇'))
         .expect("a bar");
     // The mark of the mean covers one cell of the segment.
-    let share = (bar.matches('█').count() + 1) as f64 / bar.chars().count() as f64;
+    let share = (bar.matches('▇').count() + 1) as f64 / bar.chars().count() as f64;
     assert!((share - weight(1) / together).abs() < 0.06, "{pane}");
-    assert!(pane.contains("estimated by key:  █ key-1"), "{pane}");
+    assert!(pane.contains("estimated by key:  ▇ key-1"), "{pane}");
 }
 
 #[test]
@@ -332,7 +331,7 @@ fn the_key_map_names_the_cause() {
         (
             "grow-compacted",
             25.0,
-            ["each key is on one partition", "not yet in the metadata"],
+            ["each key is on one partition", "knows 3 of 6 partitions"],
         ),
         (
             "co-partitioned-join",
@@ -525,7 +524,7 @@ fn an_added_partition_is_hot_as_soon_as_it_has_most_records() {
     let name = format!("events-{}", murmur2_partition(key.as_bytes(), 8));
     let (_, pane) = bars(&stage);
     assert!(
-        words(&pane, &name).join(" ").contains("8.0× mean over"),
+        pane.contains(&format!("▲ {name}: 8.0× mean over")),
         "{pane}"
     );
     let mut active = stage.run.session.insight().warnings().active();
@@ -540,7 +539,7 @@ fn a_stopped_producer_has_no_segment_in_the_load_bar() {
     let (_, pane) = bars(&of_text(tables, 5.0));
     let row = words(&pane, "events-0").concat();
     assert!(
-        pane.contains("█ old") && row.contains('▒') && !row.contains('█'),
+        pane.contains("▇ old") && row.contains('■') && !row.contains('▇'),
         "{pane}"
     );
 }

@@ -140,7 +140,9 @@ fn read_committed_skips_aborted_records_and_blocks_at_an_open_transaction() {
 
 #[test]
 fn headings_and_truncations_add_up_to_the_ledger() {
-    let truncated = Regex::new(r"([\d,]+) records truncated, all acknowledged").unwrap();
+    let truncated =
+        Regex::new(r"([\d,]+) records truncated, all acknowledged|acknowledged, but truncated")
+            .unwrap();
     for name in [
         "acks-1-loss",
         "acks-all-min-isr-1",
@@ -169,8 +171,13 @@ fn headings_and_truncations_add_up_to_the_ledger() {
         let pictures = pane
             .split("\n\n")
             .filter(|lines| !lines.starts_with("whole log"));
-        let labels = pictures.flat_map(|lines| truncated.captures_iter(lines));
-        let lost = labels.map(|found| found[1].replace(',', "").parse::<u64>().unwrap());
+        let lost = pictures.flat_map(|lines| {
+            // A truncation that is the whole loss leaves its number to the heading.
+            let heading = || lines.split_whitespace().nth(1).unwrap();
+            let labels = truncated.captures_iter(lines);
+            let numbers = labels.map(move |it| it.get(1).map_or_else(heading, |it| it.as_str()));
+            numbers.map(|it| it.replace(',', "").parse::<u64>().unwrap())
+        });
         let total = session.insight().ledger().total();
         assert_eq!(lost.sum::<u64>(), total.acknowledged_lost, "{pane}");
     }
@@ -190,13 +197,14 @@ fn a_divergent_tail_is_later_shown_as_truncated_and_disappears_on_rewind() {
     );
     let tail = row(&stage, "events-0", "broker 1 down");
     assert!(
-        tail.contains(&format!("✗ {lost} records not on the leader, all")),
+        tail.contains("✗ acknowledged, but not on the leader"),
         "{tail}"
     );
     let stage = stage
         .lacks("removed at")
         .at(45.0)
-        .shows(&format!("✗ {lost} records truncated, all acknowledged"))
+        .shows(&format!("{lost} acknowledged but lost"))
+        .shows("✗ acknowledged, but truncated")
         .lacks("not on the leader");
     let pane = drawn(&stage.press(&[KeyCode::Home]).at(5.0), 216, 80);
     assert!(!pane.contains('✗') && !pane.contains("lost"), "{pane}");

@@ -298,7 +298,7 @@ fn a_terminal_that_is_too_small_shows_the_required_size() {
     let text = Stage::new("full-buffer", (40, 10)).text();
     assert!(
         text.replace('\n', " ")
-            .contains("kdrill needs 80 columns and 24 rows"),
+            .contains("kdrill needs 80 columns and 23 rows"),
         "{text}"
     );
 }
@@ -312,7 +312,7 @@ fn a_scenario_with_next_to_nothing_in_it_can_be_shown() {
     );
     let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
     let text = Stage::of(scenario, MEDIUM, settings).at(3.0).text();
-    assert!(text.contains("no warnings"), "{text}");
+    assert!(text.contains("? Delivery") && !text.contains('▲'), "{text}");
 }
 
 #[test]

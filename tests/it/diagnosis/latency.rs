@@ -151,21 +151,19 @@ fn the_report_names_the_delayed_service_first_and_a_warning_once_per_service() {
 }
 
 #[test]
-fn the_default_panes_chart_the_latency_of_the_delayed_producer() {
+fn the_summary_marks_a_delayed_producer_and_the_wait_ratio_stays() {
     let sandbox = with(NEIGHBOURS);
     for size in ["80x24", "120x36", "200x50"] {
-        for (at, is_charted) in [("4s", false), ("12s", true)] {
+        for (at, is_late) in [("4s", false), ("12s", true)] {
             sandbox.run(
                 &format!("shot s.toml --at {at} --size {size} -o {at}{size}.txt"),
                 0,
             );
             let screen = sandbox.read(&format!("{at}{size}.txt"));
-            assert_eq!(
-                screen.contains("Record latency pay"),
-                is_charted,
-                "{screen}"
-            );
-            assert_eq!(screen.contains("slowest record"), is_charted, "{screen}");
+            let is_marked = screen.to_lowercase().contains("✗ latency")
+                || screen.to_lowercase().contains("▲ latency");
+            assert_eq!(is_marked, is_late, "{screen}");
+            assert!(screen.contains("2 bufferpool-wait-ratio"), "{screen}");
         }
     }
 }

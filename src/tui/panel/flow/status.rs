@@ -12,6 +12,7 @@ use crate::insight::names;
 use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::pipeline::{Pipeline, restart_text};
 use crate::insight::statement::Statement;
+use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -191,7 +192,7 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
 }
 
 /// The pane's one note, in at most `height` lines: the latest error while sends fail, unless another
-/// pane has it, and otherwise the symptom and its cause.
+/// pane has it, and otherwise the symptom, its cause and the application's reaction.
 pub(super) fn lines(
     scene: &Scene<'_>,
     pipeline: &Pipeline,
@@ -215,15 +216,46 @@ pub(super) fn lines(
     let both = symptom.as_ref().zip(cause.as_ref());
     let whole = both.map(|(symptom, cause)| format!("{symptom}: {cause}"));
     let main = cause.as_deref().or(symptom.as_deref());
+    let reaction = whole.as_deref().or(main).zip(reaction(scene, pipeline));
+    let longest = reaction.map(|(note, reaction)| format!("{note}; {reaction}"));
     let shortened = main.and_then(|it| text::clauses_in(it, width.saturating_sub(2)));
 
     let theme = scene.theme();
     let style = theme.styles.tone.warn;
-    let forms = [whole.as_deref(), main, shortened].into_iter().flatten();
+    let forms = [longest.as_deref(), whole.as_deref(), main, shortened];
     forms
+        .into_iter()
+        .flatten()
         .map(|it| text::marked((theme.glyphs.alert, style), it, style, width))
         .find(|lines| lines.len() <= height.into())
         .unwrap_or_default()
+}
+
+/// How an application with one load throttles itself, and handles the errors that it has had.
+fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
+    let totals = pipeline.view.totals;
+    let [load] = &scene.config().producers[pipeline.view.index.index()].loads[..] else {
+        return None;
+    };
+    let throttle = load.throttle.map(|it| {
+        let share = f64::from(it.factor_ppm) / 1e4;
+        let metric = it.metric.name();
+        format!("slows to {share}% while {metric} > {}", it.above)
+    });
+    let refused = (totals.records_refused > 0).then(|| match load.on_refused {
+        OnRefused::Drop | OnRefused::Block => "drops refused records".to_owned(),
+        OnRefused::Retry => "retries refused records at once".to_owned(),
+        OnRefused::Spill => "spills refused records to a local queue".to_owned(),
+        OnRefused::Pause(span) => format!("retries refused records after {}", number::span(span)),
+    });
+    let failed = (totals.records_failed > 0).then(|| match load.on_failed {
+        OnFailed::Count => "drops failed records".to_owned(),
+        OnFailed::Resend => "resends failed records".to_owned(),
+        OnFailed::Spill => "spills failed records to a local queue".to_owned(),
+    });
+    let parts: Vec<_> = [throttle, refused, failed].into_iter().flatten().collect();
+    (!parts.is_empty() && load.transaction.is_none() && !scene.is_secret())
+        .then(|| format!("the application {}", parts.join(" and ")))
 }
 
 /// A short description of an obstacle; `None` if the symptom already explains it.

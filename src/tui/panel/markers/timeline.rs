@@ -23,7 +23,7 @@ use ratatui::text::{Line, Span};
 
 use super::NONE;
 use crate::compact::SortedSet;
-use crate::insight::transaction_history::{Activity, LANES_MAX};
+use crate::insight::transaction_history::LANES_MAX;
 use crate::sim::view::TransactionView;
 use crate::tui::panel::partition_log::LogPane;
 use crate::tui::panel::{Panel, events, list};
@@ -172,11 +172,7 @@ impl<'a> Timeline<'a> {
         });
         let bar = |level: usize| level.checked_sub(1).map_or(" ", |level| levels[level]);
         let bars: String = cells.into_iter().map(bar).collect();
-        let style = match row.lane.last(Activity::Stalled) {
-            Some(_) => theme.styles.tone.warn,
-            None => theme.styles.buffer.ready,
-        };
-        Line::styled(bars, style)
+        Line::styled(bars, theme.styles.buffer.ready)
     }
 
     /// As much of a row's status as fits.

@@ -76,6 +76,8 @@ pub(super) struct BarRow {
     /// The mean of the row's topic, if that has several partitions.
     pub(super) mean: Option<f64>,
     pub(super) is_hot: bool,
+    /// Whether one of its cells already has the mark of its note.
+    pub(super) is_marked: bool,
     pub(super) note: Option<Note>,
 }
 
@@ -103,7 +105,10 @@ impl BarTable {
             let Some(note) = &mut row.note else {
                 continue;
             };
-            if let Some(value) = row.cells.last_mut().filter(|_| note.tone > Tone::Remark) {
+            if note.tone > Tone::Remark
+                && !row.is_marked
+                && let Some(value) = row.cells.last_mut()
+            {
                 let marked = format!("{}{}", note.tone.glyph(theme), value.content);
                 *value = Span::styled(marked, note.style(theme));
             }

@@ -9,7 +9,7 @@ use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, PROFILE_CELLS, Request};
 use super::notes::{self, Note, Tone};
 use super::severity::{self, Lags};
-use super::{bytes_of_bar, bytes_top, has_markers, read, scale, sorted_field, table};
+use super::{has_markers, read, scale, sorted_field, table};
 use crate::insight::events::message::count;
 use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
@@ -67,7 +67,7 @@ pub(in crate::tui::panel) fn read<'a>(
         ("out of sync", |row| row.out_of_sync() as f64),
         ("lag", |row| row.lag().unwrap_or(0.0)),
         ("skew", |row| {
-            row.load().map_or(0.0, |it| it.overall.max_over_mean)
+            row.load().map_or(0.0, |it| it.spread.max_over_mean)
         }),
         ("bytes/s", |row| row.rate(|it| it.bytes)),
     ];
@@ -98,7 +98,11 @@ type Visible<'a> = (&'a Row<'a>, Option<TopicLoad>);
 fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], top: f64, width: u16) -> BarTable {
     let topics: Vec<_> = visible.iter().map(|(row, _)| row.views[0].topic).collect();
     let (fields, columns) = columns(scene, width);
-    let bytes_max = bytes_top(top, visible.iter().map(|(row, _)| row.views));
+    let bytes_max = scale::bytes_top(
+        scene,
+        |it| it.topic,
+        visible.iter().map(|(row, _)| row.views),
+    );
     let bar_row = |((row, load), difference): (&Visible<'_>, Option<String>)| {
         let cells = fields.iter().zip(&columns);
         BarRow {
@@ -109,6 +113,8 @@ fn build<'a>(scene: &'a Scene<'a>, visible: &[Visible<'_>], top: f64, width: u16
             segments: Vec::new(),
             mean: None,
             is_hot: false,
+            is_marked: fields.contains(&Field::Skew)
+                && load.as_ref().is_some_and(|it| !it.hot.is_empty()),
             note: row.note(load.as_ref(), difference),
         }
     };
@@ -281,7 +287,7 @@ impl Row<'_> {
             Field::Skew => {
                 let is_hot = load.is_some_and(|load| !load.hot.is_empty());
                 value(
-                    load.map(|it| it.overall.max_over_mean),
+                    load.map(|it| it.spread.max_over_mean),
                     number::ratio,
                     is_hot,
                 )
@@ -290,8 +296,7 @@ impl Row<'_> {
             Field::RecordSize => value(table::record_size(self.views), number::bytes_f64, false),
             Field::Bytes => cell(theme, self.rate(|it| it.bytes), number::bytes_f64, false),
             Field::BytesBar => {
-                let bytes = bytes_of_bar(self.scene, self.rate(|it| it.bytes), self.views);
-                bars::gauge(theme, bytes / bytes_max, column.cells)
+                bars::gauge(theme, self.rate(|it| it.bytes) / bytes_max, column.cells)
             }
             Field::Rate => cell(theme, self.rate(|it| it.records), number::short, false),
             Field::Records => cell(theme, self.value(), number::short, false),

@@ -1,7 +1,7 @@
 //! Chooses the columns of the load pane's tables, from the scenario, the pane's width and the sort
 //! order. The state of the run has no say, so no column comes or goes.
 
-use super::compares_bytes;
+use super::{compares_bytes, compares_topics};
 use crate::compact::Sort;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
@@ -93,11 +93,15 @@ impl Request<'_> {
             3
         };
         let has_bytes = compares_bytes(scene);
+        let has_byte_rates = has_bytes && self.value == Field::Rate;
+        let has_skew = self.name.0 == Field::Topic && compares_topics(scene) && !has_bytes;
         let needed = [
             (self.sorted, true),
-            (Field::Bytes, has_bytes),
-            (Field::BytesBar, has_bytes),
+            (Field::Bytes, has_byte_rates),
+            (Field::BytesBar, has_byte_rates),
             (Field::RecordSize, has_bytes),
+            (Field::Skew, has_skew),
+            (Field::Profile, has_skew),
         ];
         let budgets = [
             (&needed[..], (width / 3 * 2).max(width.min(NARROW))),

@@ -112,16 +112,16 @@ impl<'a> Partitions<'a> {
         loads: &[TopicLoad],
     ) -> Self {
         let least_even = loads.iter().max_by(|one, other| {
-            one.overall
+            one.spread
                 .max_over_mean
-                .total_cmp(&other.overall.max_over_mean)
+                .total_cmp(&other.spread.max_over_mean)
         });
         Self {
             theme: scene.theme(),
             rows: read_rows(scene, views, lags),
             unread: 0,
             cause: None,
-            spread: least_even.map(|load| load.overall),
+            spread: least_even.map(|load| load.spread),
             hottest: Vec::new(),
             scope: least_even
                 .map(|load| scope(scene, views, load))
@@ -207,14 +207,15 @@ fn group_by_topic(order: &mut [usize], views: &[PartitionView]) {
         .stable_sort_by_cached_key(|&index| topics.iter().position(|&it| it == views[index].topic));
 }
 
-/// What a load's overall spread covers, with its topic if `views` are of several.
+/// What a load covers, with its topic if `views` are of several. Its window reaches back to the
+/// start only while that changes nothing, so the words stay the same.
 fn scope(scene: &Scene<'_>, views: &[PartitionView], load: &TopicLoad) -> String {
-    let topic = load.overall.fullest.name().topic;
+    let topic = load.spread.fullest.name().topic;
     if of_topic(views, topic).len() == views.len() {
-        return "since the start".to_owned();
+        return "recently".to_owned();
     }
     let name = text::visible(names::topic(scene.config(), topic));
-    format!("in {name}, since the start")
+    format!("recently in {name}")
 }
 
 /// The load of each topic that has enough records to judge.

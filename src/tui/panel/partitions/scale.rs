@@ -1,6 +1,8 @@
 //! The scale of the load pane's bars. It follows the offered load, and never shrinks.
 
+use super::table::record_size;
 use crate::insight::load_scale::{LoadScale, Peak};
+use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
 use crate::tui::widget::chart::nice_top;
 
@@ -18,6 +20,21 @@ pub(super) fn shows_totals(scene: &Scene<'_>) -> bool {
     planned(scene).shows_totals
 }
 
+/// The bytes per second that fill a bar of bytes. `rows` has the partitions of each row.
+pub(super) fn bytes_top<'a>(
+    scene: &Scene<'_>,
+    select: fn(Peak) -> f64,
+    rows: impl Iterator<Item = &'a [PartitionView]>,
+) -> f64 {
+    let traffic = scene.session.insight().sampler().traffic();
+    let bytes = |views: &[PartitionView]| {
+        let topic = views[0].topic;
+        let peak = planned(scene).of_topic(topic).max(traffic.sustained(topic));
+        Some(HEADROOM * select(peak) * record_size(views)?)
+    };
+    rows.filter_map(bytes).fold(1.0, f64::max)
+}
+
 /// The records per second that fill a topic's chart, unless the bars are totals.
 pub(in crate::tui::panel) fn rate_top(scene: &Scene<'_>) -> Option<f64> {
     let top = top(scene, |it| it.topic, 0.0);
@@ -33,8 +50,7 @@ pub(super) fn top(scene: &Scene<'_>, select: fn(Peak) -> f64, largest: f64) -> f
         let traffic = run.session.insight().sampler().traffic();
         let topics = run.config().topic_indices();
         for topic in topics.filter(|&it| scene.topic().is_none_or(|shown| shown == it)) {
-            let peak = planned(run).peaks.get(topic.index());
-            expected = expected.max(peak.copied().unwrap_or_default());
+            expected = expected.max(planned(run).of_topic(topic));
             sustained = sustained.max(traffic.sustained(topic));
         }
     }

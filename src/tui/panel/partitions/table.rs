@@ -6,7 +6,7 @@ use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, HISTORY_CELLS, Request};
 use super::notes::{self, COMPARED_TOPICS_MAX, Note, Tone};
 use super::segments::{Division, Segments};
-use super::{Row, bytes_of_bar, bytes_top, compares_topics, has_markers, scale, sorted_field};
+use super::{Row, compares_topics, has_markers, scale, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
@@ -101,6 +101,7 @@ pub(super) fn build<'a>(
             segments: segments.of(&topic.division, view, value(row) / topic.total),
             mean: topic.mean(),
             is_hot: topic.is_hot(view),
+            is_marked: false,
             note,
         })
     };
@@ -143,7 +144,7 @@ fn topics<'a, 'v>(
             .iter()
             .find(|it| it.spread.fullest.name().topic == topic);
         let skew = load.filter(|_| (2..=COMPARED_TOPICS_MAX).contains(&shown.len()));
-        let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.overall.max_over_mean)));
+        let skew = skew.map(|it| format!("max/mean {}", number::ratio(it.spread.max_over_mean)));
         let remarks: Vec<_> = skew.into_iter().chain(difference).collect();
         Topic {
             partitions,
@@ -236,7 +237,7 @@ impl Format {
         Self {
             shortener: Shortener::of(topics, cells, scene.theme().glyphs.ellipsis),
             top,
-            bytes_top: bytes_top(top, views),
+            bytes_top: scale::bytes_top(scene, |it| it.partition, views),
         }
     }
 
@@ -286,8 +287,7 @@ impl Format {
             Field::Bytes => value(row.bytes, number::bytes_f64),
             Field::BytesBar => bars::gauge(
                 theme,
-                bytes_of_bar(scene, row.bytes.unwrap_or(0.0), std::slice::from_ref(view))
-                    / self.bytes_top,
+                row.bytes.unwrap_or(0.0) / self.bytes_top,
                 column.cells,
             ),
             Field::Rate => value(row.records, number::short),

@@ -17,16 +17,12 @@ const WIDTH_FULL: u16 = 100;
 const BODY_HEIGHT_FULL: u16 = 27;
 /// The lines for notes below the brokers or the consumers.
 const NOTE_LINES: u16 = 3;
-/// The lines for which a hidden pane is added; one of them can have a line less.
-const FILLER_LINES: u16 = 5;
 /// Percent of the width for the wider of two panes.
 pub(super) const LEFT: u16 = 63;
 
 /// What decides a layout besides [`Wants`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Usage {
-    /// For each main pane, whether the scenario gives it anything to show.
-    pub(crate) has_content: [bool; 4],
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
     pub(crate) shared: Pane,
@@ -39,8 +35,6 @@ pub(crate) struct Usage {
     pub(crate) summary_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,
-    /// The number of metrics in pane 2, if it is a chart.
-    pub(crate) charts: u16,
 }
 
 /// In a fleet or a rehearsal, pane 8 takes the summary's place.
@@ -55,7 +49,6 @@ impl Usage {
     /// For the released functions, which have no run.
     pub(super) const fn of(wants: Wants, focus: Pane) -> Self {
         Self {
-            has_content: [true; 4],
             focus,
             shared: Warnings,
             run: if wants.playbook > 0 {
@@ -67,7 +60,6 @@ impl Usage {
             load_lines: 0,
             summary_lines: 0,
             compared: 0,
-            charts: 0,
         }
     }
 }
@@ -96,9 +88,8 @@ fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
     (vec![left.alone(), right], percent)
 }
 
-/// The slots of a scenario's own rows, and of the main panes that fit in their spare lines. A
-/// focused pane that they lack gets a row in the order of its digit, and the last rows give way if
-/// there is no room for all.
+/// The slots of a scenario's own rows. A focused pane that they lack gets a row in the order of its
+/// digit, and the last rows give way if there is no room for all.
 pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<Slot> {
     /// The least height of a row, with its border.
     const ROW_MIN: u16 = 5;
@@ -107,36 +98,20 @@ pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usa
         usage,
         is_chosen: true,
     };
-    let mut added = demand.fillers(body, rows);
+
     let mut rows = rows.to_vec();
-    if !rows
-        .iter()
-        .chain(&added)
-        .flatten()
-        .any(|it| *it == usage.focus)
-    {
+    if !rows.iter().flatten().any(|it| *it == usage.focus) {
         let index = rows.iter().take_while(|it| it[0] < usage.focus).count();
         rows.insert(index, vec![usage.focus]);
-        added = demand.fillers(body, &rows);
     }
     while rows.len() > usize::from((body.height / ROW_MIN).max(1))
         && let Some(last) = rows.iter().rposition(|it| !it.contains(&usage.focus))
     {
         rows.remove(last);
     }
-    let index = rows.iter().rposition(|it| it[0] <= Cluster).unwrap_or(0) + 1;
-    let mut bands: Vec<_> = rows.iter().map(|row| band(row, body.width)).collect();
-    let mut claims: Vec<_> = bands.iter().map(|it| demand.band_claim(it, body)).collect();
-    bands.splice(index..index, added.iter().map(|row| band(row, body.width)));
-    let share = demand.spare(body, &rows) / added.len().max(1) as u16;
-    // The weight of 0 serves the scenario's own rows first.
-    let filler = Claim {
-        weight: 0,
-        lines: share.saturating_sub(1).min(2 * FILLER_LINES),
-        stretch: 0,
-    };
-    claims.splice(index..index, vec![filler; added.len()]);
-    stack(body, &bands, &claims)
+
+    let bands: Vec<_> = rows.iter().map(|row| band(row, body.width)).collect();
+    demand.stack(body, &bands)
 }
 
 fn band(row: &[Pane], width: u16) -> Band {
@@ -245,47 +220,6 @@ impl Demand {
         }
     }
 
-    /// The lines that `rows` would leave empty.
-    fn spare(self, body: Rect, rows: &[Vec<Pane>]) -> u16 {
-        /// The lines of the offsets below the lanes, and of a log with its second scale.
-        const OFFSETS: u16 = 12;
-        const LOG: u16 = 13;
-        /// The lines of three charts above each other.
-        const CHART_STACK: u16 = 18;
-        let mut spare = body.height.saturating_sub(1);
-        let mut extras = 0;
-        for row in rows {
-            let lines = self.band_claim(&band(row, body.width), body).lines;
-            spare = spare.saturating_sub(lines.saturating_add(1));
-            extras += match row[0] {
-                Markers if self.usage.log_lines == 0 && self.wants.lanes > 0 => OFFSETS,
-                Markers if self.usage.log_lines > 0 || self.wants.consumers == 0 => {
-                    LOG.saturating_sub(lines)
-                }
-                Wait if self.usage.charts > 2 => CHART_STACK.saturating_sub(lines),
-                _ => 0,
-            };
-        }
-        spare.saturating_sub(extras)
-    }
-
-    /// The hidden main panes that have content, as far as they fit in the lines that `rows` leave.
-    /// The buffer panes give way first, since a scenario with a full buffer chooses them.
-    fn fillers(self, body: Rect, rows: &[Vec<Pane>]) -> Vec<Vec<Pane>> {
-        let is_hidden = |pane: &Pane| {
-            let has_log = *pane == Markers && self.usage.log_lines > 0;
-            (self.usage.has_content[pane.index()] || has_log)
-                && !rows.iter().flatten().any(|it| it == pane)
-        };
-        let mut hidden: Vec<Vec<_>> = [&[Fill, Wait][..], &[Partitions], &[Markers]]
-            .iter()
-            .map(|panes| panes.iter().copied().filter(is_hidden).collect())
-            .collect();
-        hidden.retain(|row| !row.is_empty() && body.width >= WIDTH_FULL);
-        let fitting = (self.spare(body, rows) + 1) / (FILLER_LINES + 1);
-        hidden.split_off(hidden.len().saturating_sub(fitting.into()))
-    }
-
     fn band_claim(self, (slots, percent): &Band, area: Rect) -> Claim {
         let panes = slots
             .iter()
@@ -317,10 +251,15 @@ impl Demand {
         !self.wants.has_no_markers() || self.usage.log_lines > 0
     }
 
-    /// The summary or pane 8, beside the other panes as tabs.
+    /// The summary or pane 8, beside the other panes as tabs. Those that need the summary's width
+    /// take it while they have the focus.
     fn full_bottom(self) -> Band {
         let first = usize::from(self.has_fourth());
-        if self.usage.run == RunKind::Usual {
+        if self.usage.run == RunKind::Usual
+            && matches!(self.usage.focus, Cluster | Events | Expectations | Ledger)
+        {
+            (vec![&Pane::ALL[Markers.index() + first..]], 100)
+        } else if self.usage.run == RunKind::Usual {
             const TABS: &[Pane] = &[Markers, Cluster, Warnings, Events, Expectations];
             pair(Ledger, &TABS[first..], 52)
         } else {
@@ -350,9 +289,7 @@ fn stack(area: Rect, bands: &[Band], claims: &[Claim]) -> Vec<Slot> {
             growable.min_by_key(|&it| 100 * u32::from(heights[it]) / u32::from(weight(it)))
         };
         let short = neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));
-        let next = short
-            .or_else(|| neediest(&|it| u16::from(heights[it] < claims[it].lines)))
-            .or_else(|| neediest(&|it| claims[it].stretch));
+        let next = short.or_else(|| neediest(&|it| claims[it].stretch));
         heights[next.unwrap_or(0)] += 1;
     }
     let mut rest = area;

@@ -49,15 +49,7 @@ impl<'a> Scene<'a> {
 
     pub(crate) fn usage(&self) -> Usage {
         let config = self.initial_config();
-        let has_load = !self.is_scripted();
-
         Usage {
-            has_content: [
-                has_load,
-                has_load,
-                has_load && self.planned_partitions(None) > 1,
-                config.is_transactional() || !config.groups.is_empty(),
-            ],
             focus: self.model.focus,
             shared: self.model.shared,
             run: if self.session.rehearsal().is_some() {
@@ -78,7 +70,6 @@ impl<'a> Scene<'a> {
                 count @ 2..=COMPARED_MAX => cells(count),
                 _ => 0,
             },
-            charts: cells(self.model.view().charted.len()),
         }
     }
 

@@ -163,7 +163,7 @@ fn the_quota_warning_lasts_until_the_quota_is_raised() {
 }
 
 #[test]
-fn a_buffer_spike_stays_in_the_fill_chart_and_later_in_its_summary() {
+fn a_buffer_spike_stays_in_the_fill_chart_and_in_the_summary() {
     let stage = stage(
         "scenario = { title = 'Spike', duration = '900s' }
         cluster.brokers = 1
@@ -171,15 +171,14 @@ fn a_buffer_spike_stays_in_the_fill_chart_and_later_in_its_summary() {
         timeline = [{ at = '10s', do = 'link cut p *' }, { at = '11s', do = 'link heal p *' }]
         [[producer]]
         name = 'p'
+        config.buffer.memory = 4194304
         load = [{ topic = 't', rate = 100, records = 1500, value = { bytes = 10000 } }]",
     );
-    // The cut holds 1 to 1.5 s of records, each in a batch of 16 KiB: 1.6 to 2.4 MiB.
-    let mut stage = stage.at(250.0);
+    // The cut holds 1 to 1.5 s of records, each in a batch of 16 KiB: 1.6 to 2.4 of 4 MiB.
+    let mut stage = stage.at(900.0);
+    let peak = regex::Regex::new(r"peak (39|[45]\d|60)(\.\d)?%").unwrap();
+    assert!(peak.is_match(&stage.text()), "{}", stage.text());
     let (text, _) = texts(&mut stage, Pane::Fill);
-    assert!(
-        text.contains("4.0 MiB┤") || text.contains("2.0 MiB┤"),
-        "{text}"
-    );
-    let (text, _) = texts(&mut stage.at(900.0), Pane::Fill);
-    assert!(text.contains("MiB written at 11"), "{text}");
+    let (_, chart) = text.split_once("4.0 MiB┤").expect(&text);
+    assert!(chart.split('└').next().unwrap().contains('▓'), "{text}");
 }

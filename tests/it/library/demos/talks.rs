@@ -150,7 +150,7 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
 fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     let folder = Folder::new();
     let screen = folder.stdout("shot fare-and-payout --at key --size 200x50");
-    assert!(screen.contains("╰ 1 Fill 2 Wait"), "{screen}");
+    assert!(screen.contains("1 Fill 2 Wait 3 Load ╯"), "{screen}");
     let screen = folder.stdout("shot idle-drop --at key --preset overview");
     assert_eq!(screen.matches("a middlebox drops").count(), 1, "{screen}");
 }
@@ -170,7 +170,7 @@ fn a_screenshot_a_recording_and_the_card_share_a_key_moment_that_its_caption_des
     let clock = find(r"( [\d.]+s ━)");
     let caption = format!(
         "The problem: {} records failed so far.",
-        find(r"▞ failed (\d+)")
+        find(r"; (\d+) failed")
     );
     let recording = record(&folder, &format!("{arguments} --fix"));
     let marker = recording
