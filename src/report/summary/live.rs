@@ -2,11 +2,13 @@
 //!
 //! Harmed records are totals. Everything else is current, so that a recovery shows.
 
+use std::cmp::Reverse;
+
 use strum::VariantArray;
 
 use super::Mark;
 use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_SCALE};
-use crate::compact::SortedMap;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
 use crate::insight::load_scale::scheduled_rate;
@@ -156,7 +158,7 @@ impl<'a> Run<'a> {
         unsent.skipped + unsent.postponed
     }
 
-    /// The count of each kind of harm, the worst first.
+    /// The count of each kind of harm.
     fn harms(self, never_sent: u64, stuck: u64) -> [(Measure, u64); 10] {
         let tally = self.insight.ledger().total();
         let aborted = simulated(self.simulation).map(|it| self.insight.aborted().of(it));
@@ -196,7 +198,8 @@ impl<'a> Run<'a> {
             .filter_map(|&(first, it)| Some((first, it.share()?)));
         let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
 
-        let counts = self.harms(never_sent, stuck);
+        let mut counts = self.harms(never_sent, stuck);
+        counts.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
         let harms = counts.iter().filter(|(_, count)| *count > 0);
         let is_problem = harms.clone().any(|(measure, _)| match measure {
             Measure::NeverSent | Measure::Abandoned => least < DELIVERED_MIN,

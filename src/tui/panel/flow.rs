@@ -401,8 +401,8 @@ impl<'a> Picture<'a> {
         end + 1
     }
 
-    /// The bar's length is the square root of the row's share, so that a backlog of 1% shows and the
-    /// whole buffer fits.
+    /// The bar's length is the square root of the row's share, so that a backlog of 1% shows and
+    /// the whole buffer fits.
     fn draw_bar(&self, row: &Row, line: Rect, buffer: &mut Buffer) {
         let length = (row.share.min(1.0).sqrt() * f64::from(self.bar)).round() as u16;
         let total = row.counts.iter().sum();

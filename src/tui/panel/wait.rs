@@ -2,8 +2,8 @@
 //! and the actual share of time that threads wait for `buffer.memory`.
 //!
 //! The client counts a wait when it ends, over two windows of 30 s: the metric climbs late, falls
-//! while a thread stays blocked, and then jumps. It sums the waits of all threads, so the pane shows
-//! the actual share as such a sum too.
+//! while a thread stays blocked, and then jumps. It sums the waits of all threads, so the pane
+//! shows the actual share as such a sum too.
 
 pub(super) mod threads;
 

@@ -4,6 +4,8 @@
 //! Two branches are side by side if each has room for a dashboard, or for the expanded pane.
 //! Otherwise only the focused branch is drawn, and the summary describes the other.
 
+mod wants;
+
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;

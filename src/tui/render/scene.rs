@@ -2,9 +2,9 @@
 //! the queries that panes share, such as metric samples and what a blind rehearsal hides.
 
 mod on_call;
+mod planned;
 mod steady;
 mod views;
-mod wants;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -38,6 +38,7 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::Sample;
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
+pub(super) use views::FLEET_MIN;
 
 /// The maximum number of partitions whose rates are sampled for panes.
 const PARTITIONS_SAMPLED_MAX: usize = 128;

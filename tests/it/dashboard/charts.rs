@@ -79,9 +79,11 @@ fn both_wait_ratios_are_named_in_the_plot() {
 
 #[test]
 fn the_accumulator_history_is_stacked_and_scaled_to_the_buffer() {
-    // 32 MiB fill in 7.7 s, so 8.3 MiB in 2 s, and the axis still ends at `buffer.memory`.
-    let screen = shot("full-buffer --at 2s --pane fill --size 200x55");
-    assert_in_order(&screen, "32.0 MiB┤ 16.0 MiB┤ ▓ 0┤ └");
+    // The buffer is full after 7.7 s. Six rows are 48 eighths, of which the 960 KiB in flight take
+    // 48 × 0.94 / 32 = 1.4.
+    let screen = shot("full-buffer --at 20s --pane fill --size 200x55");
+    assert_in_order(&screen, "32.0 MiB┤ ▓▓▓▓ 0┤ ▁▁▁▁ └");
+    assert!(shot("full-buffer --at 1s --pane fill").contains("32.0 MiB┤"));
 }
 
 #[test]

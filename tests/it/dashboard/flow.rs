@@ -133,7 +133,8 @@ fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
 fn a_disk_at_its_configured_rate_is_not_called_slow() {
     let stage = Stage::new("slow-intake", SIZE).at(8.0).lacks("slow disk");
     let stage = stage.shows("▲disk busy").shows("disk at its write limit");
-    stage.shows("the application slows to 50% while bufferpool-wait-ratio > 0.1");
+    let stage = stage.shows("; the application slows");
+    stage.shows("to 50% while bufferpool-wait-ratio > 0.1");
 }
 
 #[test]

@@ -191,8 +191,8 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     parts
 }
 
-/// The pane's one note, in at most `height` lines: the latest error while sends fail, unless another
-/// pane has it, and otherwise the symptom, its cause and the application's reaction.
+/// The pane's one note, in at most `height` lines. While sends fail, it is the latest error, unless
+/// another pane has that. Otherwise it is the symptom, its cause and the application's reaction.
 pub(super) fn lines(
     scene: &Scene<'_>,
     pipeline: &Pipeline,

@@ -98,7 +98,7 @@ pub(super) struct BarTable {
 }
 
 impl BarTable {
-    /// Marks the value of each row whose note is a warning, and gives a repeated note's detail once.
+    /// Marks the value of each row whose note is a warning, and gives a repeated detail once.
     pub(super) fn marked(mut self, theme: &Theme) -> Self {
         let mut said = Vec::new();
         for row in &mut self.rows {

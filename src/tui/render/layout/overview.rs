@@ -31,7 +31,7 @@ pub(crate) struct Usage {
     pub(crate) log_lines: u16,
     /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
     pub(crate) load_lines: u16,
-    /// The rows of the live summary.
+    /// The rows of the live summary; 0 if its slot is sized for the ledger.
     pub(crate) summary_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,

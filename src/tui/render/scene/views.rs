@@ -9,7 +9,7 @@ use crate::tui::state::view::View;
 /// Several topics with more partitions than this are rolled up.
 const PARTITIONS_LISTED_MAX: usize = 24;
 /// From this many producers on, their table comes before the expectations.
-pub(super) const FLEET_MIN: usize = 8;
+pub(in crate::tui::render) const FLEET_MIN: usize = 8;
 
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
@@ -52,6 +52,13 @@ impl Scene<'_> {
         let views = self.views(pane);
         let chosen = self.model.view().chosen[pane.index()];
         chosen.filter(|it| views.contains(it)).unwrap_or(views[0])
+    }
+
+    /// Whether a key, a caption or a demo has opened the log view.
+    pub(crate) fn is_log_asked_for(&self) -> bool {
+        let is_chosen = self.model.view().chosen[Pane::Markers.index()].is_some();
+        self.pane_view(Pane::Markers) == View::Log
+            && (is_chosen || self.model.focus == Pane::Markers)
     }
 
     /// The title of a pane in its current view.
