@@ -164,7 +164,7 @@ impl Ending {
     }
 }
 
-fn calm(simulation: &Simulation, insight: &Insight) -> Calm {
+pub(crate) fn calm(simulation: &Simulation, insight: &Insight) -> Calm {
     let steps = insight.applied_steps();
     let commands =
         steps.filter(|(_, step)| !matches!(step, Step::Command(Command::SetRate { .. })));

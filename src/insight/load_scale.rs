@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
-use super::placing::Placing;
+use super::metrics::reading::Reading;
+use super::placing::{Placer, Placing, placers};
 use crate::compact::SortedMap;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
-use crate::sim::config::{ClientConfig, LoadConfig, Peer, RATE_MAX, Rate};
+use crate::sim::config::{ClientConfig, Config, LoadConfig, Peer, RATE_MAX, Rate, TransactionEnd};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
@@ -49,6 +50,13 @@ struct Offered {
 }
 
 impl Offered {
+    fn add(&mut self, amount: f64, shares: &[f64]) {
+        self.by_partition.resize(shares.len(), 0.0);
+        for (sum, share) in self.by_partition.iter_mut().zip(shares) {
+            *sum += amount * share;
+        }
+    }
+
     /// Allows for two standard deviations of chance, and for unkeyed records that avoid half of the
     /// partitions.
     fn peak(&self) -> Peak {
@@ -89,33 +97,33 @@ impl LoadScale {
         // The instances of a service share their keys, which are slow to hash.
         let mut known = SortedMap::new();
         for (index, producer) in config.producer_indices().zip(&config.producers) {
-            let commanded = commanded.get(&index).unwrap_or(&0.0) / producer.loads.len() as f64;
-            // The rate of a copy is only a limit, and its keys are those of its source.
-            for load in producer.loads.iter().filter(|it| it.replay.is_none()) {
-                let amount = match load.records_max {
-                    Some(records) if shows_totals => records as f64,
-                    _ => scheduled_rate(load, is_secret)
-                        .unwrap_or(0.0)
-                        .max(commanded),
-                };
+            for load in &producer.loads {
                 let count = config.partitions_of(load.topic).max(1);
-                let (shares, is_keyed) = &*known
-                    .entry((Arc::as_ptr(&load.keys), load.topic))
-                    .or_insert_with(|| load.shares(&producer.client, count as usize));
-
                 let topic = &mut offered[load.topic.index()];
-                topic.by_partition.resize(shares.len(), 0.0);
-                for (sum, share) in topic.by_partition.iter_mut().zip(shares) {
-                    *sum += amount * share;
-                }
-                if !is_keyed {
-                    let is_pinned = Placing::of(producer, load).place(None, count).is_some();
-                    let run_length = sticky_records(&producer.client, load).min(amount);
-                    topic.unkeyed += amount;
-                    topic.run_length =
-                        topic
-                            .run_length
-                            .max(if is_pinned { amount } else { run_length });
+                for (origin, source) in sources(config, index, load) {
+                    let loads = config.producers[origin.index()].loads.len() as f64;
+                    let commanded = commanded.get(&origin).unwrap_or(&0.0) / loads;
+                    let amount = match source.records_max {
+                        Some(records) if shows_totals => records as f64,
+                        _ => scheduled_rate(source, is_secret)
+                            .unwrap_or(0.0)
+                            .max(commanded),
+                    };
+                    let (shares, is_keyed) = &*known
+                        .entry((Arc::as_ptr(&source.keys), load.topic))
+                        .or_insert_with(|| source.shares(&producer.client, count as usize));
+
+                    topic.add(with_markers(load, amount, count), shares);
+                    if !is_keyed {
+                        let is_pinned = Placing::of(producer, source).place(None, count).is_some();
+                        let run_length = if is_pinned {
+                            amount
+                        } else {
+                            sticky_records(&producer.client, source).min(amount)
+                        };
+                        topic.unkeyed += amount;
+                        topic.run_length = topic.run_length.max(run_length);
+                    }
                 }
             }
         }
@@ -125,6 +133,50 @@ impl LoadScale {
             peaks: offered.iter().map(Offered::peak).collect(),
         }
     }
+}
+
+/// The loads whose records a load sends: itself, or those of the topic that it copies.
+fn sources<'a>(
+    config: &'a Config,
+    producer: ProducerIndex,
+    load: &'a LoadConfig,
+) -> Vec<(ProducerIndex, &'a LoadConfig)> {
+    match load.replay {
+        Some(topic) => placers(config, topic)
+            .map(|it| (it.producer, it.load))
+            .collect(),
+        None => vec![(producer, load)],
+    }
+}
+
+/// A rate of records, with the markers that their transactions write to this many partitions.
+fn with_markers(load: &LoadConfig, rate: f64, partitions: u32) -> f64 {
+    let markers = match load.transaction.map(|it| it.ends) {
+        None => 0.0,
+        Some(TransactionEnd::Records(records)) => rate * f64::from(partitions) / f64::from(records),
+        Some(TransactionEnd::Every(span)) => f64::from(partitions) / span.as_seconds(),
+    };
+    rate + markers.min(rate)
+}
+
+/// The records and markers per second that a topic is offered now, or at most. It is 0 if its
+/// writers have no known rate.
+pub(super) fn offered_now(reading: &Reading<'_>, topic: TopicIndex, partitions: u32) -> f64 {
+    let config = reading.simulation.config();
+    let asked = |producer: ProducerIndex| {
+        reading
+            .producers
+            .get(producer.index())
+            .map_or(0.0, |it| it.rate_asked)
+    };
+    let of_load = |it: Placer<'_>| {
+        let rate = sources(config, it.producer, it.load)
+            .into_iter()
+            .map(|(origin, _)| asked(origin))
+            .sum();
+        with_markers(it.load, rate, partitions)
+    };
+    placers(config, topic).map(of_load).sum()
 }
 
 fn per_second(micro_records: u64) -> Option<f64> {

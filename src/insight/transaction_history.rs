@@ -49,7 +49,12 @@ pub(crate) fn routine_wait(config: &Config) -> SimSpan {
             Some(SimSpan::from_millis((1e3 * seconds) as u64))
         }
     };
-    let loads = config.producers.iter().flat_map(|it| &it.loads);
+    // A copy commits after each poll().
+    let loads = config
+        .producers
+        .iter()
+        .flat_map(|it| &it.loads)
+        .filter(|it| it.replay.is_none());
     loads.filter_map(planned).max().unwrap_or(SCRIPTED) + STALL
 }
 

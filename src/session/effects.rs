@@ -338,7 +338,7 @@ fn of_symptom(symptom: Symptom, amounts: &dyn Fn(Symptom) -> [u64; 2]) -> Option
         Symptom::Stuck => ("stuck".to_owned(), ""),
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offsets skipped".to_owned(), ""),
         Symptom::Warning(WarningKind::ReadersWaitForTransaction) => {
-            ("readers blocked".to_owned(), " s")
+            ("warning of blocked readers".to_owned(), " s")
         }
         Symptom::Warning(kind) if kind.is_timed() => (format!("warning `{}`", kind.name()), " s"),
         Symptom::Ending(hazard @ (Hazard::RisingBacklog | Hazard::RisingReplicaLag)) => {

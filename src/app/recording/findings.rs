@@ -102,7 +102,14 @@ impl DryRun {
                 // The panes mark a bottleneck only once it has lasted.
                 let marked = self.key.at.min(part.first + SimSpan::from_seconds(1));
                 let at = part.cause.command().map_or(marked, |(at, _)| at);
-                stops.push(Stop::new(at, format!("The cause: {}.", root.text)));
+                // A chain ends at only one step of a command that has several.
+                let faults = session.applied_faults().into_iter();
+                let mut several = faults.filter(|it| it.commands[0].operation.steps.len() > 1);
+                let cause = match several.find(|it| part.cause.command().is_some() && it.at == at) {
+                    Some(fault) => fault.name(|line| format!("`{line}`")),
+                    None => root.text.clone(),
+                };
+                stops.push(Stop::new(at, format!("The cause: {cause}.")));
             }
         } else {
             let faults = session.applied_faults().into_iter().take(FAULTS_MAX);

@@ -16,7 +16,7 @@ const RECORDS_MIN: u64 = 10;
 /// At a utilization of 80%, a queue practically never reaches this length by chance.
 const QUEUE_RECORDS: f32 = 100.0;
 /// An application that waits for its own results may miss 1/N of its rate.
-const OWN_WAITS_PARTS: u64 = 4;
+pub(crate) const OWN_WAITS_PARTS: u64 = 4;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Size {

@@ -2,6 +2,7 @@
 //!
 //! Harmed records are totals. Everything else is current, so that a recovery shows.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 
 use strum::VariantArray;
@@ -11,12 +12,14 @@ use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_S
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
+use crate::insight::ending::calm;
 use crate::insight::load_scale::scheduled_rate;
 use crate::insight::run_summary::{Delivery, RowKind, simulated};
 use crate::insight::transaction_history::routine_wait;
 use crate::insight::trend::curve::{Bucket, Curve};
 use crate::insight::trend::recorder::{in_sync, replication_factor};
-use crate::insight::warning::{Subject, Warning, WarningKind};
+use crate::insight::triage::OWN_WAITS_PARTS;
+use crate::insight::warning::WarningKind;
 use crate::insight::{Insight, names};
 use crate::session::Session;
 use crate::sim::Simulation;
@@ -127,13 +130,6 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn warnings(self, kind: WarningKind) -> impl Iterator<Item = &'a Warning> {
-        self.insight
-            .warnings()
-            .active()
-            .filter(move |it| it.kind() == Some(kind))
-    }
-
     /// The records without a result, once the oldest of them is far overdue.
     fn stuck(self, producer: ProducerIndex) -> u64 {
         let latency = self.insight.latency().by_record.producer(producer);
@@ -145,17 +141,28 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// What an application skips for its own waits counts only once it has stalled.
+    /// The records per second that a producer's schedule has at most.
+    fn scheduled(self, producer: ProducerIndex) -> f64 {
+        let loads = self.simulation.config().producers[producer.index()]
+            .loads
+            .iter();
+        loads.filter_map(|it| scheduled_rate(it, false)).sum()
+    }
+
+    /// What an application skips for its own waits counts once it has stalled, or once that is a
+    /// large share and more than a start-up explains.
     fn never_sent(self, producer: ProducerIndex) -> u64 {
-        let latency = self.insight.latency().by_record.producer(producer);
-        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak);
-        let config = &self.simulation.config().producers[producer.index()];
-        if config.waits_for_results() && !has_stalled {
-            return 0;
+        let unsent = self.simulation.records_unsent(producer);
+        let missed = unsent.skipped + unsent.postponed;
+        if !self.simulation.config().producers[producer.index()].waits_for_results() {
+            return missed;
         }
 
-        let unsent = self.simulation.records_unsent(producer);
-        unsent.skipped + unsent.postponed
+        let latency = self.insight.latency().by_record.producer(producer);
+        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak);
+        let due = self.simulation.producer_totals(producer).records_sent + missed;
+        let is_large = due <= missed * OWN_WAITS_PARTS && self.scheduled(producer) < missed as f64;
+        if has_stalled || is_large { missed } else { 0 }
     }
 
     /// The count of each kind of harm.
@@ -224,10 +231,7 @@ impl<'a> Run<'a> {
             clauses.push(Measure::Delivered.text(Some(least)) + &self.place(worst));
         }
 
-        let loads = self.simulation.config().producers[worst.index()]
-            .loads
-            .iter();
-        let scheduled: f64 = loads.filter_map(|it| scheduled_rate(it, false)).sum();
+        let scheduled = self.scheduled(worst);
         let trace = self.insight.curves.producers.get(&worst).map(|it| Trace {
             curve: &it.fill,
             level: Curve::rate,
@@ -338,13 +342,13 @@ impl<'a> Run<'a> {
             .groups()
             .iter()
             .zip(&self.insight.curves.groups);
+        let calm = LazyCell::new(|| calm(self.simulation, self.insight));
         let judged = groups.filter_map(|(view, curves)| {
             let curve = &curves.backlog;
-            let mut rising = self.warnings(WarningKind::LagGrows);
-            let is_rising = rising.any(|it| it.subject == Subject::Group(view.index));
+            let seconds = curve.last() / curve.notable_level();
+            let is_rising = seconds > 1.0 && curve.rise(*calm, 1.0).is_some();
             let skipped = self.simulation.offsets_skipped(view);
-            let mark = Mark::of_wait(curve.last() / curve.notable_level())
-                .max(Mark::Problem.when(is_rising || skipped > 0));
+            let mark = Mark::of_wait(seconds).max(Mark::Problem.when(is_rising || skipped > 0));
             Some(((mark, skipped, view.lag()?), is_rising, view.index, curve))
         });
         let ((mark, skipped, lag), is_rising, group, curve) = judged.max_by_key(|it| it.0)?;
@@ -395,12 +399,16 @@ impl<'a> Run<'a> {
     fn disks(self) -> LiveRow<'a> {
         let curve = &self.insight.curves.disk;
         let used = f64::from(curve.last());
-        let mut warnings = self
-            .warnings(WarningKind::DiskFilling)
-            .chain(self.warnings(WarningKind::DiskFull));
+        let mut warnings = self.insight.warnings().active();
+        let is_filling = warnings.any(|it| {
+            matches!(
+                it.kind(),
+                Some(WarningKind::DiskFilling | WarningKind::DiskFull)
+            )
+        });
         let status = Status {
             mark: Mark::Problem
-                .when(warnings.next().is_some())
+                .when(is_filling)
                 .max(Mark::Cost.when(SATURATED <= used)),
             brief: format!("disk {}", number::share(used)),
             text: format!("the fullest at {}", number::share(used)),

@@ -261,6 +261,30 @@ fn the_summary_shows_current_latency_and_total_harm() {
 }
 
 #[test]
+fn the_summary_marks_slow_harm_and_leaves_its_healthy_twin_alone() {
+    let run = |load: &str, rest: &str| {
+        let text = format!(
+            "scenario = {{ title = 'Slow', duration = '90s' }}
+            cluster.brokers = 1
+            topic = [{{ name = 't' }}]
+            producer = [{{ name = 'p', load = [{{ topic = 't', rate = 100, {load} }}] }}]
+            {rest}"
+        );
+        open(&text, SMALL).at(85.0)
+    };
+    let reader = |rate| format!("consumer = [{{ group = 'g', topic = 't', rate = {rate} }}]");
+    // 5 records/s too few are 425 records after 85 s, which is less than 5 s of traffic.
+    run("", &reader(95)).shows("✗ lag").shows("rising");
+    run("", &reader(200)).shows("✓ lag").lacks("✗");
+
+    // A round trip of 40 ms allows 20 of the 100 records/s.
+    let delay = "timeline = [{ at = '10s', do = 'link delay p * 20ms' }]";
+    let waits = "await = 'each'";
+    run(waits, delay).shows("✗ delivered");
+    run("await = 'each', arrival = 'poisson', pacing = 'open'", "").shows("✓ delivered 100%");
+}
+
+#[test]
 fn both_wait_ratios_are_sums_of_the_threads() {
     // From the cut on, the buffer fills within 4 s, and then all 8 threads wait.
     let threads = scenario(0)

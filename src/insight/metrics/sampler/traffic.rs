@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use super::pressure::RATE_INTERVAL;
-use crate::insight::load_scale::Peak;
+use crate::insight::load_scale::{Peak, offered_now};
 use crate::insight::metrics::reading::Reading;
-use crate::insight::placing::placers;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
@@ -116,8 +115,7 @@ impl Traffic {
 
     /// Ends an interval of [`SUSTAINED`]. What exceeds the offered load does not count.
     fn note_sustained(&mut self, reading: &Reading<'_>) {
-        let simulation = reading.simulation;
-        let config = simulation.config();
+        let config = reading.simulation.config();
         let start = std::mem::replace(&mut self.sustained_since, self.current.clone());
         let interval = Interval(&start, &self.current);
         let seconds = self.current.at.since(start.at).as_seconds();
@@ -147,14 +145,8 @@ impl Traffic {
                 continue;
             }
 
-            // Markers come on top of the offered records, and some writers have no known rate.
-            let writers =
-                placers(config, topic).filter_map(|it| reading.producers.get(it.producer.index()));
-            let offered: f64 = writers.map(|it| it.rate_asked).sum();
-            let has_markers = partitions
-                .iter()
-                .any(|it| simulation.has_transactions(it.index));
-            let share = if offered > 0.0 && !has_markers {
+            let offered = offered_now(reading, topic, partitions.len() as u32);
+            let share = if offered > 0.0 {
                 (offered / all).min(1.0)
             } else {
                 1.0
