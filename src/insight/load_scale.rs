@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use super::metrics::reading::Reading;
 use super::placing::{Placer, Placing, placers};
 use crate::compact::SortedMap;
 use crate::kafka::settings::PartitionerClass;
@@ -11,6 +10,7 @@ use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::config::{ClientConfig, Config, LoadConfig, Peer, RATE_MAX, Rate, TransactionEnd};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::view::ProducerView;
 
 /// A load ends early if it needs at most this share of the run.
 const EARLY: f64 = 0.75;
@@ -161,13 +161,16 @@ fn with_markers(load: &LoadConfig, rate: f64, partitions: u32) -> f64 {
 
 /// The records and markers per second that a topic is offered now, or at most. It is 0 if its
 /// writers have no known rate.
-pub(super) fn offered_now(reading: &Reading<'_>, topic: TopicIndex, partitions: u32) -> f64 {
-    let config = reading.simulation.config();
-    let asked = |producer: ProducerIndex| {
-        reading
-            .producers
-            .get(producer.index())
-            .map_or(0.0, |it| it.rate_asked)
+pub(super) fn offered_now(
+    config: &Config,
+    producers: &[ProducerView],
+    topic: TopicIndex,
+    partitions: u32,
+) -> f64 {
+    let asked = |it: ProducerIndex| {
+        producers
+            .get(it.index())
+            .map_or(0.0, |view| view.rate_asked)
     };
     let of_load = |it: Placer<'_>| {
         let rate = sources(config, it.producer, it.load)

@@ -130,15 +130,18 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The records without a result, once the oldest of them is far overdue.
+    /// The records without a result once the oldest of them is far overdue, and those that have
+    /// long waited in front of `send()`.
     fn stuck(self, producer: ProducerIndex) -> u64 {
         let latency = self.insight.latency().by_record.producer(producer);
-        match latency.and_then(|it| it.overdue) {
-            Some(age) if UNMARKED_DELAY < age => {
-                self.simulation.records_pending(producer).unwrap_or(0)
-            }
-            _ => 0,
-        }
+        let pending = match latency.and_then(|it| it.overdue) {
+            Some(age) if UNMARKED_DELAY < age => self.simulation.records_pending(producer),
+            _ => None,
+        };
+
+        let backlog = self.simulation.backlogged_records(producer);
+        let overdue = backlog.filter(|it| UNMARKED_DELAY < it.latency);
+        pending.unwrap_or(0) + overdue.map(|it| u64::from(it.records)).sum::<u64>()
     }
 
     /// The records per second that a producer's schedule has at most.

@@ -103,7 +103,7 @@ pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
 pub(crate) fn clauses_in(text: &str, cells: u16) -> Option<&str> {
     let is_boundary = |at: &usize| {
         let rest = &text[*at..];
-        [", ", "; ", ": ", " ("]
+        [", ", "; ", ": ", " (", " because "]
             .iter()
             .any(|it| rest.starts_with(it))
     };

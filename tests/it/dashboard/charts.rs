@@ -133,8 +133,7 @@ fn lingering_batches_of_many_producers_are_not_flagged() {
 
 #[test]
 fn a_narrow_ledger_pane_names_each_outcome_and_has_no_equation() {
-    let stage = Stage::new("stalled-fleet", (200, 55)).at(80.0);
-    let screen = stage.type_in("9").text();
+    let screen = shot("stalled-fleet --at 80s --size 200x55");
     let (_, ledger) = screen.split_once("9 Ledger").expect("the ledger");
     assert_in_order(ledger, "unsent acknowledged pending");
     assert!(!ledger.contains(" + "), "{screen}");

@@ -145,7 +145,7 @@ impl Traffic {
                 continue;
             }
 
-            let offered = offered_now(reading, topic, partitions.len() as u32);
+            let offered = offered_now(config, reading.producers, topic, partitions.len() as u32);
             let share = if offered > 0.0 {
                 (offered / all).min(1.0)
             } else {
