@@ -9,7 +9,7 @@ use strum::VariantArray;
 
 use super::Mark;
 use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_SCALE};
-use crate::compact::{Sort, SortedMap};
+use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
 use crate::insight::ending::calm;
@@ -134,14 +134,16 @@ impl<'a> Run<'a> {
     /// long waited in front of `send()`.
     fn stuck(self, producer: ProducerIndex) -> u64 {
         let latency = self.insight.latency().by_record.producer(producer);
-        let pending = match latency.and_then(|it| it.overdue) {
-            Some(age) if UNMARKED_DELAY < age => self.simulation.records_pending(producer),
-            _ => None,
-        };
+        let mut pending = 0;
+        if latency.and_then(|it| it.overdue) > Some(UNMARKED_DELAY) {
+            let sent = self.simulation.producer_totals(producer).records_sent;
+            let account = self.insight.ledger().account_of(producer, sent);
+            pending = account.under_way + account.tally.unconfirmed;
+        }
 
         let backlog = self.simulation.backlogged_records(producer);
         let overdue = backlog.filter(|it| UNMARKED_DELAY < it.latency);
-        pending.unwrap_or(0) + overdue.map(|it| u64::from(it.records)).sum::<u64>()
+        pending + overdue.map(|it| u64::from(it.records)).sum::<u64>()
     }
 
     /// The records per second that a producer's schedule has at most.
@@ -188,15 +190,19 @@ impl<'a> Run<'a> {
 
     fn delivery(self) -> Option<LiveRow<'a>> {
         let mut total = Delivery::default();
-        let mut services = SortedMap::<&str, (ProducerIndex, Delivery)>::new();
+        let mut services: Vec<(ProducerIndex, Delivery)> = Vec::new();
+        let mut previous = None;
         let mut never_sent = 0;
         let mut stuck = 0;
         for producer in simulated(self.simulation) {
             let [unsent, pending] = [self.never_sent(producer), self.stuck(producer)];
             let missing = unsent + pending;
-            let (_, service) = services
-                .entry(names::service_of(self.simulation, producer))
-                .or_insert_with(|| (producer, Delivery::default()));
+            // The instances of a service are adjacent.
+            let name = Some(names::service_of(self.simulation, producer));
+            if std::mem::replace(&mut previous, name) != name {
+                services.push((producer, Delivery::default()));
+            }
+            let (_, service) = services.last_mut()?;
             service.add(producer, missing, self.insight);
             total.add(producer, missing, self.insight);
             never_sent += unsent;
@@ -204,7 +210,7 @@ impl<'a> Run<'a> {
         }
         let share = total.share()?;
         let shares = services
-            .values()
+            .iter()
             .filter_map(|&(first, it)| Some((first, it.share()?)));
         let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
 
@@ -345,12 +351,18 @@ impl<'a> Run<'a> {
             .groups()
             .iter()
             .zip(&self.insight.curves.groups);
+        let mut warnings = self.insight.warnings().all().iter();
+        let has_skips = warnings.any(|it| it.kind() == Some(WarningKind::OffsetsSkipped));
         let calm = LazyCell::new(|| calm(self.simulation, self.insight));
         let judged = groups.filter_map(|(view, curves)| {
             let curve = &curves.backlog;
             let seconds = curve.last() / curve.notable_level();
             let is_rising = seconds > 1.0 && curve.rise(*calm, 1.0).is_some();
-            let skipped = self.simulation.offsets_skipped(view);
+            let skipped = if has_skips {
+                self.simulation.offsets_skipped(view)
+            } else {
+                0
+            };
             let mark = Mark::of_wait(seconds).max(Mark::Problem.when(is_rising || skipped > 0));
             Some(((mark, skipped, view.lag()?), is_rising, view.index, curve))
         });

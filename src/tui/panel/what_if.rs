@@ -91,9 +91,11 @@ fn so_far(scene: &Scene<'_>) -> Vec<MeasuredChange> {
     what_if
         .zip(scene.previous())
         .map_or_else(Vec::new, |(what_if, before)| {
+            // The end shows the same rows, whenever the what-if began.
+            let at_end = before.is_over().then(|| before.problems());
             let aim = Aim {
                 promised: None,
-                problems: &what_if.problems,
+                problems: at_end.as_ref().unwrap_or(&what_if.problems),
             };
             effects::between([before, scene.session], aim)
         })

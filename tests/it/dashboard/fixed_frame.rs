@@ -77,7 +77,7 @@ fn regex(pattern: &str) -> Regex {
 fn skeleton(screen: &str) -> Vec<(usize, usize, String)> {
     static PARTS: LazyLock<Regex> = LazyLock::new(|| {
         regex(concat!(
-            r"[╭├┬┼] (\d [A-Za-z_-]+|Summary)|^╰",
+            r"[╭├┬┼] (\d ([A-Z][a-z]+|bufferpool|QUEUE)|Summary)|^╰",
             r"|partition( +[a-zA-Z/]+)* +records/s|queue \(sqrt scale\).*leader"
         ))
     });

@@ -253,7 +253,7 @@ mod slow {
                 let stage = stage.shows("send() is blocked: events-2 holds 100% of the buffer");
                 let (bar, bar_end) = match charset {
                     Charset::Ascii => ("========", "x !no leader"),
-                    Charset::Unicode => ("▓▓▓▓▓▓▓▓", "✗ ▲no leader"),
+                    Charset::Unicode => ("▅▅▅▅▅▅▅▅", "✗ ▲no leader"),
                 };
                 let row = line(&stage, bar_end);
                 assert!(row.contains("events-2") && row.contains(bar), "{row}");

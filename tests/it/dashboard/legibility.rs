@@ -91,7 +91,11 @@ fn assert_timeline_is_in_words(name: &str, stage: &Stage) {
     let letters = Regex::new("[A-Za-z]+").expect("a valid pattern");
     for (width, status) in [(76, 17), (116, 29)] {
         let screen = pane(stage, Pane::Markers, (width, 60));
-        let (lanes, below) = screen.split_once('┬').expect("an axis");
+        // A long legend leaves the axis one line, on which labels replace the ticks.
+        let axis = screen
+            .split_once('┬')
+            .or_else(|| screen.split_once("not to scale"));
+        let (lanes, below) = axis.expect("an axis");
         let lanes = lanes.rsplit_once('\n').expect("a match").0;
         let names = screen.lines().nth(lanes.lines().count()).expect("a match");
         let names = names.chars().take_while(|&c| c == ' ').count();
