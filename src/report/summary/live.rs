@@ -137,8 +137,7 @@ impl<'a> Run<'a> {
         let mut pending = 0;
         if latency.and_then(|it| it.overdue) > Some(UNMARKED_DELAY) {
             let sent = self.simulation.producer_totals(producer).records_sent;
-            let account = self.insight.ledger().account_of(producer, sent);
-            pending = account.under_way + account.tally.unconfirmed;
+            pending = self.insight.ledger().account_of(producer, sent).under_way;
         }
 
         let backlog = self.simulation.backlogged_records(producer);
