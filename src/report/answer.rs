@@ -394,8 +394,10 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
 
 /// The sentence on the commands at the root of a chain, without a full stop.
 fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault], now: SimTime) -> Option<String> {
-    // A fault that is not in the chain only sets off what a setting allows.
-    let is_outside_chain = cause.command().is_none() && cause.summary().next().is_some();
+    // A fault only sets off what a setting or load allows, unless it has deployed that itself.
+    let is_outside_chain = cause.command().is_none()
+        && cause.summary().next().is_some()
+        && !faults.iter().any(Fault::is_deploy);
     let role = if symptom.is_left_to_chance() || is_outside_chain {
         "trigger"
     } else {

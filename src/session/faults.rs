@@ -60,7 +60,7 @@ impl Fault {
     }
 
     /// Whether it restarts a client to change its settings.
-    pub(super) fn is_deploy(&self) -> bool {
+    pub(crate) fn is_deploy(&self) -> bool {
         let deploys = self.commands[0].operation.client_changes();
         deploys.iter().any(|it| !it.only_scales())
     }

@@ -73,6 +73,7 @@ impl Replayer<'_> {
         } else if self.stays_behind(harm, &trial, &after)
             || after.stalls_a_move(&before)
             || pair.is_postponed(harm)
+            || (trial.fix.omitted.is_empty() && pair.disk_fills_later())
         {
             FixVerdict::Postpones
         } else if trial.broken.is_some() || after.loses_more(&before) || is_harmful(symptom, &trial)
@@ -290,6 +291,14 @@ impl Pair<'_> {
         is_little && !continues && self.share_undelivered(harm) <= CURED
     }
 
+    /// Whether a disk that was full is still filling up. After a rollback, that is a problem of
+    /// its own.
+    fn disk_fills_later(self) -> bool {
+        let full = Symptom::Warning(WarningKind::DiskFull);
+        let mut filling = self.after.amounts.ending.threats(Hazard::FillingDisk);
+        self.after.amount(full) < self.before.amount(full) && filling.next().is_some()
+    }
+
     /// Whether most of the harm that a fix prevents comes later, or in another form.
     fn is_postponed(self, harm: &ProblemHarm) -> bool {
         let Self { before, after, .. } = self;
@@ -300,12 +309,6 @@ impl Pair<'_> {
             let mut threats = after.amounts.ending.threats(hazard);
             threats.any(|it| harm.whole().victims.contains(&it.subject))
         };
-
-        let full_disk = Symptom::Warning(WarningKind::DiskFull);
-        let mut filling = after.amounts.ending.threats(Hazard::FillingDisk);
-        if after.amount(full_disk) < before.amount(full_disk) && filling.next().is_some() {
-            return true;
-        }
 
         match harm.symptom {
             Symptom::Records(Measure::Aborted)
