@@ -83,7 +83,8 @@ const CASES: [(&str, &str, &str, &str); 15] = [
         "too-large",
         "failed",
         "max.message.bytes=1048588",
-        "on topic pictures",
+        // Deleting the topic's override only restores its own limit, so it is not blamed.
+        "set max.request.size=3000000",
     ),
     (
         "no-metadata",
