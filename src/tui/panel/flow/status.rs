@@ -191,8 +191,8 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     parts
 }
 
-/// The pane's one note, in at most `height` lines. While sends fail, it is the latest error, unless
-/// another pane has that. Otherwise it is the symptom, its cause and the application's reaction.
+/// The pane's note, in at most `height` lines. While sends fail, the latest error takes the place of
+/// the explanation, unless another pane has that error. The expanded pane has both.
 pub(super) fn lines(
     scene: &Scene<'_>,
     pipeline: &Pipeline,
@@ -200,13 +200,25 @@ pub(super) fn lines(
     height: u16,
 ) -> Vec<Line<'static>> {
     let producer = pipeline.view.index;
+    let mut lines = Vec::new();
     if scene.hold_flag(Part::Errors(producer), error_rate(scene, pipeline) > 0.0) {
-        let error = events::latest_exception(scene, Some(producer), width, height);
-        if !error.is_empty() {
-            return error;
-        }
+        lines = events::latest_exception(scene, Some(producer), width, height);
     }
 
+    if lines.is_empty() || scene.is_expanded() {
+        let room = height.saturating_sub(lines.len() as u16);
+        lines.extend(explanation(scene, pipeline, width, room));
+    }
+    lines
+}
+
+/// The symptom, its cause and the application's reaction, in at most `height` lines.
+fn explanation(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    width: u16,
+    height: u16,
+) -> Vec<Line<'static>> {
     let stall = stall(scene, pipeline);
     let is_closing = stall
         .as_ref()
