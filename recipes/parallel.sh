@@ -16,13 +16,20 @@ kdrill=${KDRILL:-kdrill} folder=$1 shards=$2
 shift 2
 mkdir -p "$folder"
 
+# shellcheck source=recipes/options.sh
+source "$(dirname "$0")/options.sh"
+split_options "$@"
+
 # One command per line. Passing them as input keeps parallel from expanding {…} in an option.
 files=() commands=()
 for shard in $(seq "$shards"); do
   files+=("$folder/$shard-of-$shards.jsonl")
-  commands+=("$(printf '%q ' "$kdrill" "$@" --jobs 1 --shard "$shard/$shards" --results "${files[-1]}")")
+  command=$(printf '%q ' "$kdrill" "${shard_options[@]}" --jobs 1 --shard "$shard/$shards" --results "${files[-1]}")
+  commands+=("$command; $FINISHED")
 done
 
-# The merge reports every shard that did not finish, and its exit code is the result.
-printf '%s\n' "${commands[@]}" | parallel >&2 || true
-exec "$kdrill" merge "${files[@]}"
+if ! printf '%s\n' "${commands[@]}" | parallel >&2; then
+  echo "error: a shard failed, so there is no report" >&2
+  exit 2
+fi
+exec "$kdrill" merge "${files[@]}" "${merge_options[@]}"

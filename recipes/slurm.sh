@@ -16,20 +16,32 @@ kdrill=${KDRILL:-kdrill} folder=$1 shards=$2
 shift 2
 mkdir -p "$folder"
 
+# shellcheck source=recipes/options.sh
+source "$(dirname "$0")/options.sh"
+split_options "$@"
+
+# The merge needs a mark from every task of this submission, so that old results give no report.
+rm -f "$folder"/*.finished "$folder/report.txt"
 array=$(sbatch --parsable --job-name kdrill --array "1-$shards" --requeue \
   --cpus-per-task "${CPUS:-1}" --output "$folder/%a.log" \
-  /dev/stdin "$folder" "$shards" "$kdrill" "$@" <<'TASK'
+  /dev/stdin "$folder" "$shards" "$FINISHED" "$kdrill" "${shard_options[@]}" <<'TASK'
 #!/usr/bin/env bash
-folder=$1 shards=$2 shard=$SLURM_ARRAY_TASK_ID
-exec "${@:3}" --jobs "$SLURM_CPUS_PER_TASK" --shard "$shard/$shards" \
+folder=$1 shards=$2 finished=$3 shard=$SLURM_ARRAY_TASK_ID
+"${@:4}" --jobs "$SLURM_CPUS_PER_TASK" --shard "$shard/$shards" \
   --results "$folder/$shard-of-$shards.jsonl"
+eval "$finished" && touch "$folder/$shard.finished"
 TASK
 )
 
-# afterany: a swarm's shard exits with 1 on a violation, and the merge names unfinished shards.
 sbatch --parsable --job-name kdrill-merge --dependency "afterany:${array%%;*}" \
   --output "$folder/report.txt" --error "$folder/merge.log" \
-  /dev/stdin "$folder" "$shards" "$kdrill" <<'MERGE'
+  /dev/stdin "$folder" "$shards" "$kdrill" "${merge_options[@]}" <<'MERGE'
 #!/usr/bin/env bash
-exec "$3" merge "$1"/*-of-"$2".jsonl
+for shard in $(seq "$2"); do
+  if [ ! -e "$1/$shard.finished" ]; then
+    echo "error: shard $shard failed, so there is no report; see $1/$shard.log" >&2
+    exit 2
+  fi
+done
+exec "$3" merge "$1"/*-of-"$2".jsonl "${@:4}"
 MERGE

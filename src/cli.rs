@@ -4,9 +4,11 @@
 //! struct flattens them with its newer options.
 
 mod compat;
+mod completions;
 mod config;
 mod dashboard;
 mod diff;
+mod examples;
 mod explain;
 mod help;
 mod keys;
@@ -23,12 +25,15 @@ mod swarm;
 mod sweep;
 mod tree;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{CommandFactory, FromArgMatches};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
 
 use crate::app::refuse;
 use crate::command::units;
+use crate::os::print_error;
 use crate::scenario::select;
 use crate::sim::time::SimSpan;
 
@@ -50,7 +55,7 @@ pub use swarm::SwarmArgs;
 
 /// The complete command line.
 pub fn command() -> clap::Command {
-    let root = tree::Root::command();
+    let root = examples::add(tree::Root::command());
     let template = help::template(&root);
     root.help_template(template)
 }
@@ -68,7 +73,32 @@ pub fn main() -> ExitCode {
     }
     let matches = command.get_matches();
     let root = tree::Root::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    suggest_format(&matches);
     root.run(&matches)
+}
+
+/// Notes an output file whose extension names a format, where only `--format` selects one.
+fn suggest_format(matches: &ArgMatches) {
+    let (name, own) = matches.subcommand().unwrap_or(("run", matches));
+    let formats: &[&str] = match name {
+        "run" | "serve" => &["json", "xml", "csv"],
+        "runbook" | "alerts" => &["json", "xml"],
+        "keys" => &["json", "csv"],
+        "diff" => &["json"],
+        _ => return,
+    };
+    if own.value_source("format") == Some(ValueSource::CommandLine) {
+        return;
+    }
+
+    let output = own.get_one::<PathBuf>("output");
+    let extension = output.and_then(|it| it.extension()).unwrap_or_default();
+    if let Some(&found) = formats.iter().find(|it| extension.eq_ignore_ascii_case(it)) {
+        let format = if found == "xml" { "junit" } else { found };
+        print_error(&format!(
+            "note: the report is text, although the file ends in .{found}; add --format {format}"
+        ));
+    }
 }
 
 fn duration(text: &str) -> Result<SimSpan, units::QuantityError> {
@@ -93,8 +123,6 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
-
     use clap::Parser;
 
     use super::*;

@@ -167,7 +167,10 @@ impl Insight {
         let judge = Judge::new(expectations, &mut sampler, config);
         let producers = config.producers.len();
         let mut latency = Latency::new(producers);
-        latency.by_record.count_unmeasured(judge.latency_limited());
+        let limited = config.producer_indices();
+        latency
+            .by_record
+            .count_unmeasured(limited.filter(|&it| judge.needs_stalls_of(it)));
         Self {
             config: Arc::clone(config),
             initial_config: Arc::clone(config),
@@ -249,6 +252,7 @@ impl Insight {
             self.sampler.observe(flows);
         }
         self.latency.by_record.observe(&batch.latencies);
+        self.judge.observe_latencies(&batch.latencies);
         self.ledger.count();
         for (&(producer, class), calls) in &batch.repeated_refusals {
             if let Some(errors) = self.errors.get_mut(producer.index()) {
@@ -328,6 +332,9 @@ impl Insight {
         self.judge.find_gaps(simulation);
         self.judge
             .sample_latency_limits(&self.latency.by_record, simulation);
+        self.with_judge(simulation, None, |judge, records, insight| {
+            judge.sample_limits(records, &insight.views.groups);
+        });
         for gauge in &mut self.gauges {
             gauge.sample(&self.sampler, now);
         }
@@ -373,17 +380,45 @@ impl Insight {
                 .close_open_windows(&self.sampler, simulation.now());
         }
         self.audit = self.ledger.audit(simulation);
-        let records = Records {
+        if let Some(judge) = settled {
+            self.judge = judge;
+            return;
+        }
+
+        self.with_judge(simulation, contents, |judge, records, insight| {
+            judge.finish(records, &insight.views.groups, &insight.monitor);
+        });
+        let mut judge = self.judge.clone();
+        judge.conclude(self.records(simulation, contents), self, !self.is_trial);
+        self.judge = judge;
+    }
+
+    fn records<'a>(
+        &'a self,
+        simulation: &'a Simulation,
+        contents: Option<&'a Contents>,
+    ) -> Records<'a> {
+        Records {
             simulation,
             ledger: &self.ledger,
             audit: &self.audit,
             aborted: &self.aborted,
+            latencies: &self.latency.by_record,
+            curves: &self.curves,
             contents,
-        };
-        match settled {
-            Some(judge) => self.judge = judge,
-            None => self.judge.finish(records, &self.monitor),
         }
+    }
+
+    /// Lends the judge the other analyses, among which it is empty meanwhile.
+    fn with_judge(
+        &mut self,
+        simulation: &Simulation,
+        contents: Option<&Contents>,
+        update: impl FnOnce(&mut Judge, Records<'_>, &Self),
+    ) {
+        let mut judge = std::mem::take(&mut self.judge);
+        update(&mut judge, self.records(simulation, contents), self);
+        self.judge = judge;
     }
 
     /// If the run ends between two samples, reads the instantaneous metrics once more.

@@ -16,6 +16,7 @@ mod extend;
 mod fields;
 pub(crate) mod guesses;
 mod instant;
+mod key_hints;
 mod key_tracking;
 pub(crate) mod lesson;
 pub mod library;
@@ -353,9 +354,10 @@ fn read(
         diagnostics,
     )?;
     let scenario = root.table("scenario")?;
+    let name = name(sources, main);
     let scenario = Scenario {
-        name: name(sources, main),
-        title: scenario.text("title")?.to_owned(),
+        title: scenario.text("title").unwrap_or(&name).to_owned(),
+        name,
         question,
         description: scenario.text("description").unwrap_or("").trim().to_owned(),
         level: scenario.text("level").and_then(Level::named),

@@ -57,7 +57,7 @@ pub(crate) struct MetricsOptions {
 #[derive(Default, Args)]
 #[non_exhaustive]
 pub(crate) struct CheckOptions {
-    /// Scenario files, or folders of `*.toml` files.
+    /// Scenario files, library names, or folders of `*.toml` files.
     #[arg(required = true, value_name = "FILE|FOLDER")]
     paths: Vec<PathBuf>,
 }

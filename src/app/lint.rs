@@ -11,6 +11,7 @@ use crate::app::import_options::LintOptions;
 use crate::app::{catalog, refuse, rendered};
 use crate::explain::client::{Configured, Library};
 use crate::os::Exit;
+use crate::scenario::check::is_scenario;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
 use crate::text::number::{bytes, seconds};
@@ -32,6 +33,14 @@ const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
 /// Prints the settings that the client refuses or silently changes, explains the rest, and ends
 /// with notes on how the file was read.
 pub fn explain(options: &LintOptions) -> Exit {
+    if is_scenario(&options.file) && options.client.selection().section.is_none() {
+        let file = escaped(&options.file.to_string_lossy());
+        let command = format!("kdrill check {}", shell_words::quote(&file));
+        return refuse(format!(
+            "error: {file} is a scenario; `{command}` checks it"
+        ));
+    }
+
     match open_producer_file(
         &options.file,
         &options.client.selection(),

@@ -252,7 +252,13 @@ do = "link cut LINK"
 at = "60s"
 do = "link heal LINK"
 
-[[expect]]                              # a headless run exits with 1 if this fails
+[[expect]]                              # a headless run exits with 1 if one of these fails
+min-delivered = "100%"
+max-p99 = "45s"                         # records wait for as long as the link is cut
+max-blocked = "1s"
+# max-lag = 5000                        # with a [[consumer]]
+
+[[expect]]
 name = "no acknowledged record is lost"
 no = ["acknowledged-loss"]
 "#;

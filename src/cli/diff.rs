@@ -19,13 +19,7 @@ use crate::tui::Start;
 #[derive(Debug, Args)]
 #[command(
     after_help = "Exit codes: 0 the runs are identical, 1 they differ, 2 invalid usage or \
-     scenario, 4 the report could not be written.\n\n\
-     Examples:\n  \
-     kdrill diff hot-key hot-key-salted\n  \
-     kdrill diff full-buffer --b producer.trips.config.linger.ms=20\n  \
-     kdrill diff dead-leader --a producer.trips.config.acks=1 --b \
-     producer.trips.config.acks=all\n  \
-     kdrill diff mine.toml mine-saved.toml --format json -o differences.json"
+     scenario, 4 the report could not be written."
 )]
 pub struct DiffArgs {
     /// Scenario file or library name; an existing path takes precedence.

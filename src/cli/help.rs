@@ -4,6 +4,11 @@ use clap::Command;
 
 /// Takes the place of the options of a run, so that the help fits two screens of 80x24.
 const FOOTER: &str = "
+Examples:
+  kdrill tour                       Watch the four main panes
+  kdrill new -o mine.toml           Start a scenario of your own
+  kdrill mine.toml --brief          Run it, and print the answer
+
 `kdrill run --help` lists the options and exit codes of a run, with or without
 `run`. `kdrill --version` prints the version.
 ";
@@ -24,7 +29,8 @@ pub(super) fn template(root: &Command) -> String {
         format!("  {literal}{name:0$}{literal:#}  {about}\n", NAME_WIDTH - 4)
     };
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
-    for subcommand in root.get_subcommands() {
+    // `swarm` tests kdrill itself.
+    for subcommand in root.get_subcommands().filter(|it| it.get_name() != "swarm") {
         text.extend(subcommand.get_subcommand_help_heading().map(heading));
         let about = subcommand.get_about().cloned().unwrap_or_default();
         text += &row(subcommand.get_name(), &about.to_string());

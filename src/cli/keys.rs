@@ -19,13 +19,8 @@ use crate::os::Exit;
      Keys that are not hashed (NULL, or empty with consistent_random) show \
      `random`: the partition is random or sticky. The Java client matches \
      murmur2_random.\n\n\
-     Examples:\n  \
-     kdrill keys user-1 user-2 user-3 --partitions 6\n  \
-     kdrill keys --file tenants.tsv --partitions 12 --grow 18\n  \
-     kdrill keys 42 --serializer int64 --partitions 6\n  \
-     kcat -C -t orders -e -f '%k\\n\
-     ' | kdrill keys --partitions 24 --list 0\n  \
-     kdrill keys --file users.txt --partitions 6 --format csv -o users.csv"
+     To read the keys of a topic:\n  \
+     kcat -C -t orders -e -f '%k\\n' | kdrill keys --partitions 24 --list 0"
 )]
 pub struct KeysArgs {
     /// Keys to map; read from standard input if neither keys nor --file are given.

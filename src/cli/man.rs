@@ -1,5 +1,4 @@
-//! `kdrill completions` and `kdrill man`: shell completions and man pages, generated from the clap
-//! definition.
+//! `kdrill man`: the man pages, generated from the clap definition.
 
 use std::io;
 use std::path::Path;
@@ -7,13 +6,6 @@ use std::path::Path;
 use crate::app::{catalog, unwritten};
 use crate::os::Exit;
 use crate::os::output::Destination;
-
-/// Prints the completions of a shell.
-pub(super) fn completions(shell: clap_complete::Shell) -> Exit {
-    let mut script = Vec::new();
-    clap_complete::generate(shell, &mut super::command(), "kdrill", &mut script);
-    catalog::print(&String::from_utf8_lossy(&script))
-}
 
 /// Prints the manual page, or writes a page for each subcommand.
 pub(super) fn pages(folder: Option<&Path>) -> Exit {

@@ -27,12 +27,7 @@ use crate::tui::state::pace::Speed;
  press Enter                 a character, space, Enter, Esc, Tab, Up, F5, Ctrl+R \
  …\n  \
  say \"The pool is full.\"     a caption\n  \
- wait 2s                     seconds of the recording\n\n\
- Examples:\n  \
- kdrill record acks-1-loss --auto --fix -o acks.gif\n  \
- kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
- kdrill record dead-leader --from 60s --to 140s --keys demo.keys -o demo.cast\n  \
- kdrill record hot-key --asciicast v3 --size 80x24 -o hot-key.cast")]
+ wait 2s                     seconds of the recording")]
 pub struct RecordArgs {
     /// Scenario file or library name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
@@ -84,7 +79,7 @@ pub(super) struct Record {
     monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Make a 30 to 90 s demo: pause at captions and speed through quiet stretches.
+    /// Make a short demo: pause at captions and speed through quiet stretches.
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,

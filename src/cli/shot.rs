@@ -22,15 +22,7 @@ const CELLS_MAX: u16 = 1_000;
 
 /// Options of `kdrill shot`.
 #[derive(Clone, Debug, Args)]
-#[command(
-    after_help = "The file extension selects the format: .svg, .png, .ansi or .txt.\n\n\
-     Examples:\n  \
-     kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
-     kdrill shot zombie --at key\n  \
-     kdrill shot hot-key --pane load --size 80x24\n  \
-     kdrill shot dead-leader --at 130s --theme light -o dead-leader.svg\n  \
-     kdrill shot two-clients --format ansi | less -R"
-)]
+#[command(after_help = "The file extension selects the format: .svg, .png, .ansi or .txt.")]
 pub struct ShotArgs {
     /// Scenario file or library name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]

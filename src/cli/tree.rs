@@ -123,7 +123,7 @@ impl Root {
             Subcommand::Merge(it) => code(it.run()),
             Subcommand::Record(it) => code(it.run(matches)),
             Subcommand::Shot(it) => code(it.run(matches)),
-            Subcommand::Completions { shell } => man::completions(shell).into(),
+            Subcommand::Completions { shell } => super::completions::print(shell).into(),
             Subcommand::Man { folder } => man::pages(folder.as_deref()).into(),
             Subcommand::Config { action } => code(config::run(action)),
             Subcommand::Schema => catalog::print(&crate::scenario::schema()).into(),

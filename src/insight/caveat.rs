@@ -33,6 +33,28 @@ pub(crate) enum CaveatKind {
     FaultRefitted,
     LatencyByBatch,
     LessonChanged,
+    LastSampleOnly,
+    WindowIgnored,
+    RateWindowNotFull,
+    UnsentRecords,
+    UncountedWait,
+    KeysWillMove,
+    BacklogRises,
+}
+
+/// A caveat about an expectation, before that is named.
+pub(crate) struct Doubt {
+    pub(crate) kind: CaveatKind,
+    /// What the expectation does, as a predicate. Sweeps list it for many runs.
+    pub(crate) claim: String,
+    pub(crate) detail: String,
+}
+
+impl Doubt {
+    pub(crate) fn about(self, name: &str) -> Caveat {
+        let summary = format!("\"{name}\" {}", self.claim);
+        Caveat::new(self.kind, &summary, &self.detail)
+    }
 }
 
 impl Caveat {
@@ -46,6 +68,16 @@ impl Caveat {
 
     pub(crate) fn text(&self) -> String {
         format!("{}: {}", self.summary, self.detail)
+    }
+
+    /// Whether it says that an expectation's verdict may mislead.
+    pub(crate) const fn is_about_verdict(&self) -> bool {
+        use CaveatKind as Kind;
+        !self.is_about_command()
+            && !matches!(
+                self.kind,
+                Kind::ExpectationLeftOut | Kind::FaultRefitted | Kind::LessonChanged
+            )
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {

@@ -2,4 +2,5 @@
 
 pub mod expectation;
 pub mod judge;
+pub(crate) mod limit;
 pub(crate) mod spec;

@@ -10,6 +10,7 @@ use super::trend::Trend;
 use super::trend::recorder::{in_sync, replication_factor};
 use super::triage::Triage;
 use super::{Insight, warning};
+use crate::compact::SortedMap;
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::view::batches::BatchTotals;
@@ -21,6 +22,8 @@ pub(crate) struct RunSummary {
     pub(crate) measures: Summary,
     pub(crate) triage: Triage,
     pub(crate) services: Vec<ServiceLatency>,
+    /// By service.
+    pub(crate) deliveries: SortedMap<String, Delivery>,
     /// The group whose lag the measures give.
     pub(crate) worst_group: Option<GroupIndex>,
 }
@@ -47,6 +50,7 @@ impl RunSummary {
             measures: triage.amounts.summary.clone().with_services(&services),
             services,
             triage,
+            deliveries: SortedMap::new(),
             worst_group: None,
         };
         summary.add_cluster(simulation, insight);

@@ -156,8 +156,10 @@ impl Lane {
         &mut self,
         view: Option<&PartitionView>,
         now: SimTime,
-        [interval, routine]: [SimSpan; 2],
+        routine: SimSpan,
+        config: &Config,
     ) {
+        let interval = config.sample;
         let lag = view.map(|it| it.high_watermark.saturating_sub(it.last_stable_offset));
         self.lag
             .get_or_insert_with(|| Series::new(now, interval, LAG_BUCKETS_MAX))
@@ -230,11 +232,7 @@ impl TransactionHistory {
         let routine = LazyCell::new(|| routine_wait(config));
         for (name, lane) in self.partitions.iter_mut() {
             let found = partitions.binary_search_by_key(name, PartitionView::name);
-            lane.sample_offsets(
-                found.ok().map(|at| &partitions[at]),
-                now,
-                [config.sample, *routine],
-            );
+            lane.sample_offsets(found.ok().map(|at| &partitions[at]), now, *routine, config);
         }
     }
 

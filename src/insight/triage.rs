@@ -162,13 +162,12 @@ impl Triage {
                 known.any(|it| it.fails_expectation() && it.victims == lag.victims)
             });
             let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
-            let is_kept = match symptom {
-                // Every warning has a finding, which gives its advice.
-                Symptom::Warning(_) => true,
-                // However few they are, they can join a problem: see `Problem::has_blocked`.
-                Symptom::Unsent if triage.amounts.total(Measure::Refused) > 0 => true,
-                _ => parts.iter().any(|it| !it.is_minor()),
-            };
+            // Every warning has a finding, which gives its advice.
+            let is_kept = matches!(symptom, Symptom::Warning(_))
+                || symptom
+                    .always_joins()
+                    .is_some_and(|it| triage.amounts.of(it) > 0)
+                || parts.iter().any(|it| !it.is_minor());
             if is_kept {
                 let amount = triage.amounts.of(symptom);
                 triage.findings.extend(Finding::new(symptom, amount, parts));

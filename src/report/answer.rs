@@ -394,10 +394,10 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
 
 /// The sentence on the commands at the root of a chain, without a full stop.
 fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault], now: SimTime) -> Option<String> {
-    // A fault only sets off what a setting or load allows, unless it has deployed that itself.
-    let is_outside_chain = cause.command().is_none()
-        && cause.summary().next().is_some()
-        && !faults.iter().any(Fault::is_deploy);
+    // If the chain ends at a setting, the commands that change settings are its cause. Others only
+    // set off what it allows.
+    let ends_at_setting = cause.command().is_none() && cause.summary().next().is_some();
+    let is_outside_chain = ends_at_setting && !faults.iter().any(Fault::is_setting);
     let role = if symptom.is_left_to_chance() || is_outside_chain {
         "trigger"
     } else {

@@ -6,7 +6,9 @@ use super::answer::{Answer, Section};
 use super::details::Details;
 use crate::compact::Sort;
 use crate::session::Session;
+use crate::session::faults::Fault;
 use crate::session::fix::Fix;
+use crate::session::replay::causes::Conclusion;
 use crate::session::replay::fixes::FixVerdict;
 use crate::text::strings::escaped;
 
@@ -15,6 +17,8 @@ pub(crate) struct Assessment {
     pub(crate) result: String,
     /// The cause of the main problem; empty without a problem.
     pub(crate) cause: String,
+    /// The faults that cause it only together.
+    pub(crate) joint_faults: Vec<Fault>,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
     /// What the report advises for the main problem, apart from its fixes.
@@ -61,9 +65,17 @@ impl Assessment {
             }
         }
         let main = details.findings.problems.first();
+        let joint_faults = match main.map(|it| &it.causes.conclusion) {
+            Some(Conclusion::Together(all)) => all
+                .iter()
+                .map(|&it| details.findings.faults[it].clone())
+                .collect(),
+            _ => Vec::new(),
+        };
         Self {
             result: super::result::with_counts(&report, &details, false),
             cause: answer.cause().unwrap_or_default(),
+            joint_faults,
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {
                 Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),

@@ -174,13 +174,11 @@ fn untested(details: &Details) -> impl Iterator<Item = String> {
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
-    let on_latency: Vec<_> = caveats()
-        .filter(|it| it.kind == CaveatKind::LatencyByBatch)
-        .collect();
-    let on_latency = on_latency
+    let on_verdicts: Vec<_> = caveats().filter(|it| it.is_about_verdict()).collect();
+    let on_verdicts = on_verdicts
         .first()
-        .map(|first| and_more(&first.summary, on_latency.len()));
-    on_latency.into_iter().chain(left_out).chain(commands)
+        .map(|first| and_more(&first.summary, on_verdicts.len()));
+    on_verdicts.into_iter().chain(left_out).chain(commands)
 }
 
 /// When a buffer filled, the error of the worst problem, and how far consumers fell behind.

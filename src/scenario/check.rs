@@ -1,14 +1,20 @@
 //! The `kdrill check` subcommand: validates scenario files and folders, and lists errors and notes.
 
-use std::path::PathBuf;
+use std::fs::Metadata;
+use std::path::{Path, PathBuf};
 
+use crate::import::config::Selection;
+use crate::kafka::config::catalog::Component;
 use crate::text::number::plural;
 use crate::text::strings::{append, escaped};
 
 use super::problem::Paint;
-use super::select::scenarios_in;
+use super::select::{self, scenarios_in};
 use super::sources::Source;
-use super::{Loaded, Overrides, Problems, open, served};
+use super::{Loaded, Overrides, Problems, open, open_producer_file, served};
+
+/// A larger file is not read just to tell its kind.
+const SNIFFED_BYTES_MAX: u64 = 1 << 20;
 
 /// Whether all checked scenario files are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,9 +75,38 @@ fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
     Ok(scenario)
 }
 
+/// Whether a file has the table or key that every scenario begins with.
+pub(crate) fn is_scenario(file: &Path) -> bool {
+    let is_small = |it: Metadata| it.is_file() && it.len() <= SNIFFED_BYTES_MAX;
+    let text = file
+        .metadata()
+        .is_ok_and(is_small)
+        .then(|| std::fs::read_to_string(file));
+    let root = text.and_then(|it| it.ok()?.parse::<toml::Table>().ok());
+    root.is_some_and(|it| {
+        it.get("scenario").is_some_and(toml::Value::is_table) || it.contains_key("extends")
+    })
+}
+
+fn is_client_configuration(file: &Path) -> bool {
+    let selection = Selection::of(Component::Producer);
+    file.is_file()
+        && file.extension().is_some_and(|it| it != "toml")
+        && !is_scenario(file)
+        && open_producer_file(file, &selection, None).is_ok()
+}
+
 fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
     let shown = escaped(&file.display().to_string());
-    let source = Source::Path(file);
+    if is_client_configuration(&file) {
+        let command = format!("kdrill lint {}", shell_words::quote(&shown));
+        let error = format!("error: {shown} is a client's configuration; `{command}` checks it\n");
+        checked.text.push_str(&error);
+        checked.verdict = Verdict::Faulty;
+        return;
+    }
+
+    let source = select::one(&file).unwrap_or(Source::Path(file));
     let mut is_fault = false;
     let opened = open_with_suggestions(&source).or_else(|problems| {
         let fault = served::open_if_fault(&source);

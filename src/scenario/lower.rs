@@ -15,6 +15,7 @@ mod expect;
 mod focus;
 mod keys;
 mod lesson;
+mod limit;
 mod load;
 mod metric;
 mod narration;
@@ -114,6 +115,8 @@ struct World<'w> {
     /// Whether the timeline adds any ACL.
     adds_acls: bool,
     producers: Vec<String>,
+    /// The services of the declared producers, once those are lowered.
+    services: Focus,
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
     group_setup: GroupSetup,
@@ -173,8 +176,8 @@ pub(crate) fn lower(
         moved_leader: cluster::moved_leader(root, world.kafka),
         added: Added::default(),
     };
-    let focus = Focus::exact(plans.iter().filter_map(producer::Plan::service).collect());
-    Some(lower_run(world, root, overrides, config, focus))
+    world.services = Focus::exact(plans.iter().filter_map(producer::Plan::service).collect());
+    Some(lower_run(world, root, overrides, config))
 }
 
 /// Lowers what refers to the cluster and its clients: commands, expectations and presentation.
@@ -183,7 +186,6 @@ fn lower_run(
     root: Fields<'_>,
     overrides: &Overrides,
     mut config: Config,
-    focus: Focus,
 ) -> Lowered {
     environment::acls(&mut world, root);
     let declared = config.producers.len();
@@ -221,7 +223,7 @@ fn lower_run(
         initial_leaders: std::mem::take(&mut world.initial_leaders),
         environment: std::mem::take(&mut world.environment),
         groups: std::mem::take(&mut world.group_setup),
-        focus,
+        focus: world.services.clone(),
         external: None,
     };
     focus::lower(&mut world, root, &mut setup, playbook.as_ref());
@@ -280,6 +282,7 @@ impl<'w> World<'w> {
             round_trip: SimSpan::ZERO,
             adds_acls: false,
             producers: Vec::new(),
+            services: Focus::exact(Vec::new()),
             groups: Vec::new(),
             group_setup: GroupSetup::default(),
             entries_left: LOAD_ENTRIES_MAX,

@@ -7,7 +7,7 @@ use crate::compact::{SortedMap, SortedSet};
 use crate::insight::outcome::RecordOutcome;
 use crate::text::strings::append;
 
-use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
+use super::fields::{Field, Kind, Merge, Presence, ROOT, TableSpec};
 use super::shape::described;
 
 /// The schema as JSON text, ending with a line feed.
@@ -34,7 +34,7 @@ fn table(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
     let required: Vec<&str> = spec
         .fields
         .iter()
-        .filter(|field| field.presence == Presence::Required && !is_inherited(spec))
+        .filter(|field| field.presence == Presence::Required && !is_inherited(spec, field))
         .map(|field| field.name)
         .collect();
     let mut schema = json!({
@@ -49,9 +49,13 @@ fn table(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
     schema
 }
 
-/// Whether a table may be completed by the one that it extends.
-fn is_inherited(spec: &TableSpec) -> bool {
-    std::ptr::eq(spec, &raw const super::fields::SCENARIO)
+/// Whether a key of a table may come from the scenario that its file extends.
+fn is_inherited(spec: &TableSpec, field: &Field) -> bool {
+    ROOT.fields.iter().any(|parent| match parent.kind {
+        Kind::Table(own) => std::ptr::eq(own, spec),
+        Kind::Tables(own, Merge::By(key)) => std::ptr::eq(own, spec) && key != field.name,
+        _ => false,
+    })
 }
 
 fn property(field: &'static Field, definitions: &mut Definitions) -> Value {

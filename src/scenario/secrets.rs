@@ -8,13 +8,16 @@ use std::sync::LazyLock;
 
 use toml::de::DeTable;
 
+use crate::command::units;
 use crate::compact::SortedSet;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
 use crate::kafka::config::{MASK, is_secret, shown};
 use crate::secrets::masked;
+use crate::text::pattern::is_in;
 
 use super::fields::{Kind, ROOT};
+use super::shape::written;
 use super::tree::{Node, SourceId, Table, Value, from_toml, with_strings};
 
 const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
@@ -107,10 +110,28 @@ fn search_value(path: &str, node: &Node, found: &mut Edits) {
             }
         }
         Value::Boolean(_) => {}
+        value if is_harmless_quantity(path, &written(value)) => {}
         _ => found.extend(
             replacement(path, node.as_text().unwrap_or("0")).map(|safe| (node.span.range(), safe)),
         ),
     }
+}
+
+/// Whether a value is a short number, duration or size under a name that suggests no secret.
+fn is_harmless_quantity(path: &str, value: &str) -> bool {
+    /// An account number or token is longer.
+    const CHARS_MAX: usize = 10;
+    const SECRET_WORDS: &str = "pin pass pwd pw key apikey auth otp code cvv account id";
+
+    let is_quantity = value.parse::<f64>().is_ok_and(f64::is_finite)
+        || units::duration(value).is_ok()
+        || units::size(value).is_ok();
+    let name = path.to_ascii_lowercase();
+    let mut words = name.split(['.', '-', '_']);
+    is_quantity
+        && value.len() <= CHARS_MAX
+        && !suggests_secret(path.split_once("config.").map_or(path, |(_, key)| key))
+        && !words.any(|it| is_in(it, SECRET_WORDS))
 }
 
 /// Where a parsed text holds secrets.

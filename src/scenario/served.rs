@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::{Clients, Loaded, Overrides, Problems, Source, open_for};
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind, Window};
+use crate::insight::expect::limit::LimitKind;
 use crate::insight::expect::spec::Spec;
 use crate::insight::metrics::pattern;
 use crate::insight::outcome::RecordOutcome;
@@ -17,6 +18,7 @@ use crate::kafka::version::KafkaVersion;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::focus::Service;
 use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
+use crate::sim::extension::Setup;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::{
@@ -104,7 +106,7 @@ pub(crate) struct Served {
 
 impl Served {
     /// Sorts a scenario's expectations into those that apply to real clients and those that do not.
-    fn new(all: &[Spec], real: ProducerIndex, config: &Config, is_open_ended: bool) -> Self {
+    fn new(all: &[Spec], real: ProducerIndex, setup: &Setup, is_open_ended: bool) -> Self {
         let mut served = Self {
             specs: Vec::new(),
             not_applicable: Vec::new(),
@@ -123,7 +125,7 @@ impl Served {
                 // The list's own name would claim more than is judged.
                 served.specs.push(Spec::forbidding(seen));
                 served.not_applicable.push(RecordOutcome::describe(&unseen));
-            } else if applies(spec, real, config) {
+            } else if applies(spec, real, setup) {
                 served.specs.push(spec.clone());
             } else {
                 served.not_applicable.push(name);
@@ -159,7 +161,10 @@ impl Served {
                     Window::At(_) => None,
                 },
                 Check::Event(check) => check.first_at.map(|(at, within)| at + within),
-                Check::Log { .. } | Check::No(_) => None,
+                Check::Log { .. } | Check::No(_) => spec.limit.as_ref().map(|it| match it.to {
+                    SimTime::NEVER => it.from,
+                    to => to,
+                }),
             });
         times.max().unwrap_or_default()
     }
@@ -185,6 +190,10 @@ impl Served {
                 }
                 Check::Event(check) => check.first_at.iter_mut().for_each(|it| shift(&mut it.0)),
                 Check::Log { .. } | Check::No(_) => {}
+            }
+            if let Some(limit) = &mut spec.limit {
+                shift(&mut limit.from);
+                shift(&mut limit.to);
             }
             spec
         };
@@ -212,7 +221,7 @@ impl Loaded {
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
             self = wider;
         }
-        let served = Served::new(&self.specs, producer, &self.config, is_open_ended);
+        let served = Served::new(&self.specs, producer, &self.setup, is_open_ended);
         // Until the timeline starts, every time is out of reach.
         self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
@@ -292,7 +301,13 @@ fn give_way(config: &mut Config, producer: ProducerIndex) {
 }
 
 /// Whether the expectation can be judged from what brokers observe.
-fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
+fn applies(spec: &Spec, real: ProducerIndex, setup: &Setup) -> bool {
+    let config = &*setup.config;
+    if let Some(limit) = &spec.limit {
+        let service = setup.focus.service_of(real);
+        return limit.kind == LimitKind::MaxLag
+            || !service.is_none_or(|it| limit.selects(&it.name));
+    }
     match &spec.expectation.check {
         Check::Metric(check) => pattern::expand(&check.path, config)
             .is_ok_and(|metrics| !metrics.iter().any(|it| it.needs_client(real, config))),

@@ -33,7 +33,14 @@ pub(crate) fn apply(
     diagnostics: &mut Diagnostics,
 ) -> String {
     let (name, value) = set.split_once('=').unwrap_or_default();
-    let full = match &short_name::full_paths(root, name.trim())[..] {
+    let mut paths = short_name::full_paths(root, name.trim());
+    // Unless its value is the array of topics, `topic` is the one that clients use.
+    if name.trim() == "topic" && !value.trim_start().starts_with('[') {
+        let tables = short_name::tables_with_field(root, "topic");
+        paths.extend(tables.iter().map(|it| format!("{it}.topic")));
+    }
+
+    let full = match &paths[..] {
         [] => set.to_owned(),
         [path] => format!("{path}={value}"),
         paths => {

@@ -13,9 +13,9 @@ use crate::sim::config::{DURATION_MAX, RATE_MAX};
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
 
 use super::fields::{Field, Kind, Presence, TableSpec};
-use super::instant;
 use super::problem::{Diagnostics, Problem};
 use super::tree::{Node, Span, Table, Value};
+use super::{instant, key_hints};
 
 /// The maximum number of configuration keys of one client, broker or topic.
 pub(super) const CONFIG_KEYS_MAX: usize = 1_000;
@@ -44,8 +44,16 @@ impl Shape<'_> {
             }
             match spec.field(&entry.key) {
                 None => {
+                    let problem = Problem::unknown(format!("key `{}` in {}", entry.key, spec.name));
+                    let problem = problem.at(entry.key_span, "unknown key");
+                    let hint = key_hints::for_unknown(spec, table, entry);
+                    self.diagnostics.problem(problem.hint(hint));
+                }
+                Some(field) if !fits(&field.kind, &entry.node.value) => {
+                    let problem = wrong_type(field, &field.kind, &entry.node);
+                    let hint = key_hints::for_value(table, &entry.key, &entry.node);
                     self.diagnostics
-                        .problem(unknown_key(spec, table, &entry.key, entry.key_span));
+                        .problem(hint.into_iter().fold(problem, Problem::hint));
                 }
                 Some(field) => self.value(field, &field.kind, &entry.node),
             }
@@ -160,34 +168,6 @@ impl Shape<'_> {
                 _ => {}
             }
         }
-    }
-}
-
-fn unknown_key(spec: &TableSpec, table: &Table, key: &str, span: Span) -> Problem {
-    let problem = Problem::unknown(format!("key `{key}` in {}", spec.name)).at(span, "unknown key");
-    let near = nearest(key, spec.names());
-    // `end` is near `at-end`, but only `at_end` is a way to mistype it.
-    let is_typo = near.is_some_and(|near| strsim::osa_distance(key, near) == 1);
-    if let Some(hint) = super::timing::hint(spec, table, key).filter(|_| !is_typo) {
-        return problem.hint(hint);
-    }
-    if let Some(near) = near {
-        return problem.hint(format!("did you mean `{near}`?"));
-    }
-    let takes_kafka = spec
-        .fields
-        .iter()
-        .any(|field| matches!(field.kind, Kind::Kafka));
-    let names: Vec<&str> = spec.names().collect();
-    let problem = problem.hint(format!(
-        "valid keys in {}: {}",
-        spec.name,
-        listed(&names, "and")
-    ));
-    if takes_kafka {
-        problem.hint("Kafka properties go under `config.`")
-    } else {
-        problem
     }
 }
 
@@ -312,7 +292,7 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
             Err(match near {
                 Some(_) => problem.maybe(near),
                 None => problem.hint(
-                    "limit other counts as metrics: metric = \"ledger.records-unsent\", equals = 0",
+                    "min-delivered = \"100%\" counts every record that does not arrive, also those that were never sent",
                 ),
             })
         }

@@ -3,7 +3,8 @@
 
 use std::sync::LazyLock;
 
-use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT};
+use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT, SCENARIO};
+use super::read::table_spec;
 use super::secrets::redact_override;
 use super::set::{name_of, set_value};
 use super::tree::{Node, Table};
@@ -24,7 +25,7 @@ pub(crate) fn public_names() -> &'static [String] {
         for spec in owners.chain([&LOAD, &CLUSTER]) {
             add_names(Kind::Table(spec), "", &mut names);
         }
-        names.retain(|name| redact_override(&format!("{name}=1")).ends_with("=1"));
+        names.retain(|name| redact_override(&format!("{name}=x")).ends_with("=x"));
         names
     });
     &NAMES
@@ -72,11 +73,20 @@ pub(super) fn short(set: &str) -> &str {
 /// a client's is more specific than both. So only the most specific ones are returned, and any
 /// that the scenario sets, which its author may mean as well.
 pub(super) fn full_paths(root: &Table, name: &str) -> Vec<String> {
-    let first = name.split('.').next().unwrap_or(name);
+    let name = name.strip_prefix("config.").unwrap_or(name);
+    let (first, rest) = name.split_once('.').unwrap_or((name, ""));
     let mut tables = config_tables(root, name);
-    if tables.is_empty() && ROOT.field(first).is_none() {
+    // `link.rtt` is the cluster's, and `link.1.rtt` that of a [[link]].
+    let default_link = CLUSTER.field("link").and_then(|it| table_spec(&it.kind));
+    let is_default_link =
+        first == "link" && default_link.is_some_and(|it| it.field(rest).is_some());
+    if tables.is_empty() && (ROOT.field(first).is_none() || is_default_link) {
         tables = tables_with_field(root, first);
     }
+    if tables.is_empty() && ROOT.field(first).is_none() && SCENARIO.field(name).is_some() {
+        tables.push("scenario".to_owned());
+    }
+
     let generality = |path: &String| (path.starts_with("cluster"), path.starts_with("topic"));
     let least = tables.iter().map(generality).min();
     let cluster = root.get("cluster").and_then(Node::as_table);
@@ -128,7 +138,7 @@ pub(super) fn config_tables(root: &Table, key: &str) -> Vec<String> {
 }
 
 /// The paths of the clients, loads, topics and cluster whose tables can have this key.
-fn tables_with_field(root: &Table, key: &str) -> Vec<String> {
+pub(super) fn tables_with_field(root: &Table, key: &str) -> Vec<String> {
     let mut paths = Vec::new();
     for kind in OWNERS {
         let Some(Kind::Tables(spec, _)) = ROOT.field(kind).map(|field| field.kind) else {

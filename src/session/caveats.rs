@@ -23,7 +23,7 @@ impl Session {
         let mut caveats: Vec<_> = self.refused_commands().collect();
         caveats.extend(self.late_commands());
         caveats.extend(self.idle_commands());
-        caveats.extend(self.insight.judge().caveats());
+        caveats.extend(self.insight.judge().caveats(self.simulation.config()));
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
     }

@@ -2,6 +2,7 @@
 
 mod basics;
 mod diff;
+mod first_scenario;
 mod keys;
 mod plain;
 mod report_api;

@@ -94,6 +94,12 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     }
     match ended {
         Ended::Whole(tally) => match writing.finish(&tally) {
+            Ok(()) if tally.all.keys == 0 => {
+                crate::os::print_error(
+                    "note: no keys were read; give them as arguments, with --file, or on standard input",
+                );
+                Ok(Exit::Held)
+            }
             Ok(()) => Ok(Exit::Held),
             Err(error) => Err(unwritten_to(output, &error)),
         },

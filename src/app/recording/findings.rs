@@ -6,11 +6,12 @@ use std::cell::OnceCell;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::triage::{Amounts, Symptom, Triage};
+use crate::insight::triage::{Amounts, ProblemHarm, Symptom, Triage};
 use crate::insight::warning::Subject;
 use crate::os::interrupt::Interrupted;
 use crate::report::assessment::Assessment;
 use crate::session::Session;
+use crate::session::faults::Fault;
 use crate::session::key_moment::KeyMoment;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
@@ -94,23 +95,7 @@ impl DryRun {
                 self.key.at,
                 format!("{}.", harm(&then, problem.symptom, self.key.victim)),
             ));
-            let part = problem.main();
-            let links = part.cause.links();
-            // The first link of a warning is the warning itself.
-            let own = usize::from(matches!(problem.symptom, Symptom::Warning(_)));
-            if let Some(root) = links.iter().skip(own).next_back() {
-                // The panes mark a bottleneck only once it has lasted.
-                let marked = self.key.at.min(part.first + SimSpan::from_seconds(1));
-                let at = part.cause.command().map_or(marked, |(at, _)| at);
-                // A chain ends at only one step of a command that has several.
-                let faults = session.applied_faults().into_iter();
-                let mut several = faults.filter(|it| it.commands[0].operation.steps.len() > 1);
-                let cause = match several.find(|it| part.cause.command().is_some() && it.at == at) {
-                    Some(fault) => fault.name(|line| format!("`{line}`")),
-                    None => root.text.clone(),
-                };
-                stops.push(Stop::new(at, format!("The cause: {cause}.")));
-            }
+            stops.extend(self.causes(problem));
         } else {
             let faults = session.applied_faults().into_iter().take(FAULTS_MAX);
             stops.extend(
@@ -131,6 +116,42 @@ impl DryRun {
         }
         stops.retain(|it| from <= it.at);
         Ok(stops)
+    }
+
+    /// A caption for each fault that a problem needs, or else for the root of its chain.
+    fn causes(&self, problem: &ProblemHarm) -> Vec<Stop> {
+        let name = |fault: &Fault| fault.name(|line| format!("`{line}`"));
+        let faults = &self.assessment().joint_faults;
+        if (2..=FAULTS_MAX).contains(&faults.len()) {
+            let caption = |it: &Fault| format!("One of {} causes: {}.", faults.len(), name(it));
+            return faults
+                .iter()
+                .map(|it| Stop::new(it.at, caption(it)))
+                .collect();
+        }
+
+        let part = problem.main();
+        // The first link of a warning is the warning itself.
+        let own = usize::from(matches!(problem.symptom, Symptom::Warning(_)));
+        let links = part.cause.links().get(own..).unwrap_or_default();
+        let Some(root) = links.last() else {
+            return Vec::new();
+        };
+        let (at, cause) = if let Some((at, _)) = part.cause.command() {
+            // A chain ends at only one step of a command that has several.
+            let faults = self.session.applied_faults();
+            let is_composite =
+                |it: &&Fault| it.at == at && it.commands[0].operation.steps.len() > 1;
+            let composite = faults.iter().find(is_composite);
+            (at, composite.map_or(root.text.clone(), name))
+        } else {
+            // The panes mark a bottleneck only once it has lasted.
+            let marked = self.key.at.min(part.first + SimSpan::from_seconds(1));
+            // The load at the end of a chain is the same in a healthy run.
+            let limit = part.cause.key_link().filter(|it| links.contains(it));
+            (marked, limit.unwrap_or(root).text.clone())
+        };
+        vec![Stop::new(at, format!("The cause: {cause}."))]
     }
 }
 

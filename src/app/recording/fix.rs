@@ -120,7 +120,7 @@ pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
         "the same run "
     };
     change.caption = format!("{heading}: {run}{}.", fix.label());
-    change.choice.title = fix.advice();
+    change.choice.title = change.caption.clone();
     change.choice.detail.clear();
     Ok(change)
 }

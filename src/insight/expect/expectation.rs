@@ -100,6 +100,11 @@ impl Bound {
         }
     }
 
+    /// Whether it allows zero, and no more than a limit.
+    pub(crate) fn is_upper(self) -> bool {
+        self.holds(0.0) && !matches!(self, Self::Above(_))
+    }
+
     /// Equality at the precision of `written`, where trailing zeros count: `0.40` or `4.0e-1`.
     pub(crate) fn equal_to(expected: f64, written: &str) -> Self {
         let (digits, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));

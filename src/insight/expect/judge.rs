@@ -6,12 +6,14 @@
 //! An expectation holds or fails only on what was observed. Otherwise it is inconclusive, and its
 //! observed value gives the reason.
 
+mod blind_spots;
 pub(crate) mod breach;
 mod compat;
 mod event;
 mod forbidden;
 pub(crate) mod gauge;
 mod keys;
+mod limit;
 mod liveness;
 mod log;
 mod metric;
@@ -21,29 +23,36 @@ mod track;
 mod wording;
 
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use super::expectation::Check;
+use super::limit::LimitKind;
 use super::spec::Spec;
 use crate::compact::SortedMap;
-use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::insight::Insight;
+use crate::insight::caveat::Caveat;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
 use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
+use crate::insight::run_summary::RunSummary;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
+use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{Fact, Limit};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
+use crate::sim::view::GroupView;
 
 pub use compat::is_event;
 use event::EventState;
 pub(crate) use event::matches;
 pub(crate) use forbidden::Records;
+use limit::{End, LimitState};
 use liveness::Liveness;
 use metric::MetricState;
 use proof::Proof;
@@ -108,7 +117,7 @@ pub struct Judgement {
 }
 
 /// The evaluator of all expectations of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Judge {
     expectations: Arc<[Spec]>,
     states: Vec<State>,
@@ -124,6 +133,8 @@ pub struct Judge {
     liveness: Liveness,
     /// What became of the work that was unfinished at the end, if a verdict depended on it.
     unfinished: Option<Vec<Unfinished>>,
+    /// The caveats that only the end of the run shows, by index.
+    blind_spots: SortedMap<usize, Caveat>,
 }
 
 /// The observations of one expectation so far.
@@ -131,6 +142,7 @@ pub struct Judge {
 enum State {
     Metric(MetricState),
     Event(EventState),
+    Limit(LimitState),
     /// Decided from the logs and the ledger, at the end.
     AtEnd,
     /// Failed at the start, because its metric does not exist.
@@ -141,6 +153,17 @@ enum State {
 struct Decision {
     outcome: Outcome,
     observed: String,
+}
+
+impl Decision {
+    /// For a run that stops at `now`, before the expectation is decided.
+    fn cut_short(self, now: SimTime) -> Self {
+        let now = wording::time(now);
+        let observed = self.observed;
+        Outcome::Inconclusive.with(format!(
+            "run stopped at {now}; {observed}; run it to its end"
+        ))
+    }
 }
 
 impl Judgement {
@@ -162,18 +185,12 @@ impl Judge {
     /// Starts all expectations as pending, and has `sampler` sample the metrics that they need.
     pub(crate) fn new(expectations: &Arc<[Spec]>, sampler: &mut Sampler, config: &Config) -> Self {
         let mut judge = Self {
-            states: Vec::with_capacity(expectations.len()),
-            judgements: Vec::with_capacity(expectations.len()),
-            diffs: SortedMap::new(),
-            plain: SortedMap::new(),
             key_topics: expectations
                 .iter()
                 .map(|spec| keys::topics(&spec.expectation.check, config))
                 .collect(),
-            limit: None,
-            liveness: Liveness::default(),
-            unfinished: None,
             expectations: Arc::clone(expectations),
+            ..Self::default()
         };
         for (index, spec) in expectations.iter().enumerate() {
             judge.judgements.push(Judgement {
@@ -192,7 +209,10 @@ impl Judge {
                     }
                 },
                 Check::Event(check) => State::Event(EventState::new(check, &spec.options, config)),
-                Check::Log { .. } | Check::No(_) => State::AtEnd,
+                Check::Log { .. } | Check::No(_) => {
+                    let limit = spec.limit.as_ref().map(LimitState::new);
+                    limit.map_or(State::AtEnd, State::Limit)
+                }
             };
             judge.states.push(state);
         }
@@ -262,13 +282,36 @@ impl Judge {
         }
     }
 
-    /// The producers whose latency an expectation limits.
-    pub(crate) fn latency_limited(&self) -> impl Iterator<Item = ProducerIndex> {
-        let metrics = self.states.iter().filter_map(|state| match state {
-            State::Metric(state) => Some(state),
-            _ => None,
-        });
-        metrics.flat_map(MetricState::latency_limited)
+    /// Whether an expectation needs to know how long this producer's unsent records were held up.
+    pub(crate) fn needs_stalls_of(&self, producer: ProducerIndex) -> bool {
+        self.states.iter().any(|state| match state {
+            State::Metric(state) => state.latency_limited().any(|it| it == producer),
+            State::Limit(state) => {
+                matches!(
+                    state.limit.kind,
+                    LimitKind::MinDelivered | LimitKind::MaxP99
+                )
+            }
+            _ => false,
+        })
+    }
+
+    pub(crate) fn observe_latencies(&mut self, groups: &[RecordLatency]) {
+        for state in &mut self.states {
+            if let State::Limit(state) = state {
+                state.observe(groups);
+            }
+        }
+    }
+
+    pub(crate) fn sample_limits(&mut self, records: Records<'_>, groups: &[GroupView]) {
+        for ((_, state), judgement) in self.each() {
+            if let State::Limit(state) = state
+                && let Some(decision) = state.sample(records, groups)
+            {
+                judgement.update(decision, records.simulation.now());
+            }
+        }
     }
 
     /// Counts the records that the latencies of the present sample leave out.
@@ -294,24 +337,19 @@ impl Judge {
         }
     }
 
-    /// The expectations on batch latency that would not hold by record.
-    pub(crate) fn caveats(&self) -> impl Iterator<Item = Caveat> {
-        let all = self.states.iter().zip(&self.judgements);
-        all.filter(|(_, it)| it.outcome == Outcome::Held)
-            .filter_map(|(state, judgement)| {
-                let State::Metric(state) = state else {
-                    return None;
-                };
-                let note = state
-                    .by_record()
-                    .filter(|it| it.outcome == Outcome::Failed)?;
-                let summary = format!(
-                    "\"{}\" counts batches, and fails by record with {}",
-                    judgement.name, note.value
-                );
-                let detail = format!("use {}", note.metric.definition().name);
-                Some(Caveat::new(CaveatKind::LatencyByBatch, &summary, &detail))
-            })
+    /// At most one for each expectation whose verdict may mislead.
+    pub(crate) fn caveats(&self, config: &Config) -> impl Iterator<Item = Caveat> {
+        (0..self.states.len()).filter_map(move |index| {
+            let judgement = &self.judgements[index];
+            let doubt = match (&self.states[index], judgement.outcome) {
+                (State::Metric(state), outcome @ (Outcome::Held | Outcome::Failed)) => {
+                    state.doubt(&self.expectations[index], outcome, config)
+                }
+                _ => None,
+            };
+            let own = doubt.map(|it| it.about(&judgement.name));
+            own.or_else(|| self.blind_spots.get(&index).cloned())
+        })
     }
 
     /// Real clients have produced or consumed records since the sample before `now`.
@@ -375,8 +413,9 @@ impl Judge {
         }
     }
 
-    /// Decides what is still pending and records the final observed values.
-    pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor) {
+    /// Decides what is still pending and records the final observed values. [`Self::conclude`]
+    /// must follow.
+    pub(crate) fn finish(&mut self, records: Records<'_>, groups: &[GroupView], monitor: &Monitor) {
         let simulation = records.simulation;
         let now = simulation.now();
 
@@ -384,7 +423,11 @@ impl Judge {
         let mut plain = SortedMap::new();
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
             let is_over = simulation.end().max(spec.end) <= now;
-            let (decision, is_certain) = match (&*state, &spec.expectation.check) {
+            let (decision, is_certain) = match (&mut *state, &spec.expectation.check) {
+                (State::Limit(state), _) => {
+                    state.read_end(records, groups);
+                    continue;
+                }
                 // A window that has closed is already decided.
                 (State::Metric(state), _) => (state.finish(now), false),
                 (State::Event(state), Check::Event(check)) => (state.finish(check), is_over),
@@ -403,36 +446,93 @@ impl Judge {
             let text = match state {
                 State::Metric(state) => state.plain(now),
                 State::Event(state) => state.plain(),
-                State::AtEnd | State::Invalid => decision.observed.clone(),
+                State::Limit(_) | State::AtEnd | State::Invalid => decision.observed.clone(),
             };
             if is_certain || judgement.outcome != Outcome::Pending {
                 plain.insert(index, text);
                 judgement.update(decision, now);
             } else {
                 plain.insert(index, format!("run stopped at {now}; {text}"));
-                let observed = format!(
-                    "run stopped at {}; {}",
-                    wording::time(now),
-                    decision.observed
-                );
-                judgement.update(Outcome::Inconclusive.with(observed), now);
+                judgement.update(decision.cut_short(now), now);
             }
         }
         self.find_gaps(simulation);
-        self.withdraw_unfounded(records, monitor, &mut plain);
         self.diffs = diffs;
         self.plain = plain;
+
+        let proof = Proof::new(records, None);
+        self.withdraw_unfounded(&proof, monitor);
+        let end = End {
+            proof: &proof,
+            summary: None,
+        };
+        self.decide_limits(end, |kind| kind != LimitKind::MinDelivered);
+        // The summary then follows no record a second time.
+        if self.limits().any(|it| it == LimitKind::MinDelivered) {
+            proof.unfinished();
+        }
+        self.unfinished = proof.into_unfinished();
+    }
+
+    /// Decides the delivered shares, and finds the last caveats. Both need the summary of a run
+    /// that has all other verdicts. `insight` has a copy of this judge.
+    pub(crate) fn conclude(&mut self, records: Records<'_>, insight: &Insight, has_summary: bool) {
+        let simulation = records.simulation;
+        let summary = LazyCell::new(|| RunSummary::of(simulation, insight));
+        if self.limits().any(|it| it == LimitKind::MinDelivered) {
+            let end = End {
+                proof: &Proof::new(records, self.unfinished.clone()),
+                summary: has_summary.then(|| &*summary),
+            };
+            self.decide_limits(end, |kind| kind == LimitKind::MinDelivered);
+        }
+
+        if has_summary && simulation.external_producer().is_none() {
+            let run = blind_spots::Run {
+                simulation,
+                insight,
+                summary: &summary,
+            };
+            self.blind_spots = run.caveats(self).into_iter().collect();
+        }
+    }
+
+    fn limits(&self) -> impl Iterator<Item = LimitKind> {
+        let specs = self.expectations.iter();
+        specs.filter_map(|it| Some(it.limit.as_ref()?.kind))
+    }
+
+    fn decide_limits(&mut self, end: End<'_>, is_due: fn(LimitKind) -> bool) {
+        let records = end.proof.records;
+        let now = records.simulation.now();
+        let engine_limit = self.limit;
+        for ((spec, state), judgement) in self.each() {
+            let State::Limit(state) = state else {
+                continue;
+            };
+            if !is_due(state.limit.kind) {
+                continue;
+            }
+
+            let is_over = records.simulation.end().max(spec.end) <= now;
+            let is_certain = is_over || state.is_closed;
+            let mut decision = state.decide(records, is_certain.then_some(end));
+            if decision.outcome == Outcome::Pending {
+                decision = decision.cut_short(now);
+            } else if let Some(limit) = engine_limit {
+                let observed = format!("{}; but {}", decision.observed, limit_text(limit));
+                decision = Outcome::Inconclusive.with(observed);
+            }
+            judgement.decided_at.get_or_insert(now);
+            judgement.outcome = decision.outcome;
+            judgement.observed = decision.observed;
+        }
     }
 
     /// Makes an outcome inconclusive if it may be due to a limit of kdrill, or is not proved.
-    fn withdraw_unfounded(
-        &mut self,
-        records: Records<'_>,
-        monitor: &Monitor,
-        plain: &mut SortedMap<usize, String>,
-    ) {
-        let simulation = records.simulation;
-        let proof = Proof::new(records);
+    fn withdraw_unfounded(&mut self, proof: &Proof<'_>, monitor: &Monitor) {
+        let simulation = proof.records.simulation;
+        let mut plain = std::mem::take(&mut self.plain);
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
@@ -466,7 +566,7 @@ impl Judge {
                 }
             }
         }
-        self.unfinished = proof.into_unfinished();
+        self.plain = plain;
     }
 
     /// How many pending records of each of these ascending producers are not seen to be delivered.

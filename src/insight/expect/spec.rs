@@ -6,6 +6,7 @@ use std::sync::Arc;
 use strum::VariantArray;
 
 use super::expectation::{Check, Expectation, Harm};
+use super::limit::Limit;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::insight::metrics::series::Bucket;
@@ -16,15 +17,22 @@ use crate::sim::time::SimTime;
 
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Spec {
     pub(crate) expectation: Expectation,
     pub(crate) options: Options,
     /// The items of a `no` list. [`Check::No`] has only the released ones.
     pub(crate) forbidden: Vec<RecordOutcome>,
+    /// A plain limit. Its released check is an empty `no` list.
+    pub(crate) limit: Option<Limit>,
+    /// The position of its table among the scenario's. A table can have several limits.
+    pub(crate) table: usize,
     /// The only producer whose records the `no` list is about.
     pub(crate) only: Option<ProducerIndex>,
     /// Whether the table has `from` but no `reduce`, so that only the window's last sample counts.
     pub(crate) ignores_from: bool,
+    /// Whether the table has neither `at` nor `reduce`.
+    pub(crate) is_last_by_default: bool,
     /// Whether the table belongs to a library scenario, and describes that scenario's own clients.
     pub(crate) is_lesson: bool,
     /// The metric or event, if the name is generated. That name changes with the bound and window.
@@ -88,8 +96,11 @@ impl Spec {
             },
             expectation,
             options: Options::default(),
+            limit: None,
+            table: 0,
             only: None,
             ignores_from: false,
+            is_last_by_default: false,
             is_lesson: false,
             unnamed_subject: None,
             end: SimTime::ZERO,
@@ -109,6 +120,14 @@ impl Spec {
         }
     }
 
+    pub(crate) fn limiting(name: String, limit: Limit) -> Self {
+        let check = Check::No(Vec::new());
+        Self {
+            limit: Some(limit),
+            ..Self::new(Expectation { name, check })
+        }
+    }
+
     pub(crate) fn all(expectations: &[Expectation]) -> Arc<[Self]> {
         expectations.iter().cloned().map(Self::new).collect()
     }
@@ -116,7 +135,7 @@ impl Spec {
     /// The released form, if that means the same.
     pub(crate) fn released(&self) -> Option<Expectation> {
         let plain = Self::new(self.expectation.clone());
-        (self.options == plain.options && self.forbidden == plain.forbidden)
+        (self.options == plain.options && self.forbidden == plain.forbidden && self.limit.is_none())
             .then_some(plain.expectation)
     }
 }

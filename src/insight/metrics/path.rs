@@ -6,7 +6,8 @@ mod compat;
 
 use std::fmt;
 
-use super::registry::{MetricId, Scope};
+use super::inventory;
+use super::registry::{Definition, MetricId, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::Sort;
 use crate::insight::names;
@@ -134,9 +135,19 @@ pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
         _ => {
             let roots = strings::listed(&ROOTS, "or");
             let message = format!("a metric path must begin with {roots}, not `{root}`");
-            Err(PathProblem::new(message, root, ROOTS))
+            let mut problem = PathProblem::new(message, root, ROOTS);
+            problem.nearest = full_path(path, config).or(problem.nearest);
+            Err(problem)
         }
     }
+}
+
+/// The path of the first metric that has the last part of `path` as its name.
+fn full_path(path: &str, config: &Config) -> Option<String> {
+    let name = path.rsplit('.').next()?;
+    let is_named =
+        |it: &Definition| it.name.trim_start_matches("kdrill-") == name || it.name == name;
+    Some(inventory::select(config, is_named).next()?.path(config))
 }
 
 fn producer(producer: ProducerIndex, rest: &str, config: &Config) -> Resolved {
@@ -322,11 +333,11 @@ fn find(kind: &str, metrics: impl Iterator<Item = MetricId> + Clone, name: &str)
     }
     let found = metrics.clone().find(|it| it.definition().name == name);
     found.ok_or_else(|| {
-        let known = metrics.map(|it| it.definition().name);
-        let is_longer_form = |known: &&str| name.len() >= PART_CHARS_MIN && known.contains(name);
-        let longer = known
-            .clone()
-            .filter(is_longer_form)
+        let known = metrics.clone().map(|it| it.definition().name);
+        // A latency by batch hides the slow records of large batches.
+        let longer = metrics
+            .map(|it| it.by_record().unwrap_or(it).definition().name)
+            .filter(|known| name.len() >= PART_CHARS_MIN && known.contains(name))
             .min_by_key(|it| it.len());
         PathProblem {
             message: format!("unknown {kind} metric `{name}`"),

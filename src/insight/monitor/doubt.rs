@@ -102,6 +102,17 @@ impl Monitor {
     /// The labels of scrape targets that a selector requires, and that none of its series has.
     fn missing_labels(&self, selector: &Selector) -> Vec<String> {
         const OTHER_JOBS: [&str; 5] = ["producer", "consumer", "kafka-exporter", "burrow", "node"];
+        const OTHER_SERVICES: [&str; 9] = [
+            "connect",
+            "registry",
+            "ksql",
+            "rest",
+            "proxy",
+            "zookeeper",
+            "mirror",
+            "cruise",
+            "bridge",
+        ];
         let series: Vec<_> = self.store.candidates(selector).collect();
         let kind = OTHER_JOBS
             .iter()
@@ -111,6 +122,14 @@ impl Monitor {
         let unmet = unmet.filter(|(name, _)| {
             ["job", "namespace", "env", "kafka_cluster"].contains(name)
                 || series.iter().all(|it| it.get(name).is_none())
+        });
+        // Every target has `up`, so a rule on another service's would take the brokers' for it.
+        let unmet = unmet.filter(|&(name, value)| {
+            let job = value
+                .unwrap_or_default()
+                .to_ascii_lowercase()
+                .replace(['-', '_'], "");
+            name != "job" || !OTHER_SERVICES.iter().any(|it| job.contains(it))
         });
         let flag = |(name, value): (&str, Option<&str>)| {
             let value = value.unwrap_or("VALUE");

@@ -18,8 +18,12 @@ const FOLLOWED_PRODUCERS_MAX: usize = 100;
 /// The records of a service, or of all of them.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Delivery {
-    offered: u64,
-    delivered: u64,
+    pub(crate) offered: u64,
+    pub(crate) delivered: u64,
+    /// Two parts of the undelivered records: those that never reached `send()`, and those that are
+    /// pending or at risk.
+    pub(crate) never_sent: u64,
+    pub(crate) unsettled: u64,
 }
 
 impl Delivery {
@@ -101,6 +105,8 @@ impl RunSummary {
             let service = services
                 .entry(names::service_of(simulation, producer))
                 .or_default();
+            service.never_sent += never_sent;
+            service.unsettled += pending;
             for delivery in [service, &mut total] {
                 delivery.add(producer, never_sent + pending, insight);
             }
@@ -122,6 +128,7 @@ impl RunSummary {
                 let is_own = |it| names::service_of(simulation, it) == name;
                 let at_risk = records_at_risk(simulation, insight, &is_own).min(service.delivered);
                 service.delivered -= at_risk;
+                service.unsettled += at_risk;
                 total.delivered -= at_risk;
             }
         }
@@ -135,6 +142,8 @@ impl RunSummary {
                     .add(&Subject::Named(name.into()), Measure::LeastDelivered, share);
             }
         }
+        let services = services.into_iter();
+        self.deliveries = services.map(|(name, it)| (name.to_owned(), it)).collect();
     }
 }
 

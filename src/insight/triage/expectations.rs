@@ -63,6 +63,11 @@ impl Breaches {
                     return outcomes.iter().any(|&it| counts(it, symptom));
                 }
                 Concern::Outcomes(ref outcomes) => outcomes.iter().any(|&it| counts(it, symptom)),
+                Concern::Undelivered { has_unsent } => match symptom {
+                    Symptom::Unsent => has_unsent,
+                    Symptom::Records(Measure::Lost) => true,
+                    _ => symptom.class() == Class::Delivery,
+                },
                 Concern::Latency(value) => {
                     // A few late records do not explain a value at which none is late.
                     let is_late = |it| simulation.latency_limit(it).latency < value;
@@ -159,7 +164,12 @@ fn steady_wait(
         Polling::Interval(span) => span.as_seconds(),
         Polling::Never => f64::INFINITY,
     });
-    (latency.as_seconds() < 2.0 * seconds_between_polls.reduce(f64::min)?).then(|| {
+    // A load that pauses stops polling, so its last reports wait although no record is late.
+    let measured = insight.latency().by_record.producer(producer)?;
+    let is_paused = measured.last_late.is_none()
+        && simulation.latency_limit(producer).latency.times(2) < latency;
+    let is_usual = latency.as_seconds() < 2.0 * seconds_between_polls.reduce(f64::min)?;
+    (is_usual || is_paused).then(|| {
         let unpolled =
             Mechanism::Condition(WarningKind::ReportsUnpolled, Subject::Producer(producer));
         let text = format!("the delivery reports of `{service}` wait for its next call of poll()");

@@ -8,7 +8,6 @@ mod tests;
 use std::mem::discriminant;
 
 use super::{Class, Finding, Role, Symptom, SymptomPart};
-use crate::insight::comparison::Measure;
 use crate::insight::warning::Subject;
 use crate::insight::why::Mechanism;
 use crate::remedy::Remedy;
@@ -112,14 +111,10 @@ impl Problem {
         }
     }
 
-    /// Whether these records were never sent because of its refused calls. They belong to it
-    /// however few they are, so that a longer `max.block.ms` does not look like a cure.
-    fn has_blocked(&self, symptom: Symptom, part: &SymptomPart) -> bool {
+    /// Whether a part belongs to it however small that is.
+    fn takes_any_amount(&self, symptom: Symptom, part: &SymptomPart) -> bool {
         let mut harms = self.harms.iter();
-        symptom == Symptom::Unsent
-            && harms.any(|it| {
-                it.symptom == Symptom::Records(Measure::Refused) && it.shares_victim(part)
-            })
+        harms.any(|it| symptom.always_joins() == Some(it.symptom) && it.shares_victim(part))
     }
 
     fn tie(&self, symptom: Symptom, part: &SymptomPart) -> Option<Tie> {
@@ -261,7 +256,7 @@ pub(super) fn group(findings: &[Finding], now: SimTime) -> Vec<Problem> {
             });
             match tied.max_by_key(|(closeness, _)| *closeness) {
                 Some((_, problem))
-                    if !part.is_minor() || problem.has_blocked(finding.symptom, part) =>
+                    if !part.is_minor() || problem.takes_any_amount(finding.symptom, part) =>
                 {
                     problem.add(ProblemHarm::of(finding, index));
                 }

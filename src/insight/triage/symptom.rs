@@ -111,6 +111,15 @@ impl Symptom {
         )
     }
 
+    /// The symptom whose problem this one joins, however small it is. Unsent records belong to
+    /// refused calls, so that a longer `max.block.ms` does not look like a cure.
+    pub(super) const fn always_joins(self) -> Option<Self> {
+        match self {
+            Self::Unsent => Some(Self::Records(Measure::Refused)),
+            _ => None,
+        }
+    }
+
     /// What happened to the records of a stall, such as `40 records late`.
     pub(crate) fn stall_text(self, records: u64) -> Option<String> {
         let what = match self {

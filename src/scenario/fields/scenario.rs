@@ -137,7 +137,11 @@ pub(crate) static SCENARIO: TableSpec = TableSpec {
     fields: &[
         EXTENDS,
         default("format", Kind::Whole(1, 1), "1", "scenario format version"),
-        required("title", Kind::Text, "short title"),
+        optional(
+            "title",
+            Kind::Text,
+            "short title; the file's name by default",
+        ),
         optional(
             "description",
             Kind::Text,

@@ -34,7 +34,12 @@ pub(super) fn lower(
         world.problem(problem.at(table.span_of("choice"), ""));
     }
     let choices = table.tables("choice").into_iter().filter_map(|it| {
-        let spec = expect::spec(world, &it.table("expect")?, config)?;
+        let fields = it.table("expect")?;
+        let mut specs = expect::specs(world, &fields, config);
+        if specs.len() > 1 {
+            world.problem(Problem::new("a choice has one expectation").at(fields.span, ""));
+        }
+        let spec = specs.pop()?;
         Some(Choice {
             answer: text(&it, "say"),
             spec,

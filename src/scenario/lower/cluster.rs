@@ -12,7 +12,8 @@ use crate::scenario::read::Fields;
 use crate::scenario::shape::written;
 use crate::scenario::tree::Table;
 use crate::sim::config::{
-    BrokerConfig, LATENCY_MIN, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig,
+    BROKERS_MAX, BrokerConfig, LATENCY_MIN, LinkConfig, LinkOverride, MovedLeader, Peer,
+    TransactionConfig,
 };
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -55,6 +56,10 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
             );
         }
     }
+    // An invalid count has been reported, and must not make replication factors wrong too.
+    if ids.is_empty() && cluster.has("brokers") {
+        ids.extend(1..=BROKERS_MAX as u32);
+    }
     if ids.is_empty() && root.has("cluster") {
         let problem = Problem::new("the cluster has no brokers");
         world.problem(
@@ -77,6 +82,14 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
     // A cluster-level config file applies to every broker, except for its `broker.rack`.
     shared.list.retain(|setting| setting.key != "broker.rack");
     shared.put_table(&cluster);
+    if let Some(racks) = shared
+        .get("broker.rack")
+        .filter(|it| it.value.contains(','))
+    {
+        let note = Problem::new("`broker.rack` is one name, so all brokers are in the same rack");
+        let hint = "give each broker a table of its own: [[broker]] with id = 1 and rack = \"a\"";
+        world.diagnostics.note(note.at(racks.span, "").hint(hint));
+    }
     for id in ids {
         let fields = own
             .iter()

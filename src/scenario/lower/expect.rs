@@ -1,11 +1,14 @@
 //! Validates a scenario's `[[expect]]` tables and converts them to assertions about the run.
 //! Rehearsal conditions reuse the metric and event keys.
 
+use strum::VariantArray;
+
 use crate::command::units::show_duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
+use crate::insight::expect::limit::LimitKind;
 use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
 use crate::insight::outcome::RecordOutcome;
 use crate::scenario::problem::Problem;
@@ -21,7 +24,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern;
 use crate::text::strings::{append, listed, nearest};
 
-use super::{World, conflicts_with_at, metric};
+use super::{World, conflicts_with_at, limit, metric};
 
 /// Each form of expectation, with the keys that it accepts besides `name`.
 const FORMS: [(&str, &[&str]); 4] = [
@@ -41,16 +44,48 @@ const FORMS: [(&str, &[&str]); 4] = [
 
 pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
-    for fields in root.tables("expect") {
+    for (table, fields) in root.tables("expect").iter().enumerate() {
         if world.diagnostics.is_full() {
             break;
         }
-        list.extend(spec(world, &fields, config));
+        let specs = specs(world, fields, config).into_iter();
+        list.extend(specs.map(|spec| Spec { table, ..spec }));
     }
     list
 }
 
-pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Spec> {
+/// The expectations of one table: its limits and its `no` list, or else its one check.
+pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<Spec> {
+    let mut specs = limit::specs(world, fields, config);
+    if !limit::has_any(fields) {
+        specs.extend(single(world, fields, config));
+    } else if fields.has("no") {
+        specs.push(no_check(world, fields));
+    }
+
+    let is_lesson = fields.table.entries.iter().all(|entry| {
+        let items = entry.node.as_array().into_iter().flatten();
+        let mut spans = items.map(|it| it.span).chain([entry.node.span]);
+        spans.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
+    });
+    let has_several = specs.len() > 1;
+    for spec in &mut specs {
+        spec.end = world.end;
+        spec.is_lesson = is_lesson;
+        if let Some(name) = fields.text("name") {
+            let own = &mut spec.expectation.name;
+            *own = if has_several {
+                format!("{name}: {own}")
+            } else {
+                name.to_owned()
+            };
+            spec.unnamed_subject = None;
+        }
+    }
+    specs
+}
+
+fn single(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Spec> {
     let mut options = Options::default();
     let named = |(name, check)| Spec::new(Expectation { name, check });
     let mut spec = match form(world, fields, &FORMS, &["name"])? {
@@ -66,16 +101,11 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
         "log" => named(log_check(world, fields, config)?),
         _ => no_check(world, fields),
     };
-    if let Some(name) = fields.text("name") {
-        name.clone_into(&mut spec.expectation.name);
-    } else {
-        spec.unnamed_subject = fields
-            .text("metric")
-            .or(fields.text("event"))
-            .map(str::to_owned);
-    }
+
+    let subject = fields.text("metric").or(fields.text("event"));
+    spec.unnamed_subject = subject.map(str::to_owned);
     spec.options = options;
-    spec.end = world.end;
+    spec.is_last_by_default = !fields.has("at") && !fields.has("reduce");
     spec.ignores_from = fields.has("from") && !fields.has("reduce");
     if spec.ignores_from {
         let note = Problem::new("without `reduce`, only the last sample counts");
@@ -83,16 +113,6 @@ pub(super) fn spec(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) 
         let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
         world.diagnostics.note(note.hint(hint));
     }
-    spec.is_lesson = fields.table.entries.iter().all(|entry| {
-        let spans = entry
-            .node
-            .as_array()
-            .into_iter()
-            .flatten()
-            .map(|it| it.span);
-        let mut spans = spans.chain([entry.node.span]);
-        spans.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
-    });
     Some(spec)
 }
 
@@ -108,7 +128,13 @@ pub(super) fn form(
         .filter(|(form, _)| fields.spec.field(form).is_some());
     let used: Vec<_> = forms.clone().filter(|(form, _)| fields.has(form)).collect();
     let [(form, own)] = used[..] else {
-        let names: Vec<&str> = forms.map(|(form, _)| *form).collect();
+        // An unknown key has been reported, and was probably meant as the check.
+        if used.is_empty() && has_unknown_key(fields) {
+            return None;
+        }
+        let limits = LimitKind::VARIANTS.iter().map(|it| it.key());
+        let limits = limits.filter(|it| used.is_empty() && fields.spec.field(it).is_some());
+        let names: Vec<&str> = limits.chain(forms.map(|(form, _)| *form)).collect();
         let problem = Problem::new(format!(
             "{} needs exactly one kind of check",
             fields.spec.name
@@ -130,6 +156,11 @@ pub(super) fn form(
         }
     }
     Some(form)
+}
+
+fn has_unknown_key(fields: &Fields<'_>) -> bool {
+    let mut entries = fields.table.entries.iter();
+    entries.any(|it| fields.spec.field(&it.key).is_none())
 }
 
 fn metric_check(
@@ -204,6 +235,9 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
     let forms = ["below", "above", "equals", "between"];
     let used: Vec<&str> = forms.into_iter().filter(|form| fields.has(form)).collect();
     let [form] = used[..] else {
+        if used.is_empty() && has_unknown_key(fields) {
+            return None;
+        }
         let problem = Problem::new("`metric` needs exactly one bound");
         let label = format!("expected one of {}", listed(&forms, "or"));
         world.problem(problem.at(fields.span, label));

@@ -3,6 +3,7 @@
 
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind};
+use crate::insight::expect::limit::LimitKind;
 use crate::insight::expect::spec::Spec;
 use crate::insight::metrics::pattern;
 use crate::insight::metrics::subject::Subject;
@@ -80,11 +81,11 @@ fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
 /// A background service has no client metrics and no record outcomes, so an expectation on them
 /// could only hold by mistake.
 pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec], setup: &Setup) {
-    // A table without a spec has already been reported.
-    if !setup.focus.is_partial() || tables.len() != specs.len() {
+    if !setup.focus.is_partial() {
         return;
     }
-    for (fields, spec) in tables.iter().zip(specs) {
+    for spec in specs {
+        let fields = &tables[spec.table];
         if let Some((key, name)) = background_client(spec, setup) {
             let label = format!("this includes `{name}`, which is not simulated");
             world.problem(
@@ -108,6 +109,11 @@ fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str,
         .next()
         .map(|it| it.name.as_str());
     let name_of = |host| focus.background_name(host, config);
+    if let Some(limit) = &spec.limit {
+        // The lag of a background group is measured too.
+        let found = services.find(|it| limit.kind != LimitKind::MaxLag && limit.selects(&it.name));
+        return Some((limit.kind.key(), &found?.name));
+    }
     Some(match &spec.expectation.check {
         Check::Metric(check) => {
             let metrics = pattern::expand(&check.path, config).ok()?;

@@ -3,6 +3,8 @@
 
 use crate::insight::expect::spec::Across;
 use crate::insight::metrics::{MetricId, pattern};
+use crate::scenario::fields::EXPECT;
+use crate::scenario::key_hints;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::Config;
@@ -27,10 +29,13 @@ pub(super) fn select(
     let path = fields.text("metric")?;
     let metrics = pattern::expand(path, config).unwrap_or_else(|error| {
         let problem = Problem::new(error.message).at(fields.span_of("metric"), "");
-        world.problem(match error.nearest {
+        let problem = match error.nearest {
             Some(nearest) => problem.maybe(Some(nearest.as_str())),
-            None => problem.hint("`kdrill metrics` lists all metrics"),
-        });
+            None => problem.hint("`kdrill metrics FILE` lists the metrics of a scenario"),
+        };
+        let limit = key_hints::limit_for(path).filter(|_| fields.spec.name == EXPECT.name);
+        let hint = limit.map(|it| format!("a limit needs no metric path: {it}"));
+        world.problem(hint.into_iter().fold(problem, Problem::hint));
         Vec::new()
     });
     let written = fields.text("across");

@@ -4,9 +4,11 @@
 use toml::{Table, Value};
 
 use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::insight::expect::limit::LimitKind;
 use crate::scenario::merged::{document, overrides};
 use crate::scenario::{Loaded, Overrides, Source, open, secrets};
 use crate::secrets::masked;
+use strum::VariantArray;
 
 use super::{Host, items};
 
@@ -61,7 +63,8 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
             kept.push(table.clone());
             continue;
         };
-        let name = match written.as_ref().and_then(|it| it.specs.get(index)) {
+        let mut specs = written.iter().flat_map(|it| it.specs.iter());
+        let name = match specs.find(|it| it.table == index) {
             Some(spec) => format!("\"{}\"", spec.expectation.name),
             None => format!("expectation {}", index + 1),
         };
@@ -78,7 +81,9 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
 /// Whether an `[[expect]]` forbids something, instead of requiring it.
 fn is_limit(table: &Value) -> bool {
     let is_zero = |it: Option<&Value>| matches!(it, Some(Value::Integer(0)));
-    table.get("no").is_some()
+    let mut plain = LimitKind::VARIANTS.iter();
+    plain.any(|it| table.get(it.key()).is_some())
+        || table.get("no").is_some()
         || table.get("below").is_some()
         || is_zero(table.get("equals"))
         || is_zero(table.get("count").and_then(|it| it.get("exactly")))

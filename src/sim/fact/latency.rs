@@ -11,6 +11,8 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(crate) struct RecordLatency {
     pub(crate) producer: ProducerIndex,
     pub(crate) records: u32,
+    /// When the first of them was passed to `send()`, or was due for that if it is backlogged.
+    pub(crate) called: SimTime,
     /// That of the first of them.
     pub(crate) latency: SimSpan,
     pub(crate) state: RecordState,
@@ -34,11 +36,17 @@ pub(crate) enum RecordState {
 }
 
 impl RecordLatency {
-    pub(crate) const fn backlogged(producer: ProducerIndex, records: u32, waited: SimSpan) -> Self {
+    pub(crate) const fn backlogged(
+        producer: ProducerIndex,
+        records: u32,
+        due: SimTime,
+        now: SimTime,
+    ) -> Self {
         Self {
             producer,
             records,
-            latency: waited,
+            called: due,
+            latency: now.since(due),
             state: RecordState::Backlogged,
             is_late: true,
         }
@@ -49,6 +57,7 @@ impl RecordLatency {
         Self {
             producer: batch.producer,
             records: batch.records,
+            called: batch.created,
             latency: batch.at.since(batch.created),
             state: RecordState::Acknowledged,
             is_late: false,

@@ -144,7 +144,7 @@ impl LongQueue<'_> {
         records
     }
 
-    pub(super) fn for_each(&self, visit: &mut dyn FnMut(RecordLatency)) {
+    pub(crate) fn for_each(&self, visit: &mut dyn FnMut(RecordLatency)) {
         for item in 0..self.index.len() {
             (self.read)(item, visit);
         }
@@ -178,7 +178,7 @@ mod tests {
             }
             let ages = &ages[served..];
             let group = |&age: &u64| {
-                RecordLatency::backlogged(ProducerIndex(0), 1, SimSpan::from_nanos(age))
+                RecordLatency::backlogged(ProducerIndex(0), 1, SimTime::ZERO, SimTime::from_nanos(age))
             };
             let queue = LongQueue {
                 index: &index,

@@ -161,6 +161,7 @@ impl Stopwatch {
         RecordLatency {
             producer: self.producer,
             records,
+            called,
             latency: self.now.since(called),
             state: self.state,
             is_late: matches!(self.state, RecordState::Acknowledged | RecordState::Pending)

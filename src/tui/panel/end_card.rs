@@ -164,9 +164,13 @@ fn evidence(theme: &Theme, card: &EndCard, choice: usize, width: u16) -> Vec<Lin
         .is_some_and(|it| it.choice == Some(choice))
         && let Step::Try(fix) = &card.choices[choice].step
     {
-        let prices = fix.prices();
-        return prices
-            .flat_map(|it| wrapped(it, theme.styles.text.dim, width))
+        // A recording's card has no other place for the advice.
+        let is_recorded = card.choices[choice].evidence.is_none() && fix.suggestion.is_none();
+        let advice = is_recorded.then(|| fix.advice());
+        return advice
+            .into_iter()
+            .chain(fix.prices().map(str::to_owned))
+            .flat_map(|it| wrapped(&it, theme.styles.text.dim, width))
             .collect();
     }
     let evidence = card.choices[choice].evidence.iter();

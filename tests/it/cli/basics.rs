@@ -403,7 +403,10 @@ fn the_options_of_a_run_need_no_subcommand_and_are_documented_under_run() {
     assert_eq!(flags(&root), flags(root.find_subcommand("run").unwrap()));
     for name in flags(&root) {
         let flag = format!("--{name}");
-        assert!(help.contains(&flag) && page.contains(&flag), "{flag}");
+        // Only `rehearse` shows this one.
+        let is_shown = name != "twist";
+        assert_eq!(help.contains(&flag), is_shown, "{flag}");
+        assert_eq!(page.contains(&flag), is_shown, "{flag}");
         let is_completed =
             |line: &str| line.contains("needs_command") && line.contains(&format!("-l {name} "));
         assert!(completions.lines().any(is_completed), "{flag}");

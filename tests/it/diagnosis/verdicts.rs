@@ -1,7 +1,9 @@
 //! Tests expectation verdicts: an expectation holds only if the run has observed it, and each kind
 //! can fail.
 
+mod caveats;
 mod generated;
+mod limits;
 mod oracle;
 mod proof;
 

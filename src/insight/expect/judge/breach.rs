@@ -7,14 +7,20 @@ use crate::insight::metrics::subject::Subject;
 use crate::insight::outcome::RecordOutcome;
 use crate::sim::time::SimSpan;
 
+#[derive(Clone, Debug)]
 pub(crate) struct Breach {
     pub(crate) concern: Concern,
     /// [`Subject::Ledger`] stands for all producers.
     pub(crate) subjects: Vec<Subject>,
 }
 
+#[derive(Clone, Debug)]
 pub(crate) enum Concern {
     Outcomes(Vec<RecordOutcome>),
+    /// The delivered share, and whether records that were never sent have lowered it.
+    Undelivered {
+        has_unsent: bool,
+    },
     /// A producer's latency, with the value that was too high.
     Latency(SimSpan),
     /// Any other metric, such as a rate or lag.
@@ -31,6 +37,10 @@ impl Judge {
         let mut breaches = Vec::new();
         for (index, spec) in self.expectations.iter().enumerate() {
             if spec.is_lesson || self.judgements[index].outcome != Outcome::Failed {
+                continue;
+            }
+            if let State::Limit(state) = &self.states[index] {
+                breaches.extend_from_slice(&state.breaches);
                 continue;
             }
             breaches.extend(match (&self.states[index], &spec.expectation.check) {

@@ -1,13 +1,16 @@
 //! Evaluates an expectation's `no` list of forbidden record outcomes, such as loss or duplicates.
 //! Each item is counted separately, and one that the run did not track is inconclusive.
 
-use super::proof::{Producers, Unsettled};
+use super::blind_spots::until;
+use super::proof::{ELECTION, Producers, Unsettled};
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
 use crate::insight::expect::spec::Spec;
 use crate::insight::ledger::{Aborted, Audit, DuplicateCause, Ledger, Tally};
+use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::real_clients::{Contents, Count};
+use crate::insight::trend::recorder::Curves;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::OnFailed;
@@ -16,13 +19,15 @@ use crate::text::number;
 
 const SENT_AGAIN: &str = "the ledger does not track whether an application redid the failed work";
 
-/// The sources of record outcomes at the end of a run.
+/// The sources of record outcomes.
 #[derive(Clone, Copy)]
 pub(crate) struct Records<'a> {
     pub(crate) simulation: &'a Simulation,
     pub(crate) ledger: &'a Ledger,
     pub(crate) audit: &'a Audit,
     pub(crate) aborted: &'a Aborted,
+    pub(crate) latencies: &'a RecordLatencies,
+    pub(crate) curves: &'a Curves,
     /// The comparison of real clients' records by key and value, once it has been made.
     pub(crate) contents: Option<&'a Contents>,
 }
@@ -176,9 +181,10 @@ impl Records<'_> {
             (records > 0).then(|| Unsettled {
                 records,
                 reason: format!(
-                    "{} acknowledged records of {} were still at risk when the run ended",
+                    "{} acknowledged records of {} were still at risk when the run ended; try {}",
                     number::count(records),
                     simulation.partition_name(partition),
+                    until(simulation.now() + ELECTION),
                 ),
             })
         }))

@@ -62,16 +62,16 @@ pub(super) fn gap(
         if simulation.has_untracked_records() && simulation.remembers_records(topic) {
             let limit = number::count(RECORDS_NOTED_MAX);
             return Some(format!(
-                "keys are tracked only for the first {limit} records"
+                "keys are tracked only for the first {limit} records; lower the rate or the duration"
             ));
         }
         simulation.has_untracked_keys(topic).then(|| {
             let reason = if simulation.has_real_records(topic) {
                 "has records of real clients"
             } else if !simulation.focus().has_topic(topic) {
-                "has producers outside the focus"
+                "has producers outside the focus; add them to it"
             } else if config.existing.is_none() {
-                "was created during the run, and has no record history"
+                "was created during the run, and has no record history; declare it with `history`"
             } else {
                 "lacks `history = \"records\"`"
             };

@@ -1,18 +1,20 @@
 //! Evaluates metric expectations: reduces the samples of a time window and checks the bound.
 
+mod caveats;
 mod text;
 
 use std::collections::BinaryHeap;
 
 use super::breach::{Breach, Concern};
 use super::proof::latency::LatencyBound;
-use super::track::{Ordered, Track};
+use super::track::{Ordered, Track, Twin, margin};
 use super::{Decision, Outcome, wording};
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
 use crate::insight::expect::spec::{Across, Spec};
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::metrics::series::Bucket;
+use crate::insight::metrics::subject::Subject;
 use crate::insight::metrics::{MetricId, pattern};
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::metric_name::MetricUnit;
@@ -39,6 +41,7 @@ pub(super) struct MetricState {
     are_gaps_known: bool,
     /// The window has a start, although only its last sample counts.
     ignores_from: bool,
+    notes_excursions: bool,
     /// The window ends with the run, and a reading at that time counts even between two samples.
     pub(super) reads_end: bool,
     /// The tracks as of a real application's last record. Set for a rate or an average, which the
@@ -50,14 +53,6 @@ pub(super) struct MetricState {
 struct Traffic {
     until: SimTime,
     tracks: Vec<Track>,
-}
-
-/// An expectation on batch latency, evaluated by record.
-pub(super) struct ByRecord {
-    pub(super) metric: MetricId,
-    /// With its unit.
-    pub(super) value: String,
-    pub(super) outcome: Outcome,
 }
 
 /// What is uncertain about a series that satisfies its bound.
@@ -122,7 +117,9 @@ impl MetricState {
             gaps: Vec::new(),
             top: BinaryHeap::new(),
             top_max: top_max as usize,
-            by_record: None,
+            twins: Vec::new(),
+            is_warm: check.bound.holds(0.0) && metric.timed_producer().is_none(),
+            excursion: None,
             latency_limits: LatencyBound::all(ids, check.bound, config),
         });
         let is_rate = metrics.iter().copied().any(is_rate);
@@ -134,13 +131,13 @@ impl MetricState {
             }
         );
         let (Window::At(end) | Window::Reduced { to: end, .. }) = check.window;
-        let from = first_needed(check.window, config.sample);
-        let tracks = tracks.map(|it| it.with_records(from, sampler, config));
+        let tracks = tracks.map(|it| with_twins(it, check.window, spec, sampler, config));
         Ok(Self {
             reads_end: end == SimTime::ZERO + config.duration
                 && !is_average
                 && metrics.iter().all(|it| it.is_instant()),
             ignores_from: spec.ignores_from,
+            notes_excursions: spec.is_last_by_default && metrics.iter().copied().all(can_fall),
             traffic: (is_rate || is_average).then(Traffic::default),
             window: check.window,
             bound: check.bound,
@@ -223,6 +220,9 @@ impl MetricState {
                 let before = track.extreme(reduce);
                 track.take(sampler, self.across, now);
                 is_changed |= track.extreme(reduce) != before;
+                if self.notes_excursions {
+                    track.note_excursion(self.bound);
+                }
             }
         }
         let outcome = is_changed.then(|| self.outcome())?;
@@ -286,7 +286,7 @@ impl MetricState {
                 };
                 // An aggregate stands without a broker or consumer, whose work others take over.
                 let counts = |metric: MetricId| {
-                    track.missing > 0
+                    track.missing > 0 && !self.is_replaced(track)
                         || headroom.is_some()
                             && matches!(metric.subject.client(config), Some(Peer::Producer(_)))
                 };
@@ -379,19 +379,34 @@ impl MetricState {
         track.unwrap_or(&self.tracks[0])
     }
 
-    /// Decides a window that has just closed again, without the spare producers that have no value.
+    /// Whether a track is of a broker that has gone, so that an upper limit on all brokers is about
+    /// the remaining ones.
+    fn is_replaced(&self, track: &Track) -> bool {
+        let remains = |it: &Track| it.missing == 0 && !it.seen.is_empty();
+        self.bound.is_upper()
+            && track.missing > 0
+            && matches!(track.ids[0].subject, Subject::Broker(_))
+            && self.tracks.iter().any(remains)
+    }
+
+    /// Decides a window that has just closed again, without the spare producers and the replaced
+    /// brokers that have no value.
     pub(super) fn drop_spares(&mut self, simulation: &Simulation) -> Option<Decision> {
         let is_spare = |track: &Track| {
+            let mut limits = track.latency_limits.iter();
             track.seen.is_empty()
-                && track
-                    .latency_limits
-                    .iter()
-                    .any(|it| it.is_spare(simulation))
+                && (self.is_replaced(track) || limits.any(|it| it.is_spare(simulation)))
         };
-        if self.tracks.iter().all(is_spare) {
+        let kept: Vec<_> = self
+            .tracks
+            .iter()
+            .filter(|it| !is_spare(it))
+            .cloned()
+            .collect();
+        if kept.is_empty() {
             return None;
         }
-        self.tracks.retain(|it| !is_spare(it));
+        self.tracks = kept;
         Some(self.finish(simulation.now()))
     }
 
@@ -439,35 +454,6 @@ impl MetricState {
         let subjects = track.ids.iter().map(|it| it.subject).collect();
         Some(Breach { concern, subjects })
     }
-
-    /// The result by record, if the expectation is on a latency that counts batches.
-    pub(super) fn by_record(&self) -> Option<ByRecord> {
-        let tracks = self
-            .tracks
-            .iter()
-            .map(|it| it.by_record.as_deref().cloned());
-        let state = Self {
-            tracks: tracks.collect::<Option<_>>()?,
-            traffic: None,
-            ..*self
-        };
-        let track = state.deciding();
-        Some(ByRecord {
-            metric: track.ids[0],
-            value: wording::with_unit(&state.shown(track.reduced(state.reduce())?), track.unit),
-            outcome: state.outcome(),
-        })
-    }
-}
-
-/// Orders values from the furthest outside a bound to the furthest inside it.
-fn margin(bound: Bound, value: f64) -> f64 {
-    match bound {
-        Bound::Below(limit) => limit - value,
-        Bound::Above(limit) => value - limit,
-        Bound::Equals(expected) => -(value - expected).abs(),
-        Bound::Between(low, high) => (value - low).min(high - value),
-    }
 }
 
 /// Formats a value with at most four decimals and no trailing zeros.
@@ -478,6 +464,31 @@ pub(super) fn number(value: f64) -> String {
     }
     let text = format!("{value:.4}");
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+fn with_twins(
+    mut track: Track,
+    window: Window,
+    spec: &Spec,
+    sampler: &mut Sampler,
+    config: &Config,
+) -> Track {
+    let needed = first_needed(window, config.sample);
+    track.add_twin(Twin::ByRecord, needed, sampler, config);
+    if let Window::Reduced { from, .. } = window
+        && !spec.is_lesson
+    {
+        track.add_twin(Twin::Total, from, sampler, config);
+        if from > SimTime::ZERO {
+            track.add_twin(Twin::Recent, needed, sampler, config);
+        }
+    }
+    track
+}
+
+/// Whether a metric describes the present, and not the run so far.
+fn can_fall(metric: MetricId) -> bool {
+    !metric.is_count() && metric.recent().is_none()
 }
 
 /// The time from which samples can affect a window's result.

@@ -8,6 +8,7 @@ pub(super) mod latency;
 use std::cell::OnceCell;
 use std::sync::Arc;
 
+use super::blind_spots::until;
 use super::metric::{MetricState, Observation, number};
 use super::settlement::{self, Unfinished};
 use super::{Records, State, wording};
@@ -23,11 +24,16 @@ use crate::os::interrupt;
 use crate::sim::config::Peer;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern;
-use latency::LatencyBound;
+use latency::{Counts, LatencyBound};
+
+const MAKE_IT_DELIVER: &str = "correct what keeps it from delivering, or add `min-delivered`";
+/// The time for a failed broker's session to expire, and for the election that follows.
+pub(super) const ELECTION: SimSpan = SimSpan::from_seconds(20);
 
 pub(super) struct Proof<'a> {
-    records: Records<'a>,
+    pub(super) records: Records<'a>,
     /// Each is found only if an expectation depends on it.
     unfinished: OnceCell<Vec<Unfinished>>,
     uncommitted: OnceCell<Vec<Arc<str>>>,
@@ -43,10 +49,11 @@ pub(super) struct Unsettled {
 pub(super) type Producers<'a> = &'a dyn Fn(ProducerIndex) -> bool;
 
 impl<'a> Proof<'a> {
-    pub(super) const fn new(records: Records<'a>) -> Self {
+    /// `unfinished` is the work of all producers, if that has been followed already.
+    pub(super) fn new(records: Records<'a>, unfinished: Option<Vec<Unfinished>>) -> Self {
         Self {
             records,
-            unfinished: OnceCell::new(),
+            unfinished: unfinished.map(OnceCell::from).unwrap_or_default(),
             uncommitted: OnceCell::new(),
         }
     }
@@ -60,6 +67,7 @@ impl<'a> Proof<'a> {
         match (state, &spec.expectation.check) {
             (State::Metric(state), _) => self.of_metric(state, spec.options.across),
             (State::Event(state), Check::Event(check)) => self.of_event(spec, check, state.count),
+            (State::Limit(_), _) => None,
             _ => self
                 .unsettled_beyond(0, &spec.forbidden, &|_| true)
                 .or_else(|| {
@@ -85,7 +93,7 @@ impl<'a> Proof<'a> {
                 .partitions()
                 .all(|it| simulation.partition_state(it).records_in == 0)
         {
-            return Some("no record was stored".to_owned());
+            return Some(format!("no record was stored; {MAKE_IT_DELIVER}"));
         }
         // The records of other producers do not show that one which could send none has no failure.
         let is_held_up = |&it: &ProducerIndex| {
@@ -96,30 +104,54 @@ impl<'a> Proof<'a> {
         let is_about_failure = outcomes
             .iter()
             .any(|it| matches!(it, O::Failed | O::Refused | O::Unwritten));
-        (is_about_failure || own().count() == 1)
-            .then(|| format!("no record of {} was stored", names::shown(name)))
+        (is_about_failure || own().count() == 1).then(|| {
+            format!(
+                "no record of {} was stored; {MAKE_IT_DELIVER}",
+                names::shown(name)
+            )
+        })
     }
 
     fn of_latency(&self, limit: &LatencyBound, is_final: bool) -> Option<String> {
-        let simulation = self.records.simulation;
-        if let Some(counts) = limit.unproved {
-            return Some(limit.reason(counts, simulation.config()));
+        let config = self.records.simulation.config();
+        let name = names::shown(names::producer(config, limit.producer));
+        let reason = limit.unproved.unwrap_or(limit.last).reason(&name);
+        if reason.is_some() || !is_final {
+            return reason;
         }
-        if !is_final || limit.last.allows(limit.last.waiting) {
-            return None;
-        }
-        // Without pending records to follow, the application waits for its coordinator.
-        let own = self
-            .unfinished()
-            .iter()
-            .find(|it| it.producer == limit.producer);
-        let is_delivered = own.is_some_and(|it| it.is_delivered_within(limit.limit));
-        let name = names::shown(names::producer(simulation.config(), limit.producer));
-        let waiting = count(limit.last.waiting, "late record");
-        (!is_delivered).then(|| unsettled_text(&format!("{waiting} of {name}")))
+        self.of_waiting(limit.last, &[limit.producer], limit.limit)
     }
 
-    fn unfinished(&self) -> &[Unfinished] {
+    /// Why the late records that these producers have at the end could still break a limit.
+    pub(super) fn of_waiting(
+        &self,
+        counts: Counts,
+        producers: &[ProducerIndex],
+        limit: SimSpan,
+    ) -> Option<String> {
+        let simulation = self.records.simulation;
+        if counts.allows(counts.waiting) {
+            return None;
+        }
+
+        // Without pending records to follow, the application waits for its coordinator.
+        let all = self.unfinished().iter();
+        let mut own = all.filter(|it| producers.contains(&it.producer)).peekable();
+        if own.peek().is_some() && own.all(|it| it.is_delivered_within(limit)) {
+            return None;
+        }
+        let name = names::shown(names::producer(simulation.config(), *producers.first()?));
+        let waiting = format!("{} of {name}", count(counts.waiting, "late record"));
+        Some(unsettled_text(&waiting, Some(simulation.now() + limit)))
+    }
+
+    /// Whether a `send()` call that is blocked at the end is not then seen to return.
+    pub(super) fn stays_blocked(&self, producers: &[ProducerIndex]) -> bool {
+        let mut all = self.unfinished().iter();
+        all.any(|it| producers.contains(&it.producer) && it.at_stake(RecordOutcome::Refused) > 0)
+    }
+
+    pub(super) fn unfinished(&self) -> &[Unfinished] {
         self.unfinished.get_or_init(|| {
             let simulation = self.records.simulation;
             let producers: Vec<_> = simulation.exact_producers().collect();
@@ -148,7 +180,7 @@ impl<'a> Proof<'a> {
         if let Some((metric, since)) = series.gap {
             let subject = wording::subject(metric.subject, config);
             return Some(format!(
-                "{subject} was not observed after {}",
+                "{subject} was not observed after {}; end the window there with `to`",
                 wording::time(since)
             ));
         }
@@ -171,7 +203,7 @@ impl<'a> Proof<'a> {
         }
         if let Some(value) = series.reset_from {
             return Some(format!(
-                "it had reached {} before a new client reset it",
+                "it had reached {} before a new client reset it; limit a count of the ledger instead",
                 number(value)
             ));
         }
@@ -181,7 +213,7 @@ impl<'a> Proof<'a> {
     }
 
     /// The reason, if more than `headroom` records may still get one of the outcomes.
-    fn unsettled_beyond(
+    pub(super) fn unsettled_beyond(
         &self,
         headroom: u64,
         outcomes: &[RecordOutcome],
@@ -237,11 +269,17 @@ impl<'a> Proof<'a> {
             .uncommitted
             .get_or_init(|| settlement::uncommitted(simulation));
         let owners = simulation.exact_producers().filter(|&it| producers(it));
-        let mut ids = owners.filter_map(|it| simulation.client_settings(it).transactional_id());
-        let id = ids.find(|id| all.iter().any(|it| **it == **id))?;
+        let mut clients = owners.map(|it| simulation.client_settings(it));
+        let (id, timeout) = clients.find_map(|client| {
+            let id = client.transactional_id()?;
+            let is_open = all.iter().any(|it| **it == *id);
+            is_open.then_some((id, client.transaction_timeout_ms()?))
+        })?;
+        let timed_out = simulation.now() + SimSpan::from_millis(timeout) + ELECTION;
+        let subject = format!("the transaction of {}", names::shown(id));
         Some(Unsettled {
             records: u32::MAX.into(),
-            reason: unsettled_text(&format!("the transaction of {}", names::shown(id))),
+            reason: unsettled_text(&subject, Some(timed_out)),
         })
     }
 
@@ -259,22 +297,39 @@ impl<'a> Proof<'a> {
         };
         let waiting = match open.iter().map(|it| it.at_end.records).sum() {
             records @ 1.. if outcome != RecordOutcome::Refused => count(records, "pending record"),
-
             _ => count(
                 open.iter().map(|it| it.at_end.calls).sum(),
                 "blocked send() call",
             ),
         };
+
+        let timeouts = open.iter().map(|it| {
+            let client = simulation.client_settings(it.producer);
+            let blocked = client.java().filter(|_| it.at_end.records == 0);
+            blocked.map_or(client.delivery_timeout(), |it| {
+                Some(SimSpan::from_millis(it.max_block_ms))
+            })
+        });
+        let timeout = timeouts.collect::<Option<Vec<_>>>();
+        let expired = timeout.and_then(|it| Some(simulation.now() + it.into_iter().max()?));
         Some(Unsettled {
             records: open.iter().map(|it| it.at_stake(outcome)).sum(),
-            reason: unsettled_text(&format!("{waiting} of {owners}")),
+            reason: unsettled_text(&format!("{waiting} of {owners}"), expired),
         })
     }
 }
 
-fn unsettled_text(subject: &str) -> String {
+/// `decided` is the time by which the subject has an outcome, unless it has no timeout.
+pub(super) fn unsettled_text(subject: &str, decided: Option<SimTime>) -> String {
+    /// A timeout beyond this is as good as none.
+    const EXTENSION_MAX: SimTime = SimTime::from_seconds(86_400);
+
+    let remedy = match decided.filter(|&it| it < EXTENSION_MAX) {
+        Some(at) => format!("try {}", until(at)),
+        None => "no timeout ends that, so end the fault in the timeline".to_owned(),
+    };
     match interrupt::check() {
-        Ok(()) => format!("the run ended before {subject} had settled; try a later --until"),
+        Ok(()) => format!("the run ended before {subject} had settled; {remedy}"),
         Err(_) => format!("kdrill was interrupted before {subject} had settled"),
     }
 }

@@ -37,10 +37,43 @@ pub(super) struct Track {
     /// The largest values, for the 99th percentile.
     pub(super) top: BinaryHeap<Reverse<Ordered>>,
     pub(super) top_max: usize,
-    /// The same series by record, for a latency that counts batches.
-    pub(super) by_record: Option<Box<Self>>,
+    pub(super) twins: Vec<(Twin, Self)>,
+    /// Whether a sample outside the bound counts as an excursion. One that a start-up explains does
+    /// not, until the bound has held once.
+    pub(super) is_warm: bool,
+    /// The sample that was furthest outside the bound.
+    pub(super) excursion: Option<Excursion>,
     /// One for each of `ids`, if the bound is an upper limit on a latency.
     pub(super) latency_limits: Vec<LatencyBound>,
+}
+
+/// A related series, whose verdict may be the one that was meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Twin {
+    /// The latency by record, for one that counts batches.
+    ByRecord,
+    /// The latency of the last seconds, for one of the whole run.
+    Recent,
+    /// The counter of a client's rate.
+    Total,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Excursion {
+    pub(super) value: f64,
+    pub(super) at: SimTime,
+    /// See [`margin`].
+    pub(super) margin: f64,
+}
+
+/// Orders values from the furthest outside a bound to the furthest inside it.
+pub(super) fn margin(bound: Bound, value: f64) -> f64 {
+    match bound {
+        Bound::Below(limit) => limit - value,
+        Bound::Above(limit) => value - limit,
+        Bound::Equals(expected) => -(value - expected).abs(),
+        Bound::Between(low, high) => (value - low).min(high - value),
+    }
 }
 
 /// An `f64` with a total order.
@@ -68,27 +101,52 @@ impl Ord for Ordered {
 }
 
 impl Track {
-    /// Also follows the latency by record from this time on, if this track's metrics count batches.
-    pub(super) fn with_records(
-        mut self,
+    /// Also follows a twin from this time on, if this track's metrics have one.
+    pub(super) fn add_twin(
+        &mut self,
+        twin: Twin,
         from: SimTime,
         sampler: &mut Sampler,
         config: &Config,
-    ) -> Self {
-        let ids: Option<Vec<_>> = self.ids.iter().map(|it| it.by_record()).collect();
-        self.by_record = ids.map(|ids| {
-            Box::new(Self {
+    ) {
+        let of = |metric: &MetricId| match twin {
+            Twin::ByRecord => metric.by_record(),
+            Twin::Recent => metric.recent(),
+            Twin::Total => metric.total(),
+        };
+        if let Some(ids) = self.ids.iter().map(of).collect::<Option<Vec<_>>>() {
+            let track = Self {
                 metrics: sampler.probe_from(from, &ids, config),
                 ids: ids.into(),
+                twins: Vec::new(),
                 ..self.clone()
-            })
-        });
-        self
+            };
+            self.twins.push((twin, track));
+        }
+    }
+
+    pub(super) fn twin(&self, twin: Twin) -> Option<&Self> {
+        let found = self.twins.iter().find(|(it, _)| *it == twin);
+        found.map(|(_, track)| track)
+    }
+
+    /// Notes the sample that was just taken, if it is the furthest outside the bound so far.
+    pub(super) fn note_excursion(&mut self, bound: Bound) {
+        let Some(value) = self.reduced(Reduce::Last).filter(|_| self.missing == 0) else {
+            return;
+        };
+        let margin = margin(bound, value);
+        if bound.holds(value) {
+            self.is_warm = true;
+        } else if self.is_warm && self.excursion.is_none_or(|it| margin < it.margin) {
+            let at = self.sampled_at;
+            self.excursion = Some(Excursion { value, at, margin });
+        }
     }
 
     pub(super) fn take(&mut self, sampler: &Sampler, across: Across, now: SimTime) {
         self.sampled_at = now;
-        if let Some(track) = &mut self.by_record {
+        for (_, track) in &mut self.twins {
             track.take(sampler, across, now);
         }
         for (seen, &metric) in self.last_seen.iter_mut().zip(&self.metrics) {

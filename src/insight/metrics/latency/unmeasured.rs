@@ -10,12 +10,10 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{MemberStage, ProcessState, ProducerView, ThreadState};
 
-/// The records that an application skips in a wait this much longer than usual break any limit.
+/// A wait this much longer than usual is a stall. It ends after this long without a skip.
 const STALL: SimSpan = SimSpan::from_seconds(1);
 /// An ordinary rebalance takes less, since members learn of it from a heartbeat every 3 s.
 const REBALANCE: SimSpan = SimSpan::from_seconds(5);
-/// The wait of the records that a stalled or stopped process skips.
-const ENDLESS: SimSpan = SimSpan::from_seconds(1_000_000);
 /// A commit flushes, and then has round trips of its own. It usually takes less than this many
 /// times the limit for late records.
 const USUAL_WAIT_LIMITS: u64 = 2;
@@ -29,6 +27,7 @@ pub(crate) struct Unmeasured {
     backlogged: Windowed,
     /// The records that a closed load did not send, by how long it had been held up.
     skipped: Windowed,
+    stall: Option<Stall>,
     /// The producer's counts at the last sample.
     sent: u64,
     behind: u64,
@@ -38,6 +37,16 @@ pub(crate) struct Unmeasured {
     joined: SimTime,
 }
 
+/// A stall that has not ended. Its skipped records count as waiting for its whole length.
+#[derive(Clone, Debug)]
+struct Stall {
+    since: SimTime,
+    length: SimSpan,
+    /// The last sample at which the application was held up.
+    last: SimTime,
+    skipped: Windowed,
+}
+
 /// The records that could break a limit on latency, although no measured latency does.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Missing {
@@ -45,6 +54,8 @@ pub(crate) struct Missing {
     pub(crate) undelivered: u64,
     pub(crate) sent_late: u64,
     pub(crate) unsent: u64,
+    /// The unsent records of a stall that is within the limit so far, but has not ended.
+    pub(crate) stalled: u64,
 }
 
 impl Unmeasured {
@@ -89,25 +100,39 @@ impl Unmeasured {
         let is_stopped = view.state != ProcessState::Running;
         let interval = simulation.config().sample;
         let is_stalled = usual + STALL < blocked || REBALANCE < now.since(self.joined);
+        let is_halted = is_stalled || (is_stopped && view.state != ProcessState::NotStarted);
+
+        let mut held_up = 0;
         if (is_stopped || is_stalled) && simulation.has_unscheduled_work(view.index) {
             // Without a schedule, the rate so far stands for the records that were due.
             let samples = self.progressed.min(self.joined).as_nanos() / interval.as_nanos().max(1);
-            self.skip(sent.div_ceil(samples.max(1)), ENDLESS);
+            held_up += sent.div_ceil(samples.max(1));
         }
         let wait = blocked.max(late);
         let keeps_pace = limit.from + interval < now && !waits_for_results(view.index, simulation);
         if is_stopped || keeps_pace || usual + STALL < wait {
-            self.skip(skipped, ENDLESS);
+            held_up += skipped;
         } else if usual < wait {
-            self.skip(skipped, wait);
+            self.skipped.add(wait, saturated(skipped));
+        }
+
+        if held_up > 0 || is_halted {
+            self.extend_stall(held_up, wait.max(interval), now);
+        } else if let Some(stall) = self.stall.take_if(|it| STALL <= now.since(it.last)) {
+            self.skipped.add_all(&stall.skipped, stall.length);
         }
     }
 
-    fn skip(&mut self, records: u64, wait: SimSpan) {
-        if records > 0 {
-            self.skipped
-                .add(wait, u32::try_from(records).unwrap_or(u32::MAX));
-        }
+    fn extend_stall(&mut self, records: u64, wait: SimSpan, now: SimTime) {
+        let stall = self.stall.get_or_insert_with(|| Stall {
+            since: now - wait,
+            length: wait,
+            last: now,
+            skipped: Windowed::default(),
+        });
+        stall.length = now.since(stall.since).max(stall.length).max(wait);
+        stall.last = now;
+        stall.skipped.add(SimSpan::ZERO, saturated(records));
     }
 
     /// The records of `period` that could break `limit`. Undelivered ones count if their latency is
@@ -120,22 +145,36 @@ impl Unmeasured {
     ) -> Missing {
         let from = |all: &Windowed, least| Union::of(all.over(period)).count_from(micros(least));
         let counted = counted_from.map_or(0, |it| from(&self.undelivered, it));
-        Missing {
+        let mut missing = Missing {
             undelivered: from(&self.undelivered, SimSpan::ZERO) - counted,
             sent_late: from(&self.backlogged, limit),
-            unsent: from(&self.skipped, limit.min(ENDLESS)),
+            unsent: from(&self.skipped, limit),
+            stalled: 0,
+        };
+        match &self.stall {
+            Some(it) if limit <= it.length => missing.unsent += from(&it.skipped, SimSpan::ZERO),
+            Some(it) => missing.stalled = from(&it.skipped, SimSpan::ZERO),
+            None => {}
         }
+        missing
     }
 
     pub(super) fn roll(&mut self) {
         self.undelivered.roll();
         self.backlogged.roll();
         self.skipped.roll();
+        if let Some(stall) = &mut self.stall {
+            stall.skipped.roll();
+        }
     }
 
     pub(super) fn bytes(&self) -> usize {
         self.undelivered.bytes() + self.backlogged.bytes() + self.skipped.bytes()
     }
+}
+
+fn saturated(records: u64) -> u32 {
+    u32::try_from(records).unwrap_or(u32::MAX)
 }
 
 /// Whether an application falls behind its rate even on a healthy cluster: it waits for its

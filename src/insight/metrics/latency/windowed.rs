@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::kafka::histogram::Histogram;
+use crate::kafka::histogram::{Histogram, Union};
 use crate::sim::time::SimSpan;
 
 pub(super) const WINDOW: SimSpan = SimSpan::from_seconds(5);
@@ -46,6 +46,14 @@ impl Windowed {
         self.current.add(micros(latency), count.into());
     }
 
+    /// Adds the records of `other`, each in its own window, but all with this latency.
+    pub(super) fn add_all(&mut self, other: &Self, latency: SimSpan) {
+        let add = |own: &mut Histogram, other| own.add(micros(latency), Union::of([other]).count());
+        add(&mut self.current, &other.current);
+        add(Arc::make_mut(&mut self.previous), &other.previous);
+        add(Arc::make_mut(&mut self.ended), &other.ended);
+    }
+
     pub(super) fn roll(&mut self) {
         if !self.current.is_empty() {
             Arc::make_mut(&mut self.ended).merge(&self.current);
@@ -67,6 +75,6 @@ impl Windowed {
 }
 
 #[inline]
-pub(super) const fn micros(span: SimSpan) -> u64 {
+pub(crate) const fn micros(span: SimSpan) -> u64 {
     span.as_nanos() / 1_000
 }

@@ -5,6 +5,7 @@ use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, tot
 use crate::insight::metrics::latency::windowed::{Percentile, Period, Population};
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::subject::Subject;
+use crate::kafka::metric_name::MetricKind;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
@@ -238,6 +239,46 @@ impl MetricId {
         };
         let mut all = self.scope.metrics(self.subject);
         all.find(|&it| it != self && it.definition().percentile == Some(wanted))
+    }
+
+    /// The nearest percentile of the last seconds, if this one covers the whole run.
+    pub(crate) fn recent(self) -> Option<Self> {
+        let own = self.definition().percentile?;
+        let wanted = Percentile {
+            period: Period::Recent,
+            quantile: own.quantile.min(0.99),
+            ..own
+        };
+        let mut all = self.scope.metrics(self.subject);
+        all.find(|&it| it != self && it.definition().percentile == Some(wanted))
+    }
+
+    /// The counter of which this is the Java client's rate.
+    pub(crate) fn total(self) -> Option<Self> {
+        let definition = self.definition();
+        let stem = definition.name.strip_suffix("-rate")?;
+        let mut all = self.scope.metrics(self.subject);
+        all.find(|it| it.definition().name.strip_suffix("-total") == Some(stem))
+            .filter(|_| definition.kind == Some(MetricKind::Rate))
+    }
+
+    /// Whether it is a count of the ledger, or a counter since the start of the run.
+    pub(crate) fn is_count(self) -> bool {
+        matches!(self.subject, Subject::Ledger | Subject::ProducerLedger(_))
+            || self.definition().kind == Some(MetricKind::Total)
+    }
+
+    /// Whether it is the Java client's own measure of its waits for `buffer.memory`.
+    pub(crate) fn is_buffer_wait(self) -> bool {
+        self.definition().name.starts_with("bufferpool-wait")
+    }
+
+    /// Whether it is a latency of records or batches, which those that are held up could raise.
+    /// The time of a request does not depend on them.
+    pub(crate) fn is_record_latency(self) -> bool {
+        let definition = self.definition();
+        let mut queues = ["record-queue-time-", "int_latency."].iter();
+        definition.percentile.is_some() || queues.any(|it| definition.name.starts_with(it))
     }
 
     /// The producer, if this is one of its latencies or waiting times.

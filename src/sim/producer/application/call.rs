@@ -96,7 +96,8 @@ impl Application {
                 ctx.outbox.latency(RecordLatency::backlogged(
                     self.me,
                     1,
-                    ctx.now.since(thread.arrives_at),
+                    thread.arrives_at,
+                    ctx.now,
                 ));
             }
             load.begun += 1;
@@ -336,6 +337,7 @@ impl Application {
         ctx.outbox.latency(RecordLatency {
             producer,
             records,
+            called,
             latency: ctx.now.since(called),
             state: RecordState::Failed,
             is_late: false,

@@ -143,7 +143,7 @@ impl Application {
             let records = (arrived as u64).min(load.left()) / u64::from(load.config.threads.max(1));
             let records = u32::try_from(records).unwrap_or(u32::MAX);
             (records > 0)
-                .then(|| RecordLatency::backlogged(self.me, records, now.since(thread.arrives_at)))
+                .then(|| RecordLatency::backlogged(self.me, records, thread.arrives_at, now))
         })
     }
 

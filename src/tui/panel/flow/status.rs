@@ -191,8 +191,8 @@ pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Spa
     parts
 }
 
-/// The pane's note, in at most `height` lines. While sends fail, the latest error takes the place of
-/// the explanation, unless another pane has that error. The expanded pane has both.
+/// The pane's note, in at most `height` lines. While sends fail, the latest error replaces the
+/// explanation, unless another pane has that error. The expanded pane has both.
 pub(super) fn lines(
     scene: &Scene<'_>,
     pipeline: &Pipeline,

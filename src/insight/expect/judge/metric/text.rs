@@ -2,7 +2,7 @@
 
 use super::{MetricState, number};
 use crate::insight::expect::expectation::{Bound, Reduce, Window};
-use crate::insight::expect::judge::track::Track;
+use crate::insight::expect::judge::track::{Track, Twin};
 use crate::insight::expect::judge::wording::{self, time};
 use crate::sim::time::SimTime;
 
@@ -46,7 +46,7 @@ impl MetricState {
             track.label,
             self.caveat(track)
         ));
-        match self.by_record() {
+        match self.twin(Twin::ByRecord) {
             Some(note) => format!(
                 "{text}; by record it is {} ({})",
                 note.value,
@@ -116,9 +116,11 @@ impl MetricState {
         let reduce = self.reduce();
         match (track.reduced(reduce), self.bound) {
             (None, _) if self.is_closed && track.missing == 0 => {
-                "; no sample lies in this window".to_owned()
+                "; no sample lies in this window, so widen it".to_owned()
             }
-            (None, _) if self.is_closed => "; the metric had nothing to measure".to_owned(),
+            (None, _) if self.is_closed => {
+                "; the metric had nothing to measure, so check a count instead".to_owned()
+            }
             (Some(_), _) if self.ignores_from => format!(
                 "; without `reduce`, only the last sample counts (minimum {}, maximum {})",
                 number(seen.min),

@@ -6,7 +6,6 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::latency::unmeasured::Missing;
 use crate::insight::metrics::latency::windowed::{Period, Population};
-use crate::insight::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
@@ -14,9 +13,6 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::MemberStage;
 use crate::text::number;
-
-/// The parts of a metric's name that make it a latency of records, batches or requests.
-const LATENCIES: [&str; 3] = ["latency", "record-queue-time", "rtt."];
 
 #[derive(Clone, Debug)]
 pub(in crate::insight::expect::judge) struct LatencyBound {
@@ -26,7 +22,7 @@ pub(in crate::insight::expect::judge) struct LatencyBound {
     period: Period,
     /// Whether the metric itself counts the records that are slow and not acknowledged.
     is_by_record: bool,
-    /// The counts at the last sample, and at the last one that left the limit unproved.
+    /// The counts at the last sample, and at the last one at which missing records broke it.
     pub(super) last: Counts,
     pub(super) unproved: Option<Counts>,
 }
@@ -40,12 +36,12 @@ enum Allowance {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Counts {
-    missing: Missing,
+pub(in crate::insight::expect::judge) struct Counts {
+    pub(crate) missing: Missing,
     /// How many records could be missing without breaking the limit.
-    headroom: u64,
+    pub(crate) headroom: u64,
     /// The records that are late, and still wait.
-    pub(super) waiting: u64,
+    pub(crate) waiting: u64,
 }
 
 impl LatencyBound {
@@ -69,7 +65,7 @@ impl LatencyBound {
         let counts_late = name == "kdrill-records-late";
         let micros = match definition.unit {
             _ if counts_late && bound.holds(0.0) => 0.0,
-            _ if !LATENCIES.iter().any(|it| name.contains(it)) => return None,
+            _ if !metric.is_record_latency() => return None,
             MetricUnit::Milliseconds => limit * 1e3,
             MetricUnit::Microseconds => limit,
             _ => return None,
@@ -123,10 +119,8 @@ impl LatencyBound {
         }
         let headroom = match self.allowance {
             Allowance::AboveQuantile(quantile) => {
-                let all = measured.records() + missing.unsent;
-                let needed = (quantile * all as f64).ceil() as u64;
                 let slow = counted_from.map_or(0, |it| measured.count_from(it));
-                all.saturating_sub(needed + slow)
+                Counts::headroom(quantile, measured.records(), slow, missing)
             }
             Allowance::LateRecords(allowed) => {
                 // The metric has counted them.
@@ -143,30 +137,51 @@ impl LatencyBound {
             self.unproved = Some(self.last);
         }
     }
+}
 
-    pub(super) fn reason(&self, counts: Counts, config: &Config) -> String {
+impl Counts {
+    /// How many more records may exceed a limit on this quantile, if `slow` measured ones do.
+    pub(crate) fn headroom(quantile: f64, measured: u64, slow: u64, missing: Missing) -> u64 {
+        let all = measured + missing.unsent + missing.stalled;
+        let needed = (quantile * all as f64).ceil() as u64;
+        all.saturating_sub(needed + slow)
+    }
+
+    /// Whether the limit holds if all missing records and this many `more` break it.
+    pub(super) const fn allows(self, more: u64) -> bool {
+        let missing = self.missing;
+        missing.unsent + missing.undelivered + missing.sent_late + more <= self.headroom
+    }
+
+    /// Why the missing records leave the limit unproved, if they do, and what to do about it. A
+    /// stall that has not ended may last for any time.
+    pub(crate) fn reason(self, owner: &str) -> Option<String> {
+        let missing = self.missing;
+        if self.allows(missing.stalled) {
+            return None;
+        }
+
+        let unsent = missing.unsent + missing.stalled;
         let kinds = [
-            (counts.missing.unsent, "not sent when due"),
-            (counts.missing.undelivered, "not acknowledged"),
-            (counts.missing.sent_late, "held up before send()"),
+            (unsent, "not sent when due"),
+            (missing.undelivered, "not acknowledged"),
+            (missing.sent_late, "held up before send()"),
         ];
         let found = kinds.iter().filter(|(records, _)| *records > 0);
         let texts: Vec<_> = found
             .map(|(records, kind)| format!("{} {kind}", number::count(*records)))
             .collect();
-        format!(
-            "records of {} could break the limit, which allows {} more: {}",
-            names::shown(names::producer(config, self.producer)),
-            number::count(counts.headroom),
+        let remedy = if missing.undelivered.max(unsent) < missing.sent_late {
+            "raise the limit above the stall"
+        } else if missing.undelivered < unsent {
+            "raise the limit above the stall, or add `min-delivered` to count them as harm"
+        } else {
+            "add `min-delivered` to count them as harm"
+        };
+        Some(format!(
+            "records of {owner} could break the limit, which allows {} more: {}; {remedy}",
+            number::count(self.headroom),
             texts.join(", ")
-        )
-    }
-}
-
-impl Counts {
-    /// Whether the limit holds if all missing records and this many `more` break it.
-    pub(super) const fn allows(self, more: u64) -> bool {
-        let missing = self.missing;
-        missing.unsent + missing.undelivered + missing.sent_late + more <= self.headroom
+        ))
     }
 }

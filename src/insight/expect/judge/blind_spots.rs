@@ -1,0 +1,177 @@
+//! Finds harm in a finished run that an expectation seems to cover, but does not count.
+
+use std::cell::LazyCell;
+
+use super::{Judge, Outcome, State};
+use crate::command::units::show_duration;
+use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::events::message::count;
+use crate::insight::expect::limit::{Limit, LimitKind};
+use crate::insight::expect::spec::Spec;
+use crate::insight::outcome::RecordOutcome;
+use crate::insight::run_summary::{RunSummary, simulated};
+use crate::insight::trend::Trend;
+use crate::insight::triage::Symptom;
+use crate::insight::warning::Subject;
+use crate::insight::{Insight, names};
+use crate::sim::Simulation;
+use crate::sim::config::Peer;
+use crate::sim::fact::BlockedOn;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::text::number;
+
+/// A wait that a client's metric leaves out is mentioned from this length on.
+const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
+/// The default interval of both clients between two refreshes of their metadata.
+const METADATA_AGE: SimSpan = SimSpan::from_seconds(300);
+
+pub(super) struct Run<'a, F> {
+    pub(super) simulation: &'a Simulation,
+    pub(super) insight: &'a Insight,
+    pub(super) summary: &'a LazyCell<RunSummary, F>,
+}
+
+impl<F: FnOnce() -> RunSummary> Run<'_, F> {
+    /// At most one caveat for each expectation that held.
+    pub(super) fn caveats(&self, judge: &Judge) -> Vec<(usize, Caveat)> {
+        let limits = judge.expectations.iter().filter_map(|it| it.limit.as_ref());
+        let mut caveats = Vec::new();
+        for (index, spec) in judge.expectations.iter().enumerate() {
+            if spec.is_lesson || judge.judgements[index].outcome != Outcome::Held {
+                continue;
+            }
+
+            let is_covered = |kind, producer| {
+                let mut own = limits.clone().filter(|it| it.kind == kind);
+                own.any(|it| it.selects_producer(producer, self.simulation))
+            };
+            let doubt = match &judge.states[index] {
+                State::Limit(state) => self.rising(&state.limit),
+                State::Metric(state) => {
+                    let metrics = state.limited_until(self.simulation.now());
+                    let waits = metrics.filter(|it| it.is_buffer_wait());
+                    let mut clients = waits.map(|it| it.subject.client(self.simulation.config()));
+                    clients.find_map(|client| match client? {
+                        Peer::Producer(it) if !is_covered(LimitKind::MaxBlocked, it) => {
+                            self.uncounted_wait(it)
+                        }
+                        _ => None,
+                    })
+                }
+                _ => self
+                    .never_sent(spec, &|it| is_covered(LimitKind::MinDelivered, it))
+                    .or_else(|| self.moved_keys(spec)),
+            };
+            caveats.extend(doubt.map(|it| (index, it.about(&spec.expectation.name))));
+        }
+        caveats
+    }
+
+    fn never_sent(&self, spec: &Spec, is_covered: &dyn Fn(ProducerIndex) -> bool) -> Option<Doubt> {
+        let simulation = self.simulation;
+        let is_candidate = |it| simulation.records_unsent(it).total() > 0 && !is_covered(it);
+        if !spec.forbidden.contains(&RecordOutcome::Unwritten)
+            || !simulated(simulation).any(is_candidate)
+        {
+            return None;
+        }
+
+        let findings = self.summary.triage.findings.iter();
+        let unsent = findings.filter(|it| it.symptom == Symptom::Unsent);
+        let parts = unsent.flat_map(|it| &it.parts);
+        let mut problems = parts.filter(|it| !it.is_minor() && !it.is_intended);
+        let producer = problems.find_map(|it| it.producers().find(|&it| is_candidate(it)))?;
+        let name = names::service_of(simulation, producer);
+        let delivery = self.summary.deliveries.get(name)?;
+        Some(Doubt {
+            kind: CaveatKind::UnsentRecords,
+            claim: "ignores records that were never sent, unlike `min-delivered`".to_owned(),
+            detail: format!(
+                "`{name}` never sent {} of {}",
+                number::count(delivery.never_sent),
+                count(delivery.offered, "record")
+            ),
+        })
+    }
+
+    fn moved_keys(&self, spec: &Spec) -> Option<Doubt> {
+        if !spec.forbidden.contains(&RecordOutcome::SplitKey) {
+            return None;
+        }
+        let shares = self.insight.curves.keys.shares.iter();
+        let (&topic, &share) = shares.max_by(|(_, one), (_, other)| one.total_cmp(other))?;
+        let steps = self.insight.applied_steps().map(|(at, _)| at);
+        let refreshed = steps.max()? + METADATA_AGE;
+        (self.simulation.now() < refreshed).then(|| Doubt {
+            kind: CaveatKind::KeysWillMove,
+            claim: "ends before the keys have moved".to_owned(),
+            detail: format!(
+                "{} of the keys of `{}` move with the producers' next metadata refresh; try {}",
+                number::share(share),
+                names::topic(self.simulation.config(), topic),
+                until(refreshed)
+            ),
+        })
+    }
+
+    /// The client records a wait for memory when it ends, and one for metadata never.
+    fn uncounted_wait(&self, producer: ProducerIndex) -> Option<Doubt> {
+        let now = self.simulation.now();
+        let for_memory = match self.simulation.producer(producer).longest_wait() {
+            Some((BlockedOn::Memory { .. }, since)) => now.since(since),
+            _ => SimSpan::ZERO,
+        };
+        let for_metadata = self.insight.curves.producers.get(&producer)?.metadata_wait;
+
+        let name = names::producer(self.simulation.config(), producer);
+        let wait = number::span(for_memory.max(for_metadata));
+        let detail = if for_metadata < for_memory {
+            format!("send() of `{name}` has been blocked for the last {wait}")
+        } else {
+            format!("send() of `{name}` waited {wait} for metadata")
+        };
+        (WAIT_MIN <= for_memory.max(for_metadata)).then(|| Doubt {
+            kind: CaveatKind::UncountedWait,
+            claim: "counts only finished waits for memory, unlike `max-blocked`".to_owned(),
+            detail,
+        })
+    }
+
+    /// A limit that lasts to the end holds only so far if its subject's backlog still rises.
+    fn rising(&self, limit: &Limit) -> Option<Doubt> {
+        let simulation = self.simulation;
+        let config = simulation.config();
+        if limit.to != SimTime::NEVER {
+            return None;
+        }
+
+        let groups = config.group_indices().filter(|&it| {
+            limit.kind == LimitKind::MaxLag && limit.selects(names::group(config, it))
+        });
+        let producers = simulated(simulation).filter(|&it| limit.selects_producer(it, simulation));
+        let mut subjects = groups
+            .map(Subject::Group)
+            .chain(producers.map(Subject::Producer));
+        subjects.find_map(|subject| {
+            let Trend::Rising(rise) = self.summary.triage.amounts.ending.trend(subject) else {
+                return None;
+            };
+            Some(Doubt {
+                kind: CaveatKind::BacklogRises,
+                claim: "holds only so far".to_owned(),
+                detail: format!(
+                    "the backlog of {} rises by {} records/s; lengthen the run with --until",
+                    subject.label(config),
+                    number::per_second(rise.growth.into())
+                ),
+            })
+        })
+    }
+}
+
+/// The option for a run that lasts beyond this time, to a multiple of 10 s.
+pub(super) fn until(at: SimTime) -> String {
+    let seconds = (at.as_millis() / 10_000 + 1) * 10;
+    format!("--until {}", show_duration(SimSpan::from_seconds(seconds)))
+}

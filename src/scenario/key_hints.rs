@@ -1,0 +1,171 @@
+//! Hints for the keys and values that a first scenario tends to guess. Each leads to a valid file.
+
+use strum::VariantArray;
+
+use super::fields::{EXPECT, Kind, TableSpec};
+use super::shape::written;
+use super::timing;
+use super::tree::{Entry, Node, Table};
+use crate::command::units;
+use crate::insight::metrics::registry::Scope;
+use crate::insight::outcome::RecordOutcome;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::secrets::is_plausible_key;
+use crate::kafka::metric_name::MetricUnit;
+use crate::sim::time::SimSpan;
+use crate::text::pattern::is_in;
+use crate::text::strings::{listed, nearest};
+
+/// A table, the words of keys that it lacks, and what to write instead.
+#[rustfmt::skip]
+const ELSEWHERE: [(&str, &str, &str); 9] = [
+    ("[cluster]", "rack racks zone zones az azs",
+        "give each broker a table of its own: [[broker]] with id = 1 and rack = \"a\""),
+    ("[cluster]", "version kafka", "write kafka = \"3.9\" in [scenario]"),
+    ("[cluster]", "rtt latency bandwidth network",
+        "write link.rtt = \"30ms\" or link.bandwidth = \"100Mbit/s\""),
+    ("[[topic]]", "rf replication", "write replication-factor = 3"),
+    ("[[producer]]", "instances replicas pods", "write count = 3"),
+    ("[[producer]]", "topic rate key value",
+        "that belongs to a load: load = [{ topic = \"orders\", rate = 1000 }]"),
+    ("[[consumer]]", "instances replicas pods count consumers", "write members = 3"),
+    ("[[consumer]]", "topics", "write topic = [\"orders\", \"refunds\"]"),
+    ("[[producer.load]]", "size bytes", "write value.bytes = 1024"),
+];
+
+/// A word of a key or metric, and the plain limit that it suggests.
+#[rustfmt::skip]
+const LIMITS: [(&str, &str); 4] = [
+    ("lag", "max-lag = 5000"),
+    ("p99 p95 p50 p999 latency delay", "max-p99 = \"500ms\""),
+    ("blocked block blocking wait", "max-blocked = \"1s\""),
+    ("delivered delivery unsent sent success", "min-delivered = \"100%\""),
+];
+
+fn has_word(name: &str, words: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    name.split(['-', '_', '.', ' ']).any(|it| is_in(it, words))
+}
+
+/// The plain limit that a name suggests, as it is written.
+pub(super) fn limit_for(name: &str) -> Option<&'static str> {
+    let found = LIMITS.iter().find(|(words, _)| has_word(name, words));
+    found.map(|&(_, limit)| limit)
+}
+
+/// `replication.factor`, which TOML reads as a table with one key.
+fn whole_key(entry: &Entry) -> String {
+    match entry.node.as_table().map(|it| &it.entries[..]) {
+        Some([inner, ..]) if inner.key_span.start == entry.key_span.end + 1 => {
+            format!("{}.{}", entry.key, whole_key(inner))
+        }
+        _ => entry.key.clone(),
+    }
+}
+
+/// What to write instead of an unknown key.
+pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> String {
+    let whole = whole_key(entry);
+    let near = nearest(&whole, spec.names()).or_else(|| nearest(&entry.key, spec.names()));
+    let did_you_mean = |near| format!("did you mean `{near}`?");
+    // `end` is near `at-end`, but only `at_end` is a way to mistype it.
+    let is_typo = near.is_some_and(|it| whole.len() > 3 && strsim::osa_distance(&whole, it) == 1);
+
+    let specific = || {
+        as_property(spec, &whole)
+            .or_else(|| as_expectation(spec, table, &whole))
+            .or_else(|| timing::hint(spec, table, &entry.key))
+            .or_else(|| {
+                let mut own = ELSEWHERE.iter().filter(|(name, ..)| *name == spec.name);
+                let (.., hint) = own.find(|(_, words, _)| has_word(&whole, words))?;
+                Some((*hint).to_owned())
+            })
+    };
+    let hint = if is_typo { None } else { specific() };
+    hint.or(near.map(did_you_mean)).unwrap_or_else(|| {
+        let names: Vec<&str> = spec.names().collect();
+        format!("valid keys in {}: {}", spec.name, listed(&names, "and"))
+    })
+}
+
+fn as_property(spec: &TableSpec, key: &str) -> Option<String> {
+    use Component::{Broker, Consumer, Librdkafka, Producer, Topic};
+    let components: &[Component] = match spec.name {
+        _ if !spec.fields.iter().any(|it| matches!(it.kind, Kind::Kafka)) => return None,
+        "[[producer]]" => &[Producer, Librdkafka],
+        "[[consumer]]" => &[Consumer],
+        "[[topic]]" => &[Topic],
+        _ => &[Broker],
+    };
+    let key = key.replace(['-', '_'], ".");
+    let is_known = components.iter().any(|it| it.find(&key).is_some());
+    (is_known && is_plausible_key(&key))
+        .then(|| format!("Kafka properties go under `config.`, so write config.{key}"))
+}
+
+fn as_expectation(spec: &TableSpec, table: &Table, key: &str) -> Option<String> {
+    if spec.name != EXPECT.name {
+        return None;
+    }
+    if table.get("metric").is_some() && has_word(key, "max maximum under most") {
+        return Some("for an upper limit, write below = 0.1 and reduce = \"max\"".to_owned());
+    }
+    if table.get("metric").is_some() && has_word(key, "min minimum over least") {
+        return Some("for a lower limit, write above = 100 and reduce = \"min\"".to_owned());
+    }
+
+    let outcome = RecordOutcome::suggested(key).or_else(|| {
+        let mut words = key.split(['-', '_']);
+        words.find_map(RecordOutcome::suggested)
+    });
+    let example = match (limit_for(key), outcome) {
+        _ if has_word(key, "service") => "producer = \"NAME\"".to_owned(),
+        _ if has_word(key, "consumer") && !has_word(key, "lag") => "group = \"NAME\"".to_owned(),
+        (Some(limit), _) => limit.to_owned(),
+        (None, Some(outcome)) => format!("no = [\"{}\"]", outcome.keyword()),
+        (None, None) => return None,
+    };
+    Some(format!("write {example}"))
+}
+
+/// What to write instead of a value of the wrong type.
+pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String> {
+    let text = written(&node.value);
+    match key {
+        "replicas" if text.parse::<u16>().is_ok() => {
+            Some(format!("for a count, write replication-factor = {text}"))
+        }
+        "max-lag" => Some("lag is a number of records, as in max-lag = 5000".to_owned()),
+        "no" if RecordOutcome::named(&text).is_some() => Some(format!("write no = [\"{text}\"]")),
+        "below" | "above" | "equals" => Some(in_unit(table.get("metric")?.as_text()?, key, &text)),
+        _ => None,
+    }
+}
+
+/// The bare number for a bound that was written with a unit.
+fn in_unit(path: &str, key: &str, bound: &str) -> String {
+    let mut all = Scope::VARIANTS.iter().flat_map(|it| it.definitions());
+    let unit = all.find(|it| path.ends_with(&format!(".{}", it.name)));
+    let Some(unit) = unit.map(|it| it.unit) else {
+        return "write a bare number, in the unit that `kdrill metrics` gives".to_owned();
+    };
+
+    let seconds = units::duration(bound).ok().map(SimSpan::as_seconds);
+    let value = match unit {
+        MetricUnit::Seconds => seconds,
+        MetricUnit::Milliseconds => seconds.map(|it| it * 1e3),
+        MetricUnit::Microseconds => seconds.map(|it| it * 1e6),
+        MetricUnit::Nanoseconds => seconds.map(|it| it * 1e9),
+        MetricUnit::Bytes => units::size(bound).ok().map(|it| it as f64),
+        MetricUnit::BytesPerSecond => units::byte_rate(bound).ok().map(|it| it as f64),
+        MetricUnit::Ratio => units::share(bound).ok().map(|it| f64::from(it) / 1e6),
+        _ => None,
+    };
+    let number = value.map_or("a bare number".to_owned(), |it| {
+        format!("{key} = {}", (it * 1e6).round() / 1e6)
+    });
+    match unit.symbol() {
+        "" => format!("this metric has no unit, so write {number}"),
+        symbol => format!("this metric is in {symbol}, so write {number}"),
+    }
+}

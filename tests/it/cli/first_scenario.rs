@@ -1,0 +1,155 @@
+//! The mistakes of a first scenario or command line get a hint that leads to one that works.
+
+use crate::support::sandbox::Sandbox;
+
+/// `s.toml`, with a further line at the end of one table.
+fn with_line(table: &str, line: &str) -> Sandbox {
+    let tables = [
+        "[scenario]\nduration = '3s'",
+        "[cluster]\nbrokers = 3",
+        "[[topic]]\nname = 'orders'",
+        "[[producer]]\nname = 'shop'",
+        "[[producer.load]]\ntopic = 'orders'\nrate = 10",
+        "[[consumer]]\ngroup = 'billing'\ntopic = 'orders'",
+    ];
+    let mut lines = Vec::new();
+    for text in tables {
+        lines.push(text);
+        lines.extend(text.starts_with(table).then_some(line));
+    }
+    lines.extend((table == "[[expect]]").then_some([table, line]).into_iter().flatten());
+
+    let sandbox = Sandbox::empty();
+    sandbox.write("s.toml", lines.join("\n"));
+    sandbox
+}
+
+#[test]
+fn a_hint_names_what_works() {
+    const P99: &str = "metric = 'producer.shop.kdrill-record-latency-p99-ms'";
+    let with_p99 = |bound: &str| format!("{P99}\n{bound}");
+    #[rustfmt::skip]
+    let cases = [
+        ("[[topic]]", "replication.factor = 3", "`replication-factor`", "replication-factor = 3"),
+        ("[[topic]]", "replicas = 3", "replication-factor = 3", "replication-factor = 3"),
+        ("[[topic]]", "min.insync.replicas = 1", "config.min.insync.replicas", "config.min.insync.replicas = 1"),
+        ("[[producer]]", "linger_ms = 5", "config.linger.ms", "config.linger.ms = 5"),
+        ("[[producer]]", "instances = 3", "count = 3", "count = 3"),
+        ("[[consumer]]", "instances = 3", "members = 3", "members = 3"),
+        ("[[consumer]]", "topics = ['orders']", "`topic`", ""),
+        ("[cluster]", "racks = ['a', 'b']", "[[broker]]", "[[broker]]\nid = 1\nrack = 'a'"),
+        ("[cluster]", "version = '3.7'", "kafka = \"3.9\" in [scenario]", ""),
+        ("[[expect]]", "lost = 0", "no = [\"acknowledged-loss\"]", "no = ['acknowledged-loss']"),
+        ("[[expect]]", "lag = 5", "max-lag = 5000", "max-lag = 5000"),
+        ("[[expect]]", "max-latency = '1s'", "max-p99 = \"500ms\"", "max-p99 = '500ms'"),
+        ("[[expect]]", "no = ['unsent']", "min-delivered = \"100%\"", "min-delivered = '100%'"),
+        ("[[expect]]", &with_p99("max = 5"), "below = 0.1 and reduce", &with_p99("below = 0.1\nreduce = 'max'")),
+        ("[[expect]]", &with_p99("below = '0.2s'"), "in ms, so write below = 200", &with_p99("below = 200")),
+        ("[[expect]]", "metric = 'producer.shop.p99'\nbelow = 1", "`kdrill-record-latency-p99-ms`", &with_p99("below = 1")),
+        ("[[expect]]", "metric = 'bufferpool-wait-ratio'\nbelow = 1", "`producer.shop.bufferpool-wait-ratio`", "max-blocked = '1s'"),
+    ];
+    for (table, wrong, hint, right) in cases {
+        let refused = with_line(table, wrong).run("check s.toml", 2);
+        refused.has(hint).has("s.toml: 1 problem");
+        with_line(table, right).run("check s.toml", 0);
+    }
+}
+
+#[test]
+fn a_number_is_shown_unless_its_name_suggests_a_secret() {
+    for (line, is_shown) in [
+        ("instances = 4321", true),
+        ("pause = '4321ms'", true),
+        ("config.lingr.ms = 4321", true),
+        ("pin = 4321", false),
+        ("config.vault.password = 4321", false),
+        ("tenant = 4321432143214321", false),
+    ] {
+        let printed = with_line("[[consumer]]", line).run("check s.toml", if line.contains("vault") { 0 } else { 2 });
+        assert_eq!(printed.out.contains("4321"), is_shown, "{}", printed.out);
+    }
+}
+
+#[test]
+fn a_file_is_its_own_title_and_one_mistake_is_one_error() {
+    let sandbox = with_line("[[topic]]", "replication-factor = 3");
+    assert_eq!(sandbox.run("s.toml --format json", 0).json()["title"], "s");
+
+    let refused = sandbox.run("s.toml --headless --set brokers=101", 2);
+    assert_eq!(refused.err.matches("error:").count(), 1, "{}", refused.err);
+    with_line("[cluster]", "config.broker.rack = ['a', 'b', 'c']")
+        .run("check s.toml", 0)
+        .has("all brokers are in the same rack");
+}
+
+#[test]
+fn every_guessed_value_can_be_set_by_its_printed_name() {
+    let sandbox = Sandbox::empty();
+    sandbox.run("new -o s.toml", 0);
+    let report = sandbox.run("s.toml --brief --until 1s", 3).out;
+    let (_, guesses) = report.split_once("Guessed").expect("guesses");
+    let (guesses, _) = guesses.split_once("To confirm").expect("an end");
+    let words = guesses.split([',', ' ', '\n']);
+    let sets: Vec<_> = words.filter(|it| it.contains('=')).collect();
+    assert!(sets.contains(&"link.rtt=1ms") && sets.contains(&"kafka=4.3"));
+
+    for set in sets.into_iter().chain(["duration=90s", "seed=3"]) {
+        sandbox.run(&format!("show s.toml --set {set}"), 0);
+    }
+    sandbox
+        .run("show s.toml --set link.rtt=30ms --set duration=77s", 0)
+        .has("30ms")
+        .has("77s");
+}
+
+#[test]
+fn a_command_names_the_one_that_was_meant() {
+    let sandbox = with_line("[[topic]]", "");
+    sandbox.write("app.properties", "acks=all\nlinger.ms=5\n");
+    sandbox.run("lint s.toml", 2).has("`kdrill check s.toml`");
+    sandbox
+        .run("check app.properties", 2)
+        .has("`kdrill lint app.properties`");
+    sandbox.run("check hot-key", 0).has("hot-key: ok");
+    sandbox
+        .run("keys --partitions 12 --grow 16", 0)
+        .has("no keys were read");
+}
+
+#[test]
+fn an_extension_that_names_a_format_gets_a_note_unless_one_is_chosen() {
+    let sandbox = with_line("[[topic]]", "");
+    for command in ["s.toml", "diff s.toml s.toml", "keys a --partitions 3"] {
+        sandbox
+            .run(&format!("{command} -o r.json"), 0)
+            .has("add --format json");
+        assert!(!sandbox.read("r.json").starts_with('{'));
+        for options in ["-o r.json --format json", "-o r.json --format text", "-o r.txt"] {
+            let printed = sandbox.run(&format!("{command} {options}"), 0);
+            assert!(!printed.err.contains("--format"), "{command} {options}");
+        }
+    }
+}
+
+#[test]
+fn short_help_fits_about_one_screen_and_its_examples_parse() {
+    let sandbox = Sandbox::empty();
+    let root = kdrill::cli::command();
+    for command in root.get_subcommands() {
+        let name = command.get_name();
+        let short = sandbox.run(&format!("{name} -h"), 0).out;
+        assert!(short.lines().count() <= 30, "{short}");
+
+        let (_, examples) = short.split_once("Examples:\n").expect(name);
+        for line in examples.lines() {
+            let line = line.split(['>', '|']).next().unwrap_or_default();
+            let words = shell_words::split(line).expect("balanced quotes");
+            assert!(root.clone().try_get_matches_from(words).is_ok(), "{line}");
+        }
+
+        let long = sandbox.run(&format!("{name} --help"), 0).out;
+        assert!(long.contains(examples), "{name}");
+        assert_eq!(long.contains("--twist <"), name == "rehearse", "{name}");
+    }
+    assert!(root.try_get_matches_from(["kdrill", "run", "slow-acks", "--twist", "any"]).is_ok());
+}
