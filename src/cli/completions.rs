@@ -40,7 +40,8 @@ pub(super) fn print(shell: Shell) -> Exit {
                 .version(env!("CARGO_PKG_VERSION"))
                 .args(flags)
                 .subcommands(root.get_subcommands());
-            wrapped(command, include_str!("completions/wrapper.zsh"))
+            // After an argument that is marked `*::`, it would complete no more flags.
+            wrapped(command, include_str!("completions/wrapper.zsh")).replace("\n'*::", "\n'*:")
         }
         Shell::Fish => {
             let line = "complete -c kdrill -a '@SCENARIOS@' \

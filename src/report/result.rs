@@ -3,7 +3,7 @@
 use super::details::Details;
 use super::replays::capitalized;
 use super::{Report, harms, latency};
-use crate::insight::caveat::CaveatKind;
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::monitor::and_more;
@@ -30,6 +30,16 @@ pub(super) fn text(
     let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
     sentences.extend(error.map(|(name, _)| format!("The main error was {name}")));
+    match details
+        .caveats
+        .iter()
+        .filter(|it| it.is_about_verdict())
+        .count()
+    {
+        0 => {}
+        1 => sentences.push("A verdict may mislead; see the caveat".to_owned()),
+        _ => sentences.push("Some verdicts may mislead; see the caveats".to_owned()),
+    }
     sentences.extend(conclusions(report, details));
     if sentences.is_empty() {
         let reason = if main.is_some() {
@@ -79,6 +89,7 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
     let leads = details.findings.problems.iter().map(TestedProblem::lead);
     let hazards = leads.filter(|it| matches!(it.symptom, Symptom::Ending(_)));
     sentences.extend(hazards.map(|it| capitalized(&harms::clause(it.symptom, it.amount))));
+    sentences.extend(first_caveat(details, Caveat::is_about_verdict));
     sentences.extend(conclusions(report, details));
     sentences.join(". ") + "."
 }
@@ -140,6 +151,7 @@ fn is_conclusive(report: &Report, details: &Details) -> bool {
         && report.totals.records_acked > 0
         && unmet(report).is_none()
         && untested(details).next().is_none()
+        && !details.caveats.iter().any(Caveat::is_about_verdict)
         && details.real_clients.is_none()
         && details.summary.is_clear()
         && details.findings.intended().is_none()
@@ -165,20 +177,20 @@ fn unmet(report: &Report) -> Option<String> {
 
 /// Sentences on the commands and expectations that the run did not test.
 fn untested(details: &Details) -> impl Iterator<Item = String> {
-    let caveats = || details.caveats.iter();
-    let commands: Vec<_> = caveats().filter(|it| it.is_about_command()).collect();
-    let commands = commands
-        .first()
-        .map(|first| and_more(&first.summary, commands.len()));
-    let left_out = caveats()
+    let caveats = details.caveats.iter();
+    let left_out = caveats
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
-    let on_verdicts: Vec<_> = caveats().filter(|it| it.is_about_verdict()).collect();
-    let on_verdicts = on_verdicts
-        .first()
-        .map(|first| and_more(&first.summary, on_verdicts.len()));
-    on_verdicts.into_iter().chain(left_out).chain(commands)
+    left_out
+        .into_iter()
+        .chain(first_caveat(details, Caveat::is_about_command))
+}
+
+/// The first caveat of some kinds, and how many follow it.
+fn first_caveat(details: &Details, is_wanted: fn(&Caveat) -> bool) -> Option<String> {
+    let all: Vec<_> = details.caveats.iter().filter(|it| is_wanted(it)).collect();
+    Some(and_more(&all.first()?.summary, all.len()))
 }
 
 /// When a buffer filled, the error of the worst problem, and how far consumers fell behind.

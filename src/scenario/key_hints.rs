@@ -147,7 +147,7 @@ fn in_unit(path: &str, key: &str, bound: &str) -> String {
     let mut all = Scope::VARIANTS.iter().flat_map(|it| it.definitions());
     let unit = all.find(|it| path.ends_with(&format!(".{}", it.name)));
     let Some(unit) = unit.map(|it| it.unit) else {
-        return "write a bare number, in the unit that `kdrill metrics` gives".to_owned();
+        return "write a bare number in the metric's unit, such as 200 for 200 ms".to_owned();
     };
 
     let seconds = units::duration(bound).ok().map(SimSpan::as_seconds);

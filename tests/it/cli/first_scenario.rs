@@ -17,7 +17,12 @@ fn with_line(table: &str, line: &str) -> Sandbox {
         lines.push(text);
         lines.extend(text.starts_with(table).then_some(line));
     }
-    lines.extend((table == "[[expect]]").then_some([table, line]).into_iter().flatten());
+    lines.extend(
+        (table == "[[expect]]")
+            .then_some([table, line])
+            .into_iter()
+            .flatten(),
+    );
 
     let sandbox = Sandbox::empty();
     sandbox.write("s.toml", lines.join("\n"));
@@ -65,7 +70,8 @@ fn a_number_is_shown_unless_its_name_suggests_a_secret() {
         ("config.vault.password = 4321", false),
         ("tenant = 4321432143214321", false),
     ] {
-        let printed = with_line("[[consumer]]", line).run("check s.toml", if line.contains("vault") { 0 } else { 2 });
+        let printed = with_line("[[consumer]]", line)
+            .run("check s.toml", if line.contains("vault") { 0 } else { 2 });
         assert_eq!(printed.out.contains("4321"), is_shown, "{}", printed.out);
     }
 }
@@ -124,7 +130,11 @@ fn an_extension_that_names_a_format_gets_a_note_unless_one_is_chosen() {
             .run(&format!("{command} -o r.json"), 0)
             .has("add --format json");
         assert!(!sandbox.read("r.json").starts_with('{'));
-        for options in ["-o r.json --format json", "-o r.json --format text", "-o r.txt"] {
+        for options in [
+            "-o r.json --format json",
+            "-o r.json --format text",
+            "-o r.txt",
+        ] {
             let printed = sandbox.run(&format!("{command} {options}"), 0);
             assert!(!printed.err.contains("--format"), "{command} {options}");
         }
@@ -151,5 +161,8 @@ fn short_help_fits_about_one_screen_and_its_examples_parse() {
         assert!(long.contains(examples), "{name}");
         assert_eq!(long.contains("--twist <"), name == "rehearse", "{name}");
     }
-    assert!(root.try_get_matches_from(["kdrill", "run", "slow-acks", "--twist", "any"]).is_ok());
+    assert!(
+        root.try_get_matches_from(["kdrill", "run", "slow-acks", "--twist", "any"])
+            .is_ok()
+    );
 }

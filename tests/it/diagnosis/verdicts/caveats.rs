@@ -119,7 +119,10 @@ fn a_misleading_verdict_has_one_caveat_whose_advice_reverses_it() {
 
 #[test]
 fn the_same_expectations_have_no_caveat_in_a_healthy_run() {
-    let report = report(&shop(&[], &TRAPS.map(|it| it.written)), "--set duration=70s");
+    let report = report(
+        &shop(&[], &TRAPS.map(|it| it.written)),
+        "--set duration=70s",
+    );
     assert_eq!(verdicts(&report), "H".repeat(TRAPS.len()));
     assert_eq!(caveats(&report), []);
 }
@@ -153,7 +156,9 @@ fn sweeps_searches_and_junit_show_the_caveat() {
         "sweep s.toml --find buffer.memory=256KiB..8MiB",
         "s.toml --format junit --set buffer.memory=262144",
     ] {
-        sandbox.run(line, 0).has("never sent, unlike `min-delivered`");
+        sandbox
+            .run(line, 0)
+            .has("never sent, unlike `min-delivered`");
     }
 }
 

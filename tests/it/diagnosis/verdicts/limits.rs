@@ -28,7 +28,10 @@ pub(super) fn shop(commands: &[&str], tables: &[&str]) -> Sandbox {
     let tables: Vec<_> = tables.iter().map(|it| format!("{{ {it} }}")).collect();
 
     let sandbox = Sandbox::empty();
-    let text = format!("timeline = [{steps}]\nexpect = [{}]\n{SHOP}", tables.join(", "));
+    let text = format!(
+        "timeline = [{steps}]\nexpect = [{}]\n{SHOP}",
+        tables.join(", ")
+    );
     sandbox.write("s.toml", text);
     sandbox
 }
@@ -70,7 +73,9 @@ fn check_figures(tier: Tier) {
         "10s consumer pause billing --for 12s",
         "10s rate shop 300",
     ];
-    let cases = clients.iter().flat_map(|it| faults.map(|fault| (it, fault)));
+    let cases = clients
+        .iter()
+        .flat_map(|it| faults.map(|fault| (it, fault)));
     for (client, fault) in tier.select(cases, 12) {
         let summary = &report(&shop(&[fault], &[]), client)["summary"];
         let figure = |row: &str, key: &str| summary[row][key].as_f64().expect(key);
@@ -101,7 +106,11 @@ fn check_figures(tier: Tier) {
         for (tables, verdict) in [(inside, "H"), (outside, "F")] {
             let tables: Vec<_> = tables.iter().map(String::as_str).collect();
             let expected = verdict.repeat(tables.len());
-            assert_eq!(judged(&[fault], &tables, client), expected, "{client}, {fault}: {tables:?}");
+            assert_eq!(
+                judged(&[fault], &tables, client),
+                expected,
+                "{client}, {fault}: {tables:?}"
+            );
         }
     }
 }
@@ -137,7 +146,11 @@ fn sampled_healthy_runs_are_conclusive_and_have_no_caveat() {
 #[test]
 fn a_window_selects_the_records_that_were_sent_in_it() {
     let limits = "min-delivered = '100%', max-p99 = '200ms', max-blocked = '100ms'";
-    let windows = ["from = '2s', to = '9s'", "from = '9s', to = '18s'", "from = '25s'"];
+    let windows = [
+        "from = '2s', to = '9s'",
+        "from = '9s', to = '18s'",
+        "from = '25s'",
+    ];
     let tables = windows.map(|it| format!("{limits}, {it}"));
     let tables = tables.each_ref().map(String::as_str);
     assert_eq!(judged(&[OUTAGE], &tables, SMALL_BUFFER), "HHHFFFHHH");
@@ -183,7 +196,10 @@ fn a_limit_is_inconclusive_only_while_it_could_differ_and_its_advice_decides_it(
     late.run("s.toml --brief --replay-budget 0 --until 170s", 1);
 
     // Half a second of 40 s is 1.25%.
-    assert_eq!(judged(&["39.5s broker kill 2,3"], &["min-delivered = '98%'"], ""), "H");
+    assert_eq!(
+        judged(&["39.5s broker kill 2,3"], &["min-delivered = '98%'"], ""),
+        "H"
+    );
     assert_eq!(judged(&["10s broker kill 2,3"], &limit, ""), "F");
     assert_eq!(judged(&[], &limit, "--until 20s"), "?");
 }
@@ -196,13 +212,17 @@ fn a_stall_counts_with_its_length_and_a_dead_producer_for_ever() {
         "metric = 'producer.shop.kdrill-record-latency-max-ms', below = 3000, reduce = 'max'",
         "max-p99 = '1s'",
     ];
-    assert_eq!(judged(&["20s producer pause shop --for 2s"], &tables, ""), "HHH?");
+    assert_eq!(
+        judged(&["20s producer pause shop --for 2s"], &tables, ""),
+        "HHH?"
+    );
     assert_eq!(judged(&["38s producer crash shop"], &tables, ""), "????");
 }
 
 #[test]
 fn unsent_records_do_not_change_the_time_of_a_request() {
-    let narrow = "--set link.rtt=100ms --set rate=5000 --set buffer.memory=1048576 --set duration=10s";
+    let narrow =
+        "--set link.rtt=100ms --set rate=5000 --set buffer.memory=1048576 --set duration=10s";
     let limit = ["metric = 'producer.shop.request-latency-avg', below = 5000"];
     let report = report(&shop(&[], &limit), narrow);
     assert!(report["totals"]["records_unsent"].as_u64() > Some(25_000));
@@ -234,7 +254,10 @@ fn limits_work_in_searches_junit_and_the_dashboard() {
         .has("<testcase name=\"min-delivered 100%\"")
         .has("<testcase name=\"max-p99 1m\"");
     sandbox
-        .run(&format!("shot s.toml --pane expectations --at 18s {SMALL_BUFFER}"), 0)
+        .run(
+            &format!("shot s.toml --pane expectations --at 18s {SMALL_BUFFER}"),
+            0,
+        )
         .has("`shop` delivered");
 }
 
@@ -247,11 +270,20 @@ fn a_mistake_in_a_limit_is_an_error_with_a_caret() {
         ("max-lag = '5s'", "lag is a number of records"),
         ("max-p99 = '1s', producer = 'shpo'", "did you mean `shop`?"),
         ("max-lag = 5, group = 'shop'", "the scenario has billing"),
-        ("max-lag = 5, producer = 'shop'", "select consumers with `group`"),
+        (
+            "max-lag = 5, producer = 'shop'",
+            "select consumers with `group`",
+        ),
         ("max-p99 = '1s', at = '5s'", "a limit accepts from, to"),
-        ("max-lag = 5, no = ['lost'], to = '5s'", "`to` cannot be used with `no`"),
+        (
+            "max-lag = 5, no = ['lost'], to = '5s'",
+            "`to` cannot be used with `no`",
+        ),
     ] {
-        shop(&[], &[table]).run("check s.toml", 2).has(message).has("^");
+        shop(&[], &[table])
+            .run("check s.toml", 2)
+            .has(message)
+            .has("^");
     }
 }
 
