@@ -545,6 +545,12 @@ impl Resolver<'_> {
             return self.broker(name).map(Peer::Broker);
         }
         self.names.peer(name).ok_or_else(|| {
+            if self.names.peer(&format!("{name}-1")).is_some() {
+                let message = format!("`{name}` has several instances");
+                return Problem::new(message, self.place.of(name)).lacking(super::Missing::Name).hint(format!(
+                    "name one, such as `{name}-1`; for all, give it rack = \"x\" and write `rack:x`"
+                ));
+            }
             let producers = self.names.producers().map(str::to_owned);
             let brokers = self.names.brokers().map(|id| id.to_string());
             let others = ["controller".to_owned(), "*".to_owned()];

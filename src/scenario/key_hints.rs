@@ -2,8 +2,8 @@
 
 use strum::VariantArray;
 
-use super::fields::{EXPECT, Kind, TableSpec};
-use super::shape::written;
+use super::fields::{EXPECT, Field, Kind, TableSpec};
+use super::shape::{fits, written};
 use super::timing;
 use super::tree::{Entry, Node, Table};
 use crate::command::units;
@@ -18,7 +18,7 @@ use crate::text::strings::{listed, nearest};
 
 /// A table, the words of keys that it lacks, and what to write instead.
 #[rustfmt::skip]
-const ELSEWHERE: [(&str, &str, &str); 9] = [
+const ELSEWHERE: [(&str, &str, &str); 15] = [
     ("[cluster]", "rack racks zone zones az azs",
         "give each broker a table of its own: [[broker]] with id = 1 and rack = \"a\""),
     ("[cluster]", "version kafka", "write kafka = \"3.9\" in [scenario]"),
@@ -28,10 +28,20 @@ const ELSEWHERE: [(&str, &str, &str); 9] = [
     ("[[producer]]", "instances replicas pods", "write count = 3"),
     ("[[producer]]", "topic rate key value",
         "that belongs to a load: load = [{ topic = \"orders\", rate = 1000 }]"),
+    ("[[producer]]", "transaction transactions",
+        "that belongs to a load: transaction = { every = \"250ms\" }"),
+    ("[[producer]]", "sync synchronous await", "that belongs to a load: await = \"each\""),
+    ("[[consumer]]", "process processing throughput",
+        "write the records per second of each member: rate = 500"),
     ("[[consumer]]", "instances replicas pods count consumers", "write members = 3"),
     ("[[consumer]]", "topics", "write topic = [\"orders\", \"refunds\"]"),
     ("[[producer.load]]", "size bytes", "write value.bytes = 1024"),
+    ("[[producer.load]]", "sync synchronous", "write await = \"each\""),
+    ("[[producer.load]]", "keys", KEYS),
+    ("key = { … }", "distribution hot skew", KEYS),
 ];
+const KEYS: &str =
+    "write key = { uniform = 1000 }, or for a hot key, key = { zipf = 2.0, count = 1000 }";
 
 /// A word of a key or metric, and the plain limit that it suggests.
 #[rustfmt::skip]
@@ -66,10 +76,16 @@ fn whole_key(entry: &Entry) -> String {
 /// What to write instead of an unknown key.
 pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> String {
     let whole = whole_key(entry);
-    let near = nearest(&whole, spec.names()).or_else(|| nearest(&entry.key, spec.names()));
+    let is_typo_of = |typed: &str, known| typed.len() > 3 && strsim::osa_distance(typed, known) == 1;
+    let first_part = nearest(&entry.key, spec.names());
+    let near = first_part.filter(|it| is_typo_of(&entry.key, it));
+    let near = near.or_else(|| nearest(&whole, spec.names())).or(first_part);
     let did_you_mean = |near| format!("did you mean `{near}`?");
     // `end` is near `at-end`, but only `at_end` is a way to mistype it.
-    let is_typo = near.is_some_and(|it| whole.len() > 3 && strsim::osa_distance(&whole, it) == 1);
+    let is_typo = near.is_some_and(|it| {
+        let takes_value = |field: &Field| fits(&field.kind, &entry.node.value);
+        is_typo_of(&whole, it) && spec.field(it).is_some_and(takes_value)
+    });
 
     let specific = || {
         as_property(spec, &whole)
@@ -135,6 +151,12 @@ pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String>
         "replicas" if text.parse::<u16>().is_ok() => {
             Some(format!("for a count, write replication-factor = {text}"))
         }
+        "key" if text.parse::<u32>().is_ok() => Some(KEYS.to_owned()),
+        "rate" if node.as_table().is_some() && table.get("group").is_none() => Some(
+            "for a rate that changes, write rate = [{ from = \"0s\", rate = 200 }, \
+             { from = \"10s\", rate = 3000, ramp = \"60s\" }]"
+                .to_owned(),
+        ),
         "max-lag" => Some("lag is a number of records, as in max-lag = 5000".to_owned()),
         "no" if RecordOutcome::named(&text).is_some() => Some(format!("write no = [\"{text}\"]")),
         "below" | "above" | "equals" => Some(in_unit(table.get("metric")?.as_text()?, key, &text)),

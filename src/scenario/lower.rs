@@ -156,6 +156,7 @@ pub(crate) fn lower(
     let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
     world.diagnostics.producer = None;
     let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
+    let quotas = quota::quotas(&mut world, root, &producers);
     let config = Config {
         seed: overrides.seed.or(scenario.whole("seed")).unwrap_or(1),
         duration: overrides.until.unwrap_or(world.duration),
@@ -169,7 +170,7 @@ pub(crate) fn lower(
         producers,
         groups,
         consumers,
-        quotas: quota::quotas(&mut world, root),
+        quotas,
         timeline: Vec::new(),
         transactions: cluster::transactions(root, world.kafka),
         controllers: cluster::controllers(&mut world, root),

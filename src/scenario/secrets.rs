@@ -126,11 +126,12 @@ fn is_harmless_quantity(path: &str, value: &str) -> bool {
     let is_quantity = value.parse::<f64>().is_ok_and(f64::is_finite)
         || units::duration(value).is_ok()
         || units::size(value).is_ok();
-    let name = path.to_ascii_lowercase();
+    // The `key` of a load describes record keys.
+    let name = path.to_ascii_lowercase().replace("load.key.", "");
     let mut words = name.split(['.', '-', '_']);
     is_quantity
         && value.len() <= CHARS_MAX
-        && !suggests_secret(path.split_once("config.").map_or(path, |(_, key)| key))
+        && !suggests_secret(name.split_once("config.").map_or(&name, |(_, key)| key))
         && !words.any(|it| is_in(it, SECRET_WORDS))
 }
 

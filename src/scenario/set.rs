@@ -310,7 +310,8 @@ fn put_in_item(
             .iter()
             .map(|part| part.text.as_str())
             .collect();
-        let at = names.iter().position(|name| *name == text.join("."))?;
+        let text = text.join(".");
+        let at = names.iter().position(|name| *name == text).or_else(|| only_of_group(items, &text))?;
         Some((at, taken))
     });
     let (at, taken) = match found {
@@ -330,6 +331,13 @@ fn put_in_item(
         Some(Value::Table(inner)) => put(spec, inner, &rest[taken..], node),
         _ => Err(none()),
     }
+}
+
+/// The position of the `[[consumer]]` table of a group, if it has exactly one.
+fn only_of_group(items: &[Node], group: &str) -> Option<usize> {
+    let group_of = |at: usize| items[at].as_table()?.get("group")?.as_text();
+    let mut own = (0..items.len()).filter(|&at| group_of(at) == Some(group));
+    own.next().filter(|_| own.next().is_none())
 }
 
 /// `producer.NAME={}` adds a table with that name, unless there is one.

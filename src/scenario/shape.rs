@@ -203,7 +203,7 @@ fn one_of(kinds: &'static [Kind], node: &Node) -> Option<&'static Kind> {
 }
 
 /// Whether a value has a TOML type that a kind can be written with.
-fn fits(kind: &Kind, value: &Value) -> bool {
+pub(super) fn fits(kind: &Kind, value: &Value) -> bool {
     match kind {
         Kind::Text
         | Kind::Name

@@ -335,7 +335,7 @@ fn of_lesson(
 /// A symptom that no measure shows, if it has at least halved.
 fn of_symptom(symptom: Symptom, amounts: &dyn Fn(Symptom) -> [u64; 2]) -> Option<MeasuredChange> {
     let (label, unit) = match symptom {
-        Symptom::Stuck => ("stuck".to_owned(), ""),
+        Symptom::Stuck => ("records still pending".to_owned(), ""),
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offsets skipped".to_owned(), ""),
         Symptom::Warning(WarningKind::ReadersWaitForTransaction) => {
             ("warning of blocked readers".to_owned(), " s")

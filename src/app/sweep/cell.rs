@@ -123,7 +123,11 @@ impl<'a> Cell<'a> {
     pub(super) fn note(&self) -> String {
         let caveats = &self.summary.caveats;
         let mut parts = vec![self.failure()];
-        parts.extend(caveats.first().map(|first| and_more(first, caveats.len())));
+        let caveat = caveats.first().map(|first| and_more(first, caveats.len()));
+        parts.extend(caveat.map(|text| match &self.search {
+            Some((find, _)) => format!("at {}, {text}", find.range.value_at(self.point.at).text),
+            None => text,
+        }));
         parts.retain(|part| !part.is_empty());
         parts.join("; ")
     }

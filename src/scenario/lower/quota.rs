@@ -3,6 +3,7 @@
 use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
+use crate::sim::config::ProducerConfig;
 
 use super::{World, zero};
 
@@ -10,7 +11,7 @@ use super::{World, zero};
 const DEFAULT: &str = "<default>";
 
 /// The quotas in file order; of two for the same entity, the later one wins.
-pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
+pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>, producers: &[ProducerConfig]) -> Vec<Quota> {
     let mut quotas: Vec<Quota> = Vec::new();
     for fields in root.tables("quota") {
         let name = |key: &str| {
@@ -35,6 +36,16 @@ pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
         if producer_byte_rate == 0 {
             world.problem(zero(&fields, "producer-byte-rate"));
             continue;
+        }
+
+        if let Some(QuotaName::Of(id)) = &entity.client_id
+            && !producers.is_empty()
+            && producers.iter().all(|it| it.client.client_id() != id)
+        {
+            let note = Problem::new("no producer has this client.id at the start");
+            let note = note.at(fields.span_of("client-id"), "");
+            let hint = "a producer's name is not its client.id; set config.client.id";
+            world.diagnostics.note(note.hint(hint));
         }
         quotas.retain(|quota| quota.entity != entity);
         quotas.push(Quota {

@@ -40,6 +40,11 @@ fn a_hint_names_what_works() {
         ("[[topic]]", "min.insync.replicas = 1", "config.min.insync.replicas", "config.min.insync.replicas = 1"),
         ("[[producer]]", "linger_ms = 5", "config.linger.ms", "config.linger.ms = 5"),
         ("[[producer]]", "instances = 3", "count = 3", "count = 3"),
+        ("[[producer]]", "confg.acks = 1", "`config`", "config.acks = 1"),
+        ("[[producer.load]]", "keys = 1000", "key = { uniform = 1000 }", "key = { uniform = 1000 }"),
+        ("[[producer.load]]", "key = { zipf = 2.0, count = 9, hot = 1 }", "zipf = 2.0", "key = { zipf = 2.0, count = 1000 }"),
+        ("[[producer.load]]", "sync = true", "await = \"each\"", "await = 'each'"),
+        ("[[consumer]]", "process-time = '2ms'", "rate = 500", "rate = 500"),
         ("[[consumer]]", "instances = 3", "members = 3", "members = 3"),
         ("[[consumer]]", "topics = ['orders']", "`topic`", ""),
         ("[cluster]", "racks = ['a', 'b']", "[[broker]]", "[[broker]]\nid = 1\nrack = 'a'"),
@@ -57,6 +62,16 @@ fn a_hint_names_what_works() {
         let refused = with_line(table, wrong).run("check s.toml", 2);
         refused.has(hint).has("s.toml: 1 problem");
         with_line(table, right).run("check s.toml", 0);
+    }
+}
+
+#[test]
+fn a_quota_for_no_client_gets_a_note() {
+    const NOTE: &str = "no producer has this client.id";
+    for (id, is_noted) in [("shop", true), ("producer-1", false), ("<default>", false)] {
+        let quota = format!("[[quota]]\nclient-id = '{id}'\nproducer-byte-rate = '1MiB/s'");
+        let printed = with_line("[[consumer]]", &quota).run("check s.toml", 0);
+        assert_eq!(printed.out.contains(NOTE), is_noted, "{}", printed.out);
     }
 }
 

@@ -154,16 +154,20 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
             .map(Subject::Group)
             .chain(producers.map(Subject::Producer));
         subjects.find_map(|subject| {
-            let Trend::Rising(rise) = self.summary.triage.amounts.ending.trend(subject) else {
-                return None;
+            let state = match self.summary.triage.amounts.ending.trend(subject) {
+                Trend::Rising(rise) => format!(
+                    "rises by {} records/s",
+                    number::per_second(rise.growth.into())
+                ),
+                Trend::Creeping => "still grows".to_owned(),
+                _ => return None,
             };
             Some(Doubt {
                 kind: CaveatKind::BacklogRises,
                 claim: "holds only so far".to_owned(),
                 detail: format!(
-                    "the backlog of {} rises by {} records/s; lengthen the run with --until",
+                    "the backlog of {} {state}; lengthen the run with --until",
                     subject.label(config),
-                    number::per_second(rise.growth.into())
                 ),
             })
         })

@@ -13,7 +13,7 @@ use crate::insight::run_summary::simulated;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::GroupView;
+use crate::sim::view::{GroupPartitionView, GroupView};
 use crate::text::number;
 use crate::text::strings::escaped;
 pub(super) use figure::End;
@@ -38,6 +38,8 @@ pub(super) struct LimitState {
 #[derive(Clone, Copy, Debug, Default)]
 struct PeakLag {
     records: u64,
+    /// Those of them that were read, and only waited for their commit.
+    uncommitted: u64,
     at: SimTime,
     /// Whether the group had offsets at the last sample.
     is_known: bool,
@@ -121,7 +123,9 @@ impl LimitState {
             let lag = view.lag();
             peak.is_known = lag.is_some();
             if let Some(lag) = lag.filter(|&it| peak.records < it) {
+                let unread = view.partitions.iter().filter_map(GroupPartitionView::unread);
                 peak.records = lag;
+                peak.uncommitted = lag.saturating_sub(unread.sum());
                 peak.at = records.simulation.now();
             }
         }
@@ -203,7 +207,7 @@ impl PeakLag {
     fn figure(self, group: GroupIndex, name: &str, limit: &Limit) -> Figure {
         let name = escaped(name);
         let value = self.records as f64;
-        let text = match self.records {
+        let mut text = match self.records {
             0 => format!("`{name}` had no lag"),
             peak => format!(
                 "the lag of `{name}` peaked at {} after {}",
@@ -211,6 +215,11 @@ impl PeakLag {
                 wording::time(self.at)
             ),
         };
+        if !limit.allows(value) && self.records < 2 * self.uncommitted {
+            let read = number::count(self.uncommitted);
+            text = format!("{text}; {read} were read, and waited for the next offset commit");
+        }
+
         let doubt = "the group has no offsets, so its lag is unknown; let a member join it first";
         Figure {
             value,

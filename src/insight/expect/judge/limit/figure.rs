@@ -176,7 +176,7 @@ impl Service<'_> {
 
         let name = self.quoted();
         let offered = count(delivery.offered, "record");
-        let text = match delivery.offered - delivery.delivered {
+        let mut text = match delivery.offered - delivery.delivered {
             0 => format!("{name} delivered all {offered}"),
             missing => format!(
                 "{name} delivered {}, and missed {} of {offered}",
@@ -184,6 +184,12 @@ impl Service<'_> {
                 number::count(missing)
             ),
         };
+        let skipped = self.sum(Selection::missed).saturating_sub(delivery.never_sent);
+        if summary.is_some() && skipped > 0 {
+            let skipped = number::count(skipped);
+            text = format!("{text}; {skipped} more were skipped during its own waits for results");
+        }
+
         Some(Figure {
             value,
             text,

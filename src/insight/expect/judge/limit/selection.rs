@@ -135,9 +135,14 @@ impl Selection {
         SimSpan::from_nanos(end.saturating_sub(start)).as_seconds()
     }
 
+    /// The records that were due in the window, and did not reach `send()`.
+    pub(super) const fn missed(&self) -> u64 {
+        self.end.missed.saturating_sub(self.start.missed)
+    }
+
     /// What an application skips for its own waits counts only in a stall, or as a large share.
     pub(super) const fn never_sent(&self, waits_for_results: bool) -> u64 {
-        let missed = self.end.missed.saturating_sub(self.start.missed);
+        let missed = self.missed();
         let is_large = self.counts.measured + missed <= missed * OWN_WAITS_PARTS;
         if !waits_for_results || self.held_up() > 0 || is_large {
             missed

@@ -171,12 +171,10 @@ impl Counts {
         let texts: Vec<_> = found
             .map(|(records, kind)| format!("{} {kind}", number::count(*records)))
             .collect();
-        let remedy = if missing.undelivered.max(unsent) < missing.sent_late {
-            "raise the limit above the stall"
-        } else if missing.undelivered < unsent {
-            "raise the limit above the stall, or add `min-delivered` to count them as harm"
+        let remedy = if missing.undelivered < unsent.max(missing.sent_late) {
+            "raise the limit above the stall, or check `min-delivered` instead"
         } else {
-            "add `min-delivered` to count them as harm"
+            "check `min-delivered` instead, which counts them"
         };
         Some(format!(
             "records of {owner} could break the limit, which allows {} more: {}; {remedy}",
