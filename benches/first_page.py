@@ -26,12 +26,12 @@ DASHBOARD = b"\x1b[?1049h"
 # Words of the briefing, and of the sentence that the dashboard adds at the first page.
 BRIEFING, PAGED = b"call", b"paged."
 FLEET = "medium.toml"
-TWIST = " --twist any"
 GAMES = {
     # A number alone draws the incident.
     "variants": [f"--variant {number}" for number in range(1, 13)],
-    # The same numbers as games. The baseline plays the plain variants.
-    "games": [f"--variant {number}{TWIST}" for number in range(1, 13)],
+    "games": [f"--variant {number} --twist any" for number in range(1, 13)],
+    # Each start draws another game, so use one round.
+    "random": [""] * 40,
     "fleet": [
         f"{name} --on {FLEET} --seed 1" for name in ["slow-acks", "missing-replica"]
     ],
@@ -49,7 +49,9 @@ class Start:
 def start(binary: Path, game: str, folder: str) -> Start:
     terminal, screen = pty.openpty()
     termios.tcsetwinsize(screen, (ROWS, COLUMNS))
-    homes = {"XDG_STATE_HOME": folder, "XDG_CONFIG_HOME": folder}
+    # A stored attempt would change the next draw.
+    home = tempfile.mkdtemp(dir=folder)
+    homes = {"XDG_STATE_HOME": home, "XDG_CONFIG_HOME": home}
     began, briefing, output = time.monotonic(), None, b""
     child = subprocess.Popen(
         [str(binary.resolve()), "rehearse", *game.split()],
@@ -78,8 +80,7 @@ def start(binary: Path, game: str, folder: str) -> Start:
 
 
 def measure(binaries: list[Path], game: str, rounds: int, folder: str) -> list[Start]:
-    games = [*zip(binaries, [game, game.removesuffix(TWIST)])]
-    starts = [[start(*it, folder) for it in games] for _ in range(rounds)]
+    starts = [[start(it, game, folder) for it in binaries] for _ in range(rounds)]
     return [
         Start(
             statistics.median(it.briefing for it in of_binary),
@@ -97,11 +98,11 @@ def report(name: str, starts: list[Start]) -> None:
     print(f"{name:44}" + "".join(f"{it:10.2f}" for it in row), flush=True)
 
 
-def mean(starts: tuple[Start, ...]) -> Start:
-    return Start(
-        statistics.mean(it.briefing for it in starts),
-        statistics.mean(it.page for it in starts),
-    )
+def percentile(starts: tuple[Start, ...], percent: int) -> Start:
+    def of(times: list[float]) -> float:
+        return statistics.quantiles(times, n=100, method="inclusive")[percent - 1]
+
+    return Start(of([it.briefing for it in starts]), of([it.page for it in starts]))
 
 
 def main() -> None:
@@ -123,7 +124,9 @@ def main() -> None:
             for game in GAMES[group]:
                 results.append(measure(binaries, game, args.rounds, folder))
                 report(game, results[-1])
-            report(f"mean of {group}", [mean(it) for it in zip(*results)])
+            for percent in [50, 90]:
+                summary = [percentile(it, percent) for it in zip(*results)]
+                report(f"p{percent} of {group}", summary)
 
 
 if __name__ == "__main__":

@@ -150,6 +150,7 @@ impl Rehearse {
         let mut setting = Setting {
             variant,
             twist,
+            is_random: drawn.is_some(),
             player: is_interactive.then(|| self.options.mode.unwrap_or(Mode::Operator)),
             ..own.setting(seed, set)
         };

@@ -112,6 +112,7 @@ impl ClusterOptions {
                 _ => Detail::AsWritten,
             },
             player: None,
+            is_random: false,
         }
     }
 

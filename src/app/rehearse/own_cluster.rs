@@ -21,6 +21,9 @@ pub use compat::{OwnClusterOptions, apply, open, pick};
 pub(super) const FITTING: &str = "fitting the incident";
 /// How many further variants are tried after a drawn one.
 const REDRAWS_MAX: u64 = 3;
+/// How many games a random draw tries with their first victims alone. Victims that fail one trial
+/// tend to fail that of every twist.
+const QUICK_DRAWS_MAX: usize = 3;
 const BRIEFING_COLUMNS: usize = 79;
 
 /// An incident as it happens in `setting`. Open it with the same `seed` and `set`.
@@ -58,6 +61,15 @@ pub(crate) fn arrange_any(
         Some(record) => record.incidents(draw, level),
         None => picker::shuffled(draw, level, setting.variant),
     };
+    let quick = games.filter(|_| setting.is_random).and_then(|record| {
+        names.iter().take(QUICK_DRAWS_MAX).find_map(|name| {
+            let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[]).ok()?;
+            Some((name.clone(), trial.fit_first(incident, record)?))
+        })
+    });
+    if let Some(found) = quick {
+        return Ok(found);
+    }
     first_that_applies(&trial, names, games.unwrap_or(&Record::default()))
 }
 
@@ -71,6 +83,14 @@ pub(crate) fn arrange_drawn(
     let loaded = open_rehearsal_with(incident, None, &[])?;
     let mut trial = brief(*setting)?;
     let _progress = supervise(FITTING, None);
+    for _ in 0..setting.on.map_or(QUICK_DRAWS_MAX, |_| 0) {
+        if let Some(arranged) = trial.fit_first(loaded.clone(), record) {
+            return Ok(arranged);
+        }
+        setting.variant += 1;
+        trial = Trial::new(*setting)?;
+    }
+
     let last = setting.variant + setting.on.map_or(REDRAWS_MAX, |_| 0);
     loop {
         match trial.fit(loaded.clone(), record) {

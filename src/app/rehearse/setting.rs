@@ -26,6 +26,8 @@ pub(crate) struct Setting<'a> {
     pub(crate) detail: Detail<'a>,
     /// The mode of a player who waits at a terminal, and reads the briefing meanwhile.
     pub(crate) player: Option<Mode>,
+    /// Whether the variant is a random draw, so that any game will do.
+    pub(crate) is_random: bool,
 }
 
 /// The value of `--twist`.

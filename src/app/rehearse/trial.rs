@@ -119,28 +119,54 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// The incident with the first victims that pass the trial, or why the first choice failed.
-    fn fit_victims(&self, incident: Loaded, twist: Option<&Twist>) -> Result<Arranged, String> {
-        let Setting { variant, seed, .. } = self.setting;
-        let mut incident = Incident::new(incident, &self.host, variant)?;
-        if twist.is_some() {
-            incident = incident.for_games()?;
-        }
-        let trials = if self.host.is_generated() {
+    /// The game of the first victims, and of the first twist that can apply, if it passes its
+    /// trial. [`Self::fit`] gives the same game for that twist.
+    pub(super) fn fit_first(&self, incident: Loaded, record: &Record) -> Option<Arranged> {
+        let variant = self.setting.variant;
+        let twists = match self.setting.twist? {
+            Twists::Named(twist) => vec![twist],
+            Twists::Any => record.twists(variant, &incident.name),
+        };
+        let incident = Incident::new(incident, &self.host, variant).and_then(Incident::for_games);
+        let incident = incident.ok()?;
+        let victims = incident.victims(&self.host, self.draw(0)).ok()?;
+
+        let applies = |twist: &&Twist| self.game(&incident, &victims, twist).is_ok();
+        let twist = twists.into_iter().find(applies)?;
+        self.verify_game(&incident, victims, twist).ok()
+    }
+
+    const fn trials(&self) -> u64 {
+        if self.host.is_generated() {
             GENERATED_TRIALS_MAX
         } else {
             TRIALS_MAX
+        }
+    }
+
+    /// The number that chooses the victims of an attempt.
+    fn draw(&self, attempt: u64) -> u64 {
+        let seed = match self.setting.variant {
+            0 => self.setting.seed.unwrap_or(0),
+            variant => variant,
         };
+        seed.wrapping_mul(self.trials()).wrapping_add(attempt)
+    }
+
+    /// The incident with the first victims that pass the trial, or why the first choice failed.
+    fn fit_victims(&self, incident: Loaded, twist: Option<&Twist>) -> Result<Arranged, String> {
+        let mut incident = Incident::new(incident, &self.host, self.setting.variant)?;
+        if twist.is_some() {
+            incident = incident.for_games()?;
+        }
         let attempts = match twist {
             Some(twist) if twist.is_some() => TWISTED_TRIALS_MAX,
-            _ => trials,
+            _ => self.trials(),
         };
-        let seed = if variant > 0 { Some(variant) } else { seed };
         let mut tried = Vec::new();
         let mut reason = None;
         for attempt in 0..attempts {
-            let draw = seed.unwrap_or(0).wrapping_mul(trials);
-            let victims = incident.victims(&self.host, draw.wrapping_add(attempt))?;
+            let victims = incident.victims(&self.host, self.draw(attempt))?;
             if tried.contains(&victims) {
                 continue;
             }

@@ -39,6 +39,7 @@ const fn setting<'a>(on: &'a Path, seed: Option<u64>, set: &'a [String]) -> Sett
         set,
         detail: Detail::AsWritten,
         player: None,
+        is_random: false,
     }
 }
 

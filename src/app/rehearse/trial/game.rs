@@ -55,7 +55,12 @@ impl Trial<'_> {
             .or_else(|why| fallback.ok_or(why))
     }
 
-    fn game(&self, incident: &Incident, victims: &Victims, twist: &Twist) -> Result<Game, String> {
+    pub(super) fn game(
+        &self,
+        incident: &Incident,
+        victims: &Victims,
+        twist: &Twist,
+    ) -> Result<Game, String> {
         let variant = self.load(&incident.on(&self.host, victims))?;
         Game::new(variant, twist, (incident, &self.host, victims))
     }
@@ -171,17 +176,19 @@ impl Runs {
         let partial = game.twist_solution();
         let partial = (!partial.is_empty()).then(|| start(&partial));
 
-        let idle = idling.wait().map_err(|it| it.to_string())?;
-        let idle = idle.map_err(|it| it.text)?;
-        if !is_repaired {
-            check_idle(&idle)?;
-        }
+        // A run that wins ends early, and so do the others with it.
         let wins = |run: Option<_>| run.map_or(Ok(false), |it| finish(it).map(|it| is_won(&it)));
         if wins(trap)? {
             return Err("the action that the twist suggests restores service".to_owned());
         }
         if wins(partial)? {
             return Err("service recovers from the first fault without any action".to_owned());
+        }
+
+        let idle = idling.wait().map_err(|it| it.to_string())?;
+        let idle = idle.map_err(|it| it.text)?;
+        if !is_repaired {
+            check_idle(&idle)?;
         }
         let usual = usual.map(finish).transpose()?;
         Ok(Self {

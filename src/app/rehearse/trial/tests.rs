@@ -22,6 +22,7 @@ fn setting(variant: u64) -> Setting<'static> {
         set: &[],
         detail: Detail::AsWritten,
         player: None,
+        is_random: false,
     }
 }
 
