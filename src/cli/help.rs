@@ -4,13 +4,10 @@ use clap::Command;
 
 /// Takes the place of the options of a run, so that the help fits two screens of 80x24.
 const FOOTER: &str = "
-Examples:
+Examples (`kdrill run --help` lists the options and exit codes of a run):
   kdrill tour                       Watch the four main panes
   kdrill new -o mine.toml           Start a scenario of your own
   kdrill mine.toml --brief          Run it, and print the answer
-
-`kdrill run --help` lists the options and exit codes of a run, with or without
-`run`. `kdrill --version` prints the version.
 ";
 const LINE_WIDTH: usize = 80;
 /// The width of a subcommand's name with its margins.

@@ -167,8 +167,9 @@ impl Subject {
                 .map(move |it| (&axis.path, it.text.clone()))
         });
         for (path, value) in varied.chain(found) {
-            let set = format!("{path}={value}");
-            if redact_override(&set) != set {
+            // A short number is shown under an unknown name too, but a word is not.
+            let sets = [value.as_str(), "word"].map(|it| format!("{path}={it}"));
+            if sets.iter().any(|it| redact_override(it) != *it) {
                 return Err(format!(
                     "error: cannot vary {}: the property is unknown, or its values may be secret",
                     escaped(path)

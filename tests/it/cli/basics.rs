@@ -260,8 +260,8 @@ fn an_unwritable_report_exits_with_4_and_leaves_no_file() {
     let folder = Folder::new(&[("quiet.toml", QUIET), ("failing.toml", &failing())]);
     let before = folder.names();
     for target in [
-        "no/such/folder/report.json",
-        "/proc/report.json",
+        "no/such/folder/report.txt",
+        "/proc/report.txt",
         ".",
         "/dev/full",
     ] {

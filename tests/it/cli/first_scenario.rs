@@ -85,8 +85,10 @@ fn a_number_is_shown_unless_its_name_suggests_a_secret() {
         ("config.vault.password = 4321", false),
         ("tenant = 4321432143214321", false),
     ] {
-        let printed = with_line("[[consumer]]", line)
-            .run("check s.toml", if line.contains("vault") { 0 } else { 2 });
+        let printed = with_line("[[consumer]]", line).run(
+            "check s.toml",
+            if line.starts_with("config.") { 0 } else { 2 },
+        );
         assert_eq!(printed.out.contains("4321"), is_shown, "{}", printed.out);
     }
 }

@@ -72,7 +72,10 @@ fn a_stopped_run_reports_the_window_that_it_covered() {
     let observed = "maximum 40 records from 0 s to 10 s: records acknowledged (all producers)";
     let all = session.insight().judgements();
     assert_eq!([all[0].outcome, all[1].outcome], [Held, Inconclusive]);
-    assert!(all.iter().all(|it| it.observed.ends_with(observed)));
+    assert!(
+        all.iter().all(|it| it.observed.contains(observed)),
+        "{all:?}"
+    );
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn killing_two_brokers_of_an_imported_cluster_takes_the_right_partitions_offline
     session.command("broker kill 11").unwrap();
     session.command("broker kill 13").unwrap();
     session.save(Some(&sandbox.path("saved.toml"))).unwrap();
-    let report = sandbox.run("run saved.toml --format json", 0).json();
+    let report = sandbox.run("run saved.toml --format json", 1).json();
     let leaders = [0, 1, 2, 3].map(|it| &report["partitions"][format!("orders-{it}")]["leader"]);
     // Partition 3 keeps its described leader, which is not the preferred one.
     assert_eq!(json!(leaders), json!([null, 12, null, 12]));

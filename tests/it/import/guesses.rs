@@ -51,7 +51,10 @@ fn a_guess_is_reported_until_it_is_overridden_or_confirmed() {
 #[test]
 fn a_run_that_stores_nothing_does_not_pass() {
     let sandbox = imported("SSL");
-    sandbox.run("run ours.toml", 3).has("no record was stored");
+    sandbox.run("run ours.toml", 1).has("FAILED min-delivered");
+    sandbox
+        .run(r#"run ours.toml --set 'expect=[{no=["lost"]}]'"#, 3)
+        .has("no record was stored");
     sandbox
         .run("full-buffer --on ours.toml", 2)
         .has("a producer that delivers records");

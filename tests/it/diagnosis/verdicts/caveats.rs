@@ -143,7 +143,7 @@ fn an_explicit_spelling_or_a_covering_limit_needs_no_caveat() {
 fn keys_that_have_yet_to_move_get_a_time_that_shows_it() {
     let grow = "10s kafka-topics.sh --alter --topic orders --partitions 12";
     let sandbox = shop(&[grow], &["no = ['split-key']"]);
-    let line = "s.toml --brief --replay-budget 0 --set rate=20 --set key.uniform=50";
+    let line = "s.toml --brief --replay-budget 0 --set load.1.rate=20 --set key.uniform=50";
     sandbox.run(line, 0).has("try --until 320s");
     sandbox.run(&format!("{line} --until 320s"), 1);
 }

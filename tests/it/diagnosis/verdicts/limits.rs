@@ -156,7 +156,8 @@ fn a_window_selects_the_records_that_were_sent_in_it() {
     assert_eq!(judged(&[OUTAGE], &tables, SMALL_BUFFER), "HHHFFFHHH");
 
     // These records fail at about 17 s, after their window.
-    let timeouts = "--set request.timeout.ms=2000 --set delivery.timeout.ms=6000";
+    let timeouts =
+        "--set producer.shop.config.request.timeout.ms=2000 --set delivery.timeout.ms=6000";
     let early = ["min-delivered = '90%', from = '9s', to = '12s'"];
     assert_eq!(judged(&[OUTAGE], &early, timeouts), "F");
 }
@@ -175,7 +176,8 @@ fn lag_is_limited_at_every_sample_of_its_window() {
 
 #[test]
 fn a_small_service_does_not_vanish_in_a_total() {
-    let mailer = "--set 'producer.mailer={ load = [{ topic = \"orders\", rate = 2 }] }'";
+    let mailer =
+        "--set producer.mailer={} --set 'producer.mailer.load=[{topic=\"orders\", rate=2}]'";
     let tables = [
         "min-delivered = '99%'",
         "min-delivered = '99%', producer = 'shop'",
@@ -221,8 +223,7 @@ fn a_stall_counts_with_its_length_and_a_dead_producer_for_ever() {
 
 #[test]
 fn unsent_records_do_not_change_the_time_of_a_request() {
-    let narrow =
-        "--set link.rtt=100ms --set rate=5000 --set buffer.memory=1048576 --set duration=10s";
+    let narrow = "--set link.rtt=100ms --set load.1.rate=5000 --set buffer.memory=1048576 --set duration=10s";
     let limit = ["metric = 'producer.shop.request-latency-avg', below = 5000"];
     let report = report(&shop(&[], &limit), narrow);
     assert!(report["totals"]["records_unsent"].as_u64() > Some(25_000));
@@ -248,7 +249,7 @@ fn limits_work_in_searches_junit_and_the_dashboard() {
     // The outage holds 10 s of 200 kB/s.
     sandbox
         .run("sweep s.toml --find buffer.memory=1MiB..8MiB:1MiB", 0)
-        .has("3MiB");
+        .has("(3.0 MiB)");
     sandbox
         .run(&format!("s.toml --format junit {SMALL_BUFFER}"), 1)
         .has("<testcase name=\"min-delivered 100%\"")
