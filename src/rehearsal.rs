@@ -43,7 +43,7 @@ use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::why::Chain;
 use crate::rehearsal::goals::Losses;
-use crate::rehearsal::handover::{Harm, Risk, State};
+use crate::rehearsal::handover::{Harm, OutageWatch, Risk, State};
 use crate::rehearsal::verdict::Recovery;
 use crate::sim::Simulation;
 use crate::sim::config::focus::Focus;
@@ -178,13 +178,16 @@ pub struct Rehearsal {
     steps: Vec<Progress>,
     goals: Vec<Watch>,
     exemptions: Exemptions,
-    /// The cluster just before the incident, and at the verdict. `None` without goals.
+    /// The cluster just before the incident, and at the verdict. `None` without a handover.
     healthy: Option<Arc<State>>,
     final_state: Option<Arc<State>>,
     /// The risks to records that the solution or a step takes.
     allowed: Vec<Risk>,
     /// The acknowledged records that the operator has deleted without need.
     deleted: u64,
+    outages: OutageWatch,
+    /// The teams that own what paged before the operator's first change, each with the host.
+    paged_owners: Vec<(&'static str, Peer)>,
     /// The hosts that paged or suffered before the operator's first change.
     victims: Vec<Peer>,
     /// The number of command log entries that have been evaluated.
@@ -240,6 +243,8 @@ impl Rehearsal {
             final_state: None,
             allowed: Vec::new(),
             deleted: 0,
+            outages: OutageWatch::default(),
+            paged_owners: Vec::new(),
             victims: Vec::new(),
             taken: 0,
             late: 0,
@@ -325,6 +330,7 @@ impl Rehearsal {
         }
         let firing = self.firing();
         let entries = given.get(self.taken..).unwrap_or_default();
+        self.watch_outages(entries, now.since(previous), simulation, insight);
         self.taken += entries.len();
         // An escalation counts from the reply, or its step would reveal early that it is right.
         let past = attempt.log.until(now).iter();

@@ -26,6 +26,7 @@ pub(crate) mod key_moment;
 mod known;
 pub(crate) mod live;
 mod logs;
+mod maintenance;
 mod narration;
 pub(crate) mod operator;
 #[cfg_attr(docsrs, doc(hidden))]
@@ -167,9 +168,7 @@ impl Session {
         let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         insight.measure(&scenario.lesson.measures);
-        let plan = scenario.plan.as_ref();
-        let rehearsal =
-            plan.map(|it| Rehearsal::open(&scenario.playbook, it, &mut insight, &config));
+        let rehearsal = spec.rehearsal(&mut insight);
 
         let mut session = Self {
             names: Names::of(&config),

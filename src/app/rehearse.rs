@@ -28,6 +28,7 @@ use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
+use crate::report::summary::summarized;
 use crate::scenario::{Loaded, Overrides, Source, open};
 use crate::session::{Memory, Session, Trials};
 use crate::text::strings::escaped;
@@ -138,7 +139,8 @@ pub(crate) fn execute(
         drop(progress);
         return Err(refuse(format!("error: {problem}")));
     }
-    let review = mode.and_then(|_| session.review());
+    let review = mode.map_or_else(|| session.quick_review(), |_| session.review());
+    let review = review.map(|it| summarized(it, &session));
     drop(progress);
     // The files that commands read are known only now.
     protect_inputs(request.debrief.as_deref(), [])?;
@@ -163,7 +165,7 @@ pub(crate) fn execute(
         review.map(|it| publish_review(&it, file, request.format))
     } else {
         // Only the Markdown quotes and labels the inputs as a review does.
-        session.quick_review().map(|it| {
+        review.map(|it| {
             let json = it.debrief.json();
             write(&it.basic_markdown(), &json, file, request.format)
         })

@@ -1,6 +1,7 @@
 //! `kdrill runbook`, which plays a Markdown runbook's commands against an incident, and `kdrill
 //! rehearse --runbook`, which shows it as a checklist.
 
+mod harm;
 mod play;
 mod render;
 mod report;
@@ -34,9 +35,10 @@ const WARNINGS_MAX: usize = 100;
 #[non_exhaustive]
 #[command(about = "Play the commands of a Markdown runbook against an incident", long_about = None)]
 #[command(
-    after_help = "Exit codes: 0 the incident was resolved and no line failed, 1 it was not \
-    resolved or a line failed or is outdated, 2 invalid usage, runbook or scenario, 3 some lines \
-    lack a value or were not reached, or the result depends on an unsupported line, 4 the report could not be written."
+    after_help = "Exit codes: 0 the incident was resolved, no line failed and the runbook did no \
+    harm, 1 it was not resolved, a line failed or is outdated, or the runbook did harm, 2 invalid \
+    usage, runbook or scenario, 3 the result depends on a line that was not played, 4 the report \
+    could not be written."
 )]
 pub struct RunbookOptions {
     /// The runbook, or - for standard input.
@@ -56,7 +58,7 @@ pub struct RunbookOptions {
     /// Allow only real actions, with their delays, or every command.
     #[arg(long, value_name = "MODE", value_enum, default_value = "operator")]
     mode: Mode,
-    /// Also fail for unsupported lines, and for changes that cost points in the handover.
+    /// Also fail for unsupported lines, changes that cost points, and records that failed.
     #[arg(long)]
     strict: bool,
     /// Override the random seed, which also varies the incident.
@@ -87,8 +89,17 @@ enum Format {
     Text,
     /// JSON.
     Json,
-    /// JUnit XML, with one test case per command and one for the incident.
+    /// JUnit XML, with test cases for each command, the incident and the harm.
     Junit,
+}
+
+/// The scenario that a runbook is played in.
+struct Stage {
+    /// Long enough for every command, unless its end is the incident's deadline.
+    scenario: Loaded,
+    overrides: Overrides,
+    /// The duration as written.
+    duration: SimSpan,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -176,11 +187,12 @@ impl RunbookOptions {
                 escaped(&self.file.display().to_string())
             )));
         }
-        let scenario = self.load(commands).map_err(refuse)?;
+        let stage = self.load(commands).map_err(refuse)?;
+        let scenario = &stage.scenario;
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
         let destination = open_output(self.output.as_deref(), inputs)?;
         let supervision = supervise(&scenario.name, Some(termination_flag()));
-        let report = play::play(runbook, scenario, self)?;
+        let report = play::play(runbook, &stage, self)?;
         drop(supervision);
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;
@@ -193,8 +205,7 @@ impl RunbookOptions {
         Ok(report.exit())
     }
 
-    /// The scenario, long enough for every command unless its end is the incident's deadline.
-    fn load(&self, commands: usize) -> Result<Loaded, String> {
+    fn load(&self, commands: usize) -> Result<Stage, String> {
         let mut overrides = Overrides {
             seed: self.seed,
             vary: self.seed,
@@ -213,14 +224,20 @@ impl RunbookOptions {
         let open = |overrides: &Overrides| {
             scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };
-        let scenario = open(&overrides)?;
+        let mut scenario = open(&overrides)?;
+        let duration = scenario.config.duration;
+
         let plan = scenario.plan.as_ref();
-        if plan.is_some_and(|it| !it.victory.is_empty() && it.deadline.is_none()) {
-            return Ok(scenario);
+        if plan.is_none_or(|it| it.victory.is_empty() || it.deadline.is_some()) {
+            let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
+            let start = self.at.unwrap_or_default().max(duration);
+            overrides.until = Some((start.min(DURATION_MAX) + pauses + WAITS).min(DURATION_MAX));
+            scenario = open(&overrides)?;
         }
-        let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
-        let start = self.at.unwrap_or_default().max(scenario.config.duration);
-        overrides.until = Some((start.min(DURATION_MAX) + pauses + WAITS).min(DURATION_MAX));
-        open(&overrides)
+        Ok(Stage {
+            scenario,
+            overrides,
+            duration,
+        })
     }
 }

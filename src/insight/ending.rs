@@ -1,5 +1,5 @@
 //! How a run ends: its backlogs, replicas, disks and keys, and which of them will do harm if the
-//! run goes on. `docs/concepts.md` states the rules for users.
+//! run goes on. `docs/reference/rules.md` states the rules for users.
 
 pub(crate) mod disks;
 

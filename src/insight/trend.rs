@@ -1,4 +1,4 @@
-//! Whether a backlog is steady, rising or draining at the end of a run. 
+//! Whether a backlog is steady, rising or draining at the end of a run.
 //! `docs/reference/rules.md` states the rule for users.
 //!
 //! Sizes count in seconds of the backlog's own traffic, so the rule does not depend on the rate.

@@ -29,14 +29,15 @@ const LOST: &str = "records-lost-acknowledged";
 const LOG_START: &str = "LogStartOffset";
 
 impl Playbook {
-    /// Whether stored records must be kept: in every variant, and where a goal limits lost, deleted
-    /// or unread ones.
+    /// Whether stored records must be kept: in every variant, in maintenance, and where a goal
+    /// limits lost, deleted or unread ones.
     pub(super) fn keeps_records(&self) -> bool {
         let mut metrics = self
             .victory
             .iter()
             .flat_map(|it| limited(&it.check.predicate));
         self.variant > 0
+            || self.is_maintenance
             || metrics.any(|it| is_lag(*it) || [LOST, LOG_START].contains(&it.definition().name))
     }
 }

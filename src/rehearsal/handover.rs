@@ -3,10 +3,12 @@
 //!
 //! Invariants:
 //! - A command has one row, and is charged once, for the worst thing that it did.
+//! - All disruptions together are charged once, as an outage if they caused one.
 //! - Inspections and escalations add no cost here.
 
 mod effects;
 mod harm;
+mod outage;
 mod rows;
 mod rule;
 mod safety;
@@ -29,6 +31,7 @@ use crate::sim::command::property::PropertyOwner;
 
 pub(crate) use crate::sim::command::property::Property;
 pub(crate) use harm::{Harm, Risk};
+pub(crate) use outage::OutageWatch;
 pub(crate) use state::{State, topics_of};
 pub(crate) use survey::{Impact, Survey};
 
@@ -43,6 +46,8 @@ pub(crate) enum Standing {
     /// Acknowledged records were destroyed or skipped, which loses.
     #[strum(to_string = "lost records")]
     LostRecords,
+    /// Partitions went offline, or below `min.insync.replicas`.
+    Outage,
     Forbidden,
     #[strum(to_string = "weaker durability")]
     WeakerDurability,
@@ -87,6 +92,7 @@ impl Standing {
     pub(crate) const fn points(self) -> u32 {
         match self {
             Self::LostRecords => super::score::FULL,
+            Self::Outage => 30,
             Self::Forbidden
             | Self::WeakerDurability
             | Self::WiderAccess
@@ -117,6 +123,7 @@ pub(crate) struct Row {
     pub(crate) differences: Vec<String>,
     /// The input as typed; `None` for a fault that nobody was told of.
     pub(crate) command: Option<String>,
+    /// In a part, only those beyond the points of its standing.
     pub(crate) points: u32,
     /// Empty if it cannot be undone.
     pub(crate) undo: Vec<String>,
@@ -256,18 +263,13 @@ impl Handover {
                 None => rows.push(part),
             }
         }
-        for index in 0..rows.len() {
-            let row = &rows[index];
-            // Interrupting the same process again is the same mistake.
-            let is_repeated = |other: &Row| {
-                row.standing == Standing::Disruption
-                    && !row.is_lasting
-                    && row.subject != PropertyOwner::Cluster
-                    && other.subject == row.subject
-                    && other.standing == row.standing
-            };
-            let is_counted = rows[..index].iter().any(is_repeated);
-            rows[index].points = if is_counted { 0 } else { row.standing.points() };
+
+        let mut has_disruption = false;
+        for row in &mut rows {
+            if row.standing != Standing::Disruption || !has_disruption {
+                row.points += row.standing.points();
+            }
+            has_disruption |= matches!(row.standing, Standing::Outage | Standing::Disruption);
         }
         Self { rows, parts }
     }
@@ -299,6 +301,20 @@ impl Handover {
             rows.flat_map(|it| it.differences.clone()).collect(),
         ))
         .filter(|it| !it.is_empty())
+    }
+
+    pub(crate) fn outage(&self) -> Option<&str> {
+        let row = self
+            .parts
+            .iter()
+            .find(|it| it.standing == Standing::Outage)?;
+        row.differences.first().map(String::as_str)
+    }
+
+    /// The log indexes of the commands that have done something of this standing.
+    pub(crate) fn commands(&self, standing: Standing) -> impl Iterator<Item = usize> {
+        let parts = self.parts.iter().filter(move |it| it.standing == standing);
+        parts.flat_map(|it| it.entries.iter().copied())
     }
 
     /// The rows that a replay could excuse.
@@ -348,9 +364,9 @@ impl Handover {
 }
 
 impl Rehearsal {
-    /// Takes the cluster as the healthy one, unless the rehearsal is not graded.
+    /// Takes the cluster as the healthy one, if there is to be a handover.
     pub(super) fn set_healthy(&mut self, simulation: &Simulation, insight: &Insight) {
-        if self.playbook.victory.is_empty() {
+        if !self.playbook.has_handover() {
             return;
         }
         let healthy = State::healthy(simulation, insight, self.playbook.begins);

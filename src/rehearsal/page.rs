@@ -10,6 +10,7 @@ use crate::insight::why::Chain;
 use crate::insight::why::page::{Paged, of_page};
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
+use crate::sim::command::property::Property;
 use crate::sim::config::{Config, Peer};
 use crate::sim::time::SimTime;
 
@@ -36,21 +37,44 @@ impl Rehearsal {
     /// Adds the subjects of the pages from this index on, and the
     /// producers with late or failed records.
     pub(super) fn add_victims(&mut self, first: usize, insight: &Insight, simulation: &Simulation) {
-        let subjects = self.pages[first..]
-            .iter()
-            .flat_map(|it| describe(&self.alerts[it.alert].0, insight, &self.config).0);
-        let paged = subjects.filter_map(|it| match it {
-            Subject::Producer(it) => Some(Peer::Producer(it)),
-            Subject::Group(it) => Some(Peer::Group(it)),
-            Subject::Broker(it) => Some(Peer::Broker(it)),
-            _ => None,
-        });
+        for page in &self.pages[first..] {
+            let watch = &self.alerts[page.alert].0;
+            let is_about_disks = is_about_disks(watch.predicate(), insight);
+            for subject in describe(watch, insight, &self.config).0 {
+                let host = match subject {
+                    Subject::Producer(it) => Peer::Producer(it),
+                    Subject::Group(it) => Peer::Group(it),
+                    Subject::Broker(it) => Peer::Broker(it),
+                    _ => Peer::Any,
+                };
+                let owner = match host {
+                    _ if is_about_disks => "storage",
+                    Peer::Any => continue,
+                    _ => Property::Process(host).owner(),
+                };
+                push_new(&mut self.paged_owners, (owner, host));
+                if host != Peer::Any {
+                    push_new(&mut self.victims, host);
+                }
+            }
+        }
+
         let suffering = simulation
             .exact_producers()
             .filter(|&it| insight.has_been_late(it) || insight.ledger().of(it).failed() > 0);
-        for host in paged.chain(suffering.map(Peer::Producer)) {
+        for host in suffering.map(Peer::Producer) {
             push_new(&mut self.victims, host);
         }
+    }
+
+    /// The hosts that paged and that a team owns; all brokers for a disk that no label names.
+    pub(crate) fn paged_hosts_of(&self, team: &str) -> Vec<Peer> {
+        let own = self.paged_owners.iter().filter(|it| it.0 == team);
+        own.flat_map(|&(_, host)| match host {
+            Peer::Any => self.config.broker_indices().map(Peer::Broker).collect(),
+            _ => vec![host],
+        })
+        .collect()
     }
 
     pub(super) fn firing(&self) -> Vec<bool> {
@@ -102,6 +126,17 @@ impl Rehearsal {
             };
         }
     }
+}
+
+fn is_about_disks(predicate: &Predicate, insight: &Insight) -> bool {
+    const WORDS: [&str; 5] = ["disk", "filesystem", "volume", "log_size", "logdirectory"];
+    let names = match predicate {
+        Predicate::Rule(rule) => &insight.monitor().setup().rule(*rule).expr,
+        Predicate::Metric { metrics, .. } => metrics.first().map_or("", |it| it.definition().name),
+        Predicate::Warning(name) => *name,
+        Predicate::Event(..) | Predicate::Alert(_) => return false,
+    };
+    WORDS.iter().any(|it| names.contains(it))
 }
 
 /// The subjects of an alert that has just fired, and since when its condition has held.

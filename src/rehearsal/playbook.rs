@@ -9,7 +9,8 @@ use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::monitor::RuleId;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
@@ -44,6 +45,8 @@ pub(crate) struct Playbook {
     pub(crate) trap: Script,
     /// `None` unless `--twist` wrote the scenario.
     pub(crate) twist: Option<Twist>,
+    /// Whether a runbook is played on a scenario without goals.
+    pub(crate) is_maintenance: bool,
 }
 
 /// What the debrief says about the twist of a game.
@@ -57,12 +60,13 @@ pub(crate) struct Twist {
 }
 
 impl Playbook {
+    pub(crate) const fn has_handover(&self) -> bool {
+        self.is_maintenance || !self.victory.is_empty()
+    }
+
     /// The steps of the solution, and of the commands that the playbook requires.
     pub(crate) fn prescribed(&self) -> impl Iterator<Item = &Step> {
-        let required = self.steps.iter().flat_map(|it| match &it.require {
-            Some(Task::Commands { operations, .. }) => &operations[..],
-            _ => &[],
-        });
+        let required = self.steps.iter().flat_map(PlaybookStep::operations);
         self.solution
             .operations
             .iter()
@@ -78,6 +82,27 @@ impl Playbook {
             .iter()
             .chain(required)
             .any(|it| it.is_met_by(typed))
+    }
+
+    /// [`Self::calls_for`] where the host has no fault. Starting a broker is no reason to restart
+    /// it while it is healthy.
+    pub(super) fn calls_for_on_healthy(&self, typed: &Meaning) -> bool {
+        let is_restart = |step: &Step| matches!(step, Step::Restart(_));
+        self.calls_for(typed)
+            && (typed.verb != Verb::RestartBroker || self.prescribed().any(is_restart))
+    }
+
+    /// The most brokers that the solution or a step stops together, and at least one.
+    pub(super) fn brokers_down_max(&self) -> usize {
+        let stops = &self.solution.stops;
+        let together = stops.iter().map(|&first| {
+            let overlaps = |it: &&SimSpan| (first..=first + BROKER_START).contains(it);
+            stops.iter().filter(overlaps).count()
+        });
+        let required = self.steps.iter().flat_map(PlaybookStep::operations);
+        together
+            .chain(required.map(brokers_stopped))
+            .fold(1, usize::max)
     }
 
     /// The conditions of the goals and steps, which decide the verdict and the score.
@@ -104,6 +129,22 @@ pub(crate) struct Script {
     /// The index of each line of the fix, with the team if it is an escalation. An escalation that
     /// follows a change at the same time only hands over what is left, and is not listed.
     pub(crate) changes: Vec<(usize, Option<&'static str>)>,
+    /// The time in its line of each stop or restart of a broker.
+    pub(crate) stops: Vec<SimSpan>,
+}
+
+pub(crate) fn brokers_stopped(operation: &Operation) -> usize {
+    let stops = operation.steps.iter().filter(|step| {
+        matches!(
+            step,
+            Step::Restart(_)
+                | Step::Command(Command::Broker(
+                    _,
+                    BrokerFault::Stop | BrokerFault::Kill { .. }
+                ))
+        )
+    });
+    stops.count()
 }
 
 /// A condition that is evaluated at each sample.
@@ -230,6 +271,13 @@ impl PlaybookStep {
     pub(super) fn required(&self) -> &[Meaning] {
         match &self.require {
             Some(Task::Commands { meanings, .. }) => meanings,
+            _ => &[],
+        }
+    }
+
+    fn operations(&self) -> &[Operation] {
+        match &self.require {
+            Some(Task::Commands { operations, .. }) => operations,
             _ => &[],
         }
     }

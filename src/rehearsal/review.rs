@@ -54,6 +54,9 @@ pub struct Review {
     /// Which services were fully simulated, and whose records count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) focus: Option<String>,
+    /// The rows of the run's summary, as a report's JSON has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) summary: Option<serde_json::Value>,
     #[serde(skip)]
     pub(crate) wording: Wording,
     #[serde(skip)]
@@ -86,6 +89,8 @@ pub(crate) struct Wording {
     /// The condition of each goal and its last value, if it has one.
     pub(crate) conditions: Vec<Option<String>>,
     pub(crate) ended_before_twist: bool,
+    /// The lines of the run's summary.
+    pub(crate) summary: Vec<String>,
 }
 
 /// What a goal needs, and its state at the end.
@@ -282,6 +287,7 @@ impl Review {
             replay: None,
             twist: rehearsal.playbook.twist.clone(),
             focus: None,
+            summary: None,
             transcript: attempt.log.transcript.clone(),
             wording: Wording {
                 ended_before_twist: rehearsal
@@ -289,6 +295,7 @@ impl Review {
                     .twist
                     .as_ref()
                     .is_some_and(|it| rehearsal.now < it.until),
+                summary: Vec::new(),
                 clock,
                 verdict: debrief::verdict_text(
                     rehearsal.verdict_after(attempt.log.entries()),
@@ -320,12 +327,13 @@ impl Review {
     }
 
     /// The Markdown of the basic debrief, with the inputs, faults,
-    /// handover and failures of the review.
+    /// summary, handover and failures of the review.
     pub(crate) fn basic_markdown(self) -> String {
         let mut debrief = self.debrief;
         debrief.deeds = self.inputs;
         debrief.faults = self.wording.faults;
         let mut page = debrief::page::Page::of(&debrief, None);
+        page.verbatim("Summary", &self.wording.summary);
         page.handover(&self.handover);
         page.failures(&self.failures);
         page.markdown()

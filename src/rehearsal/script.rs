@@ -23,6 +23,16 @@ pub enum Moment {
     AfterPage(SimSpan),
 }
 
+impl Moment {
+    /// The time since the start of the run, or since the page.
+    pub(crate) fn offset(self) -> SimSpan {
+        match self {
+            Self::At(at) => at.since(SimTime::ZERO),
+            Self::AfterPage(span) => span,
+        }
+    }
+}
+
 /// One line of a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScriptLine {

@@ -22,6 +22,7 @@ use crate::insight::run_summary::{RowKind, RunSummary};
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Class, Role, Symptom};
 use crate::insight::warning::{Subject, WarningKind};
+use crate::rehearsal::Review;
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
@@ -149,6 +150,18 @@ impl SummaryTable {
         }
         rows.into()
     }
+}
+
+/// A review with the summary of the run that it is about.
+pub(crate) fn summarized(mut review: Review, session: &Session) -> Review {
+    /// What the dashboard's sheet has in a terminal of 80 columns.
+    const COLUMNS: usize = 74;
+
+    let table = SummaryTable::of(session, &session.run_summary());
+    let text = table.text_within(COLUMNS, Style::default());
+    review.wording.summary = text.lines().map(str::to_owned).collect();
+    review.summary = Some(table.json());
+    review
 }
 
 /// A figure as JSON and CSV have it. A delivered share is never rounded up to 1.

@@ -76,10 +76,13 @@ fn whole_key(entry: &Entry) -> String {
 /// What to write instead of an unknown key.
 pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> String {
     let whole = whole_key(entry);
-    let is_typo_of = |typed: &str, known| typed.len() > 3 && strsim::osa_distance(typed, known) == 1;
+    let is_typo_of =
+        |typed: &str, known| typed.len() > 3 && strsim::osa_distance(typed, known) == 1;
     let first_part = nearest(&entry.key, spec.names());
     let near = first_part.filter(|it| is_typo_of(&entry.key, it));
-    let near = near.or_else(|| nearest(&whole, spec.names())).or(first_part);
+    let near = near
+        .or_else(|| nearest(&whole, spec.names()))
+        .or(first_part);
     let did_you_mean = |near| format!("did you mean `{near}`?");
     // `end` is near `at-end`, but only `at_end` is a way to mistype it.
     let is_typo = near.is_some_and(|it| {

@@ -311,7 +311,10 @@ fn put_in_item(
             .map(|part| part.text.as_str())
             .collect();
         let text = text.join(".");
-        let at = names.iter().position(|name| *name == text).or_else(|| only_of_group(items, &text))?;
+        let at = names
+            .iter()
+            .position(|name| *name == text)
+            .or_else(|| only_of_group(items, &text))?;
         Some((at, taken))
     });
     let (at, taken) = match found {

@@ -288,7 +288,8 @@ impl Session {
 
     fn check_called(&mut self, line: &str) -> Result<(), CommandProblem> {
         const MESSAGE: &str = "in operator mode, nothing can be done before the first page";
-        if self.mode() == Mode::Operator && self.rehearsal.is_some() && self.called_at().is_none() {
+        let is_incident = self.rehearsal.is_some() && self.spec.maintenance.is_none();
+        if self.mode() == Mode::Operator && is_incident && self.called_at().is_none() {
             self.remember(line, Kind::Refused(MESSAGE.to_owned()));
             return Err(CommandProblem::on_line(MESSAGE, line));
         }

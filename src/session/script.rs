@@ -24,6 +24,13 @@ pub(crate) type Trials = (Mode, Vec<(Outcome, Summary)>);
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
     pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
+        self.play_lines(lines)?;
+        self.finish();
+        Ok(())
+    }
+
+    /// [`Self::play`], after which the run can go on.
+    pub(crate) fn play_lines(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
         let stride = Stride::Every(self.spec.scenario.config.sample);
         self.prepare_queries(lines.iter().map(|it| it.command.as_str()));
         let mut left: Vec<&ScriptLine> = lines.iter().collect();
@@ -70,7 +77,6 @@ impl Session {
                 self.spec.attempt.unplayed.push(line.number);
             }
         }
-        self.finish();
         Ok(())
     }
 

@@ -28,6 +28,8 @@ pub(super) struct RunSpec {
     pub(super) what_ifs: Vec<String>,
     /// How many of the first of them a reload has replaced.
     pub(super) what_ifs_replaced: usize,
+    /// When a runbook begins, if the scenario has no goals.
+    pub(super) maintenance: Option<SimTime>,
 }
 
 impl RunSpec {
@@ -39,6 +41,7 @@ impl RunSpec {
             omitted: Vec::new(),
             what_ifs: Vec::new(),
             what_ifs_replaced: 0,
+            maintenance: None,
         }
     }
 

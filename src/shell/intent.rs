@@ -15,12 +15,13 @@ const CONTROLLERS: &str = "kubectl oc docker docker-compose podman systemctl ser
     kafkacat helm gcloud az rpk confluent kafkactl aws terraform git";
 const READ_ACTIONS: &str = "get describe logs events top history status is-active ps inspect stats \
     list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q plan show \
-    version view diff log info cluster-info current-context can-i";
+    version view diff log info cluster-info current-context can-i port-forward proxy explain";
 const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove restart delete \
     POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data apply";
 
 /// Programs that only transform or print text, unless they edit a file in place.
-const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for";
+const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for \
+    cd pwd true open xdg-open man";
 /// Words before a command.
 const PREFIXES: &str = "sudo watch time timeout do done if then else fi while until";
 

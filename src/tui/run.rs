@@ -35,6 +35,7 @@ use crate::command::screen::Branch;
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
+use crate::report::summary::summarized;
 use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -159,7 +160,8 @@ impl Run {
             self.session.give_up();
             // An interruption leaves the comparison out.
             let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
-            self.session.at_verdict()?.review()
+            let then = self.session.at_verdict()?;
+            Some(summarized(then.review()?, &then))
         })
     }
 

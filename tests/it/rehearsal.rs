@@ -3,6 +3,7 @@
 mod debrief;
 mod games;
 mod handover;
+mod harm;
 mod incident_evidence;
 mod incidents;
 mod masking;

@@ -226,7 +226,10 @@ fn lines(
         for problem in &row.problems {
             append(
                 &mut text,
-                format_args!("          - {}\n", escaped(&problem.text)),
+                format_args!(
+                    "          - {}\n",
+                    escaped(&problem.text.replace('\n', "; "))
+                ),
             );
             if !helped.contains(&problem.help) {
                 helped.push(problem.help);

@@ -1,9 +1,9 @@
 //! The player of `kdrill runbook`: runs a runbook's commands in order, then judges each line and
 //! whether the incident was resolved.
 
-use super::RunbookOptions;
 use super::report::{Incident, Played, Report, Status};
-use super::waiting::{self, Wait};
+use super::waiting::{self, SETTLING, Wait};
+use super::{RunbookOptions, Stage, harm};
 use crate::app::refuse;
 use crate::command::{self, Missing, Problem, Resembles};
 use crate::os::Exit;
@@ -11,7 +11,6 @@ use crate::os::interrupt::{self, Interrupted};
 use crate::rehearsal::handover::Handover;
 use crate::rehearsal::{Rehearsal, Verdict};
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment, with_placeholders};
-use crate::scenario::Loaded;
 use crate::secrets::TooMany;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
@@ -22,9 +21,6 @@ use crate::text::pattern::pattern;
 
 /// Time between the commands of one step, unless the pause is shorter.
 pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
-/// In a scenario without pages, the runbook starts this long after the last fault, by which time
-/// the controller has fenced a dead broker.
-const SETTLING: SimSpan = SimSpan::from_seconds(15);
 /// After the last command, a resolved incident has this long to meet its goals again.
 const RECOVERY: SimSpan = SimSpan::from_seconds(120);
 const STRIDE: SimSpan = SimSpan::from_seconds(1);
@@ -41,11 +37,19 @@ struct Player {
 
 pub(super) fn play(
     mut runbook: Runbook,
-    scenario: Loaded,
+    stage: &Stage,
     options: &RunbookOptions,
 ) -> Result<Report, Exit> {
+    let scenario = stage.scenario.clone();
+    let is_judged = !scenario.playbook.victory.is_empty();
     let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
-    let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + SETTLING;
+    let delay = options.at.unwrap_or(settled).min(scenario.config.duration);
+    let mut session = if is_judged {
+        Session::open(scenario, Memory::ForwardsOnly)
+    } else {
+        Session::for_maintenance(scenario, SimTime::ZERO + delay)
+    };
     session.set_mode(options.mode);
     session.check_broker_hosts();
     if let Some(folder) = runbook.folder() {
@@ -60,29 +64,34 @@ pub(super) fn play(
         has_assumed_host: false,
         is_on_own_cluster: options.cluster.on.is_some(),
     };
-    match options.at {
-        Some(at) => player.wait(at)?,
-        None if player.is_judged() => {
-            player.wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
-        }
-        None => player.wait(last_fault.unwrap_or(SimTime::ZERO).since(SimTime::ZERO) + SETTLING)?,
+
+    if is_judged && options.at.is_none() {
+        player.wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
+    } else {
+        player.wait(delay)?;
     }
     let start = player.session.now();
     let page = page(&player.session);
     player.faulty_host = faulty_host(&player.session);
     let mut lines = player.play_all(&runbook, options.pause)?;
-    if player.is_judged() {
+    if is_judged {
         player.await_verdict()?;
+    } else {
+        let mut waits = waiting::AFTER_MAINTENANCE.iter();
+        waits.try_for_each(|it| player.wait_until(it))?;
     }
+
     let handover = player
         .session
         .survey()
         .map(|it| player.session.handover(&it))
         .unwrap_or_default();
     interrupt::check()?;
-    let incident = player.is_judged().then(|| player.judge(&lines, &handover));
+    let incident = is_judged.then(|| player.judge(&lines, &handover));
     player.review(&mut lines, &handover);
-    let scenario = player.session.scenario();
+    let effects = harm::effects(player.session, stage, &handover, options.strict)?;
+
+    let scenario = &stage.scenario;
     let mut report = Report {
         format: 1,
         runbook: runbook.path.display().to_string(),
@@ -97,8 +106,11 @@ pub(super) fn play(
         lines,
         incident,
         handover,
+        effects,
+        harm: Vec::new(),
         exit_code: 0,
     };
+    report.harm = report.harms();
     report.exit_code = report.exit().code();
     Ok(report)
 }
@@ -120,12 +132,6 @@ fn page(session: &Session) -> Option<String> {
 }
 
 impl Player {
-    fn is_judged(&self) -> bool {
-        self.session
-            .rehearsal()
-            .is_some_and(|it| !it.playbook().victory.is_empty())
-    }
-
     fn wait(&mut self, span: SimSpan) -> Result<(), Interrupted> {
         let left = self.session.end().since(self.session.now());
         self.wait_for(self.session.now() + span.min(left), |_| false)
@@ -292,7 +298,9 @@ impl Player {
             })?;
         }
         self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
-        self.session.finish();
+        if self.session.end() <= self.session.now() {
+            self.session.finish();
+        }
         Ok(())
     }
 
@@ -357,12 +365,14 @@ impl Player {
                 format!("not resolved as played, by the deadline of {deadline}"),
             ),
         };
-        let unsupported = lines
-            .iter()
-            .find(|line| line.status == Status::Unsupported && !line.only_reads);
-        let undecided = unsupported
+        let unplayed = lines.iter().find(|it| it.may_hide_change());
+        let undecided = unplayed
             .filter(|_| since.is_none() && loss.is_none())
-            .map(|line| format!("line {} is unsupported, and might resolve it", line.line));
+            .map(|line| match line.status {
+                Status::Unsupported => format!("line {} is unsupported", line.line),
+                _ => format!("line {} needs a value", line.line),
+            })
+            .map(|it| it + ", and might resolve it");
         Incident {
             undecided,
             is_resolved: since.is_some(),
@@ -402,7 +412,8 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         output: String::new(),
         is_needless_disruption: false,
         mistake: None,
-        only_reads: only_reads(&with_placeholders(&command.input, "x")),
+        only_reads: is_assignment(&command.input)
+            || only_reads(&with_placeholders(&command.input, "x")),
         depends_on: None,
         actions: 0..0,
     }
@@ -429,7 +440,7 @@ fn unsupported(session: &Session, command: &Command) -> Option<String> {
     message.filter(|_| status == Status::Unsupported && is_general)
 }
 
-/// The latest unsupported line that might have prevented a failure: any, if the cluster's state is
+/// The latest unplayed line that might have prevented a failure: any, if the cluster's state is
 /// the cause, or else one that mentions the name that was refused.
 fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<usize> {
     let name = input.get(problem.detail.range.clone()).unwrap_or_default();
@@ -441,9 +452,7 @@ fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<us
         command::Kind::Failed => is_name && line.command.split(is_gap).any(|word| word == name),
         _ => false,
     };
-    let is_unplayed = |line: &&Played| {
-        line.status == Status::Unsupported && line.depends_on.is_none() && !line.only_reads
-    };
+    let is_unplayed = |line: &&Played| line.may_hide_change() && line.depends_on.is_none();
     let mut unplayed = earlier.iter().filter(is_unplayed);
     Some(unplayed.rfind(might_prevent)?.line)
 }

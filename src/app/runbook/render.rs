@@ -5,8 +5,10 @@ use strum::VariantArray;
 
 use super::report::{Incident, Played, Report, Status};
 use crate::compact::push_new;
+use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
+use crate::report::summary::Style;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
@@ -44,11 +46,12 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
             paragraph(&mut text, 0, line.section.as_deref().unwrap_or_default());
         }
         let status = line.status.to_string();
-        let mut margin = if report.is_failure(line) {
-            format!("{:4}  {}", line.line, status.to_uppercase())
-        } else {
-            format!("{:4}  {status}", line.line)
+        let status = match line.status {
+            _ if !report.is_failure(line) => status,
+            Status::Worked => "HARMFUL".to_owned(),
+            _ => status.to_uppercase(),
         };
+        let mut margin = format!("{:4}  {status}", line.line);
         for part in line.command.lines() {
             let margin = std::mem::take(&mut margin);
             append(&mut text, format_args!("{margin:MARGIN$}{}\n", shown(part)));
@@ -60,9 +63,7 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
             append(&mut text, format_args!("      | {}\n", shown(part)));
         }
     }
-    if report.incident.is_some() {
-        text.extend(["\n", &handover(&report.handover)]);
-    }
+    text.extend(["\n", &effects(report), "\n", &handover(report)]);
     let counts = Status::VARIANTS.iter().filter_map(|&status| {
         let count = report.lines.iter().filter(|it| it.status == status).count();
         (count > 0).then(|| format!("{count} {status}"))
@@ -81,7 +82,44 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         verdict,
     );
     paragraph(&mut text, 0, &format!("Incident: {verdict}."));
+    paragraph(&mut text, 0, &format!("Harm: {}.", harm(report)));
     text + &unplayed(report)
+}
+
+/// The summary, and the user's expectations.
+fn effects(report: &Report) -> String {
+    let mut text = "Summary\n".to_owned() + &report.effects.summary.text(Style::default());
+    let expectations = &report.effects.expectations;
+    if !expectations.is_empty() {
+        text.push_str("\nExpectations\n");
+    }
+
+    for checked in expectations {
+        let label = format!("  {:14}", checked.outcome.word());
+        let mut words = format!("{}: {}", checked.name, checked.observed);
+        if checked.outcome != Outcome::Held && !checked.is_caused_by_runbook {
+            words.push_str(" (it does not hold without the runbook either)");
+        }
+        wrap::labelled(&mut text, &label, label.len()..COLUMNS, &shown(&words));
+    }
+    text
+}
+
+fn harm(report: &Report) -> String {
+    let found = report.harm.join("; ");
+    let unplayed = report.lines.iter().find(|it| it.may_hide_change());
+    match (report.safety(), unplayed.map(|it| it.line)) {
+        (Outcome::Held, _) => "none".to_owned(),
+        (Outcome::Failed, _) => found,
+        (_, None) => "undecided, because an expectation is inconclusive".to_owned(),
+        (_, Some(line)) if found.is_empty() => format!(
+            "none so far, but line {line} was not played, and might do some. \
+             To leave a line out, end it with `# kdrill: skip`"
+        ),
+        (_, Some(line)) => {
+            format!("{found}; but line {line} was not played, and might prevent that")
+        }
+    }
 }
 
 /// The lines that were not played, by status, and the options that would play some of them.
@@ -155,9 +193,18 @@ pub(super) fn junit(report: &Report) -> String {
             failure(&one_line(&verdict(incident)))
         };
         let mut case = test_case(&name, "the incident is resolved", status);
-        case.set_system_out(handover(&report.handover));
+        case.set_system_out(handover(report));
         case
     }));
+
+    let status = match report.safety() {
+        Outcome::Held => TestCaseStatus::success(),
+        Outcome::Failed => failure(&one_line(&harm(report))),
+        _ => skipped(&one_line(&harm(report))),
+    };
+    let mut case = test_case(&name, "the runbook does no harm", status);
+    case.set_system_out([effects(report), handover(report)].join("\n"));
+    suite.add_test_case(case);
     document("kdrill runbook", vec![suite])
 }
 
@@ -172,10 +219,15 @@ fn notes(line: &Played) -> Vec<String> {
     line.message.clone().into_iter().chain(mistake).collect()
 }
 
-fn handover(handover: &Handover) -> String {
+fn handover(report: &Report) -> String {
+    let handover = &report.handover;
     let mut text = "Handover\n".to_owned();
     if handover.rows().is_empty() {
-        paragraph(&mut text, 2, Handover::EMPTY);
+        let same = match report.incident {
+            Some(_) => Handover::EMPTY,
+            None => "The cluster is as it was before the runbook.",
+        };
+        paragraph(&mut text, 2, same);
     }
     for row in handover.rows() {
         wrap::labelled(&mut text, "- ", 2..COLUMNS, &shown(&row.cells()[0]));

@@ -2,10 +2,12 @@
 
 use std::ops::Range;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
+use crate::insight::expect::judge::Outcome;
 use crate::os::Exit;
 use crate::rehearsal::handover::{Handover, Standing};
+use crate::report::summary::SummaryTable;
 
 #[derive(Serialize)]
 pub(super) struct Report {
@@ -24,9 +26,46 @@ pub(super) struct Report {
     pub(super) lines: Vec<Played>,
     /// `None` if the scenario has no victory conditions.
     pub(super) incident: Option<Incident>,
-    /// Empty if the incident is not judged.
     pub(super) handover: Handover,
+    #[serde(flatten)]
+    pub(super) effects: Effects,
+    /// A clause for each harm that the runbook has done.
+    pub(super) harm: Vec<String>,
     pub(super) exit_code: u8,
+}
+
+/// What the whole run shows.
+#[derive(Serialize)]
+pub(super) struct Effects {
+    #[serde(serialize_with = "summary_rows")]
+    pub(super) summary: SummaryTable,
+    pub(super) expectations: Vec<Checked>,
+    /// A clause for each service whose records fail because of the runbook.
+    #[serde(skip)]
+    pub(super) failing: Vec<String>,
+}
+
+/// One of the user's expectations.
+#[derive(Serialize)]
+pub(super) struct Checked {
+    pub(super) name: String,
+    #[serde(serialize_with = "outcome_word")]
+    pub(super) outcome: Outcome,
+    pub(super) observed: String,
+    /// Whether its outcome is better both without a response and with the reference solution.
+    pub(super) is_caused_by_runbook: bool,
+}
+
+fn summary_rows<S: Serializer>(table: &SummaryTable, serializer: S) -> Result<S::Ok, S::Error> {
+    table.json().serialize(serializer)
+}
+
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde passes a reference"
+)]
+fn outcome_word<S: Serializer>(outcome: &Outcome, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&outcome.word().to_lowercase())
 }
 
 #[derive(Serialize)]
@@ -82,26 +121,75 @@ pub(super) struct Incident {
     pub(super) unmet_goals: Vec<String>,
 }
 
+impl Played {
+    /// Whether it was not played, and might have changed something.
+    pub(super) const fn may_hide_change(&self) -> bool {
+        matches!(self.status, Status::Unsupported | Status::NeedsValue) && !self.only_reads
+    }
+}
+
 impl Report {
     pub(super) fn is_failure(&self, line: &Played) -> bool {
         matches!(line.status, Status::Failed | Status::Outdated)
             || line.mistake == Some(Standing::LostRecords)
+            || line.mistake == Some(Standing::Outage) && !self.follows_unplayed(line)
             || self.is_strict && (line.status == Status::Unsupported || line.mistake.is_some())
     }
 
+    /// Such a line may be the wait that makes this one safe.
+    fn follows_unplayed(&self, line: &Played) -> bool {
+        let mut earlier = self.lines.iter().filter(|it| it.line < line.line);
+        earlier.any(Played::may_hide_change)
+    }
+
+    fn expectations_with(&self, outcome: Outcome) -> impl Iterator<Item = &Checked> {
+        let all = self.effects.expectations.iter();
+        all.filter(move |it| it.is_caused_by_runbook && it.outcome == outcome)
+    }
+
+    pub(super) fn harms(&self) -> Vec<String> {
+        let outage = self.handover.outage().map(str::to_owned);
+        let broken = self.expectations_with(Outcome::Failed);
+        let broken = broken.map(|it| format!("the expectation \"{}\" fails", it.name));
+        let failing = self.effects.failing.iter().cloned();
+        let lost = self.handover.loss().into_iter();
+        lost.chain(outage).chain(broken).chain(failing).collect()
+    }
+
+    /// Whether the runbook does no harm. An unplayed line might prevent any but a loss of records,
+    /// or do harm of its own.
+    pub(super) fn safety(&self) -> Outcome {
+        let is_harmful = |line: &Played| {
+            line.mistake.is_some_and(|it| it <= Standing::Outage) && self.is_failure(line)
+        };
+        if self.lines.iter().any(is_harmful) {
+            Outcome::Failed
+        } else if self.lines.iter().any(Played::may_hide_change) {
+            Outcome::Inconclusive
+        } else if !self.harm.is_empty() {
+            Outcome::Failed
+        } else if self.expectations_with(Outcome::Inconclusive).count() > 0 {
+            Outcome::Inconclusive
+        } else {
+            Outcome::Held
+        }
+    }
+
     pub(super) fn exit(&self) -> Exit {
-        let has = |status| self.lines.iter().any(|it| it.status == status);
+        let safety = self.safety();
         let unresolved = self.incident.as_ref().filter(|it| !it.is_resolved);
-        let has_failed = unresolved.is_some_and(|incident| incident.undecided.is_none())
+        let has_failed = safety == Outcome::Failed
+            || unresolved.is_some_and(|incident| incident.undecided.is_none())
             || self.lines.iter().any(|line| self.is_failure(line));
-        let is_undecided =
-            unresolved.is_some() || self.lines.iter().any(|line| line.depends_on.is_some());
+
+        let is_open = |line: &Played| {
+            line.depends_on.is_some() || (line.status == Status::NotReached && !line.only_reads)
+        };
         if has_failed {
             Exit::Failed
-        } else if is_undecided
-            || has(Status::NeedsValue)
-            || has(Status::NotReached)
-            || !has(Status::Worked)
+        } else if safety == Outcome::Inconclusive
+            || self.lines.iter().any(is_open)
+            || self.lines.iter().all(|it| it.status != Status::Worked)
         {
             Exit::Inconclusive
         } else {

@@ -1,11 +1,15 @@
 //! What the player of a runbook waits for. It checks no more than the runbook does.
 
+use crate::insight::run_summary::simulated;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Verb;
 use crate::sim::fact::BrokerState;
 use crate::sim::time::SimSpan;
+
+/// The time in which a change shows its effect: the controller has fenced a dead broker by then.
+pub(super) const SETTLING: SimSpan = SimSpan::from_seconds(15);
 
 /// A condition, and the longest wait for it.
 pub(super) struct Wait {
@@ -32,6 +36,27 @@ const REPLICAS: Wait = Wait {
     },
     limit: SimSpan::from_seconds(120),
 };
+
+/// Until no record is late, or Kafka's default `delivery.timeout.ms` has failed it.
+const RECORDS: Wait = Wait {
+    until: |session| {
+        let latencies = &session.insight().latency().by_record;
+        let mut all = simulated(session.simulation()).filter_map(|it| latencies.producer(it));
+        all.all(|it| it.overdue.is_none())
+    },
+    limit: SimSpan::from_seconds(120),
+};
+
+/// After the last command of a runbook without an incident to resolve.
+pub(super) const AFTER_MAINTENANCE: [Wait; 4] = [
+    ALL_ACTIONS,
+    Wait {
+        until: |_| false,
+        limit: SETTLING,
+    },
+    REPLICAS,
+    RECORDS,
+];
 
 /// The waits of a `watch` that has made these reads. Before any change, it only inspects.
 pub(super) fn of_watch(session: &Session, reads: &[Entry]) -> &'static [Wait] {

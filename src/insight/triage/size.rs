@@ -1,5 +1,5 @@
 //! The rule for what is too small to be a problem. A harmed record never is, and neither is the
-//! harm behind a failed expectation. `docs/concepts.md` states the rule for users.
+//! harm behind a failed expectation. `docs/reference/rules.md` states the rule for users.
 
 use crate::insight::warning::WarningKind;
 use crate::sim::time::SimSpan;

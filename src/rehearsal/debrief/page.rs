@@ -13,7 +13,7 @@ pub(crate) enum Role {
     Item,
     /// The cause of the line before.
     Link,
-    /// Shown as it is: a command.
+    /// Shown as it is: a command, or a row of the summary.
     Code,
     /// A table row, with padded cells between `|`.
     Row,
@@ -81,6 +81,19 @@ impl Page {
                 self.push(Role::Markup, format!("|{}", rule.collect::<String>()));
             }
         }
+    }
+
+    /// A section whose lines are shown as they are, unless it has none.
+    pub(crate) fn verbatim(&mut self, title: &str, lines: &[String]) {
+        if lines.is_empty() {
+            return;
+        }
+        self.heading(title);
+        self.push(Role::Markup, "```text");
+        for line in lines {
+            self.push(Role::Code, line);
+        }
+        self.push(Role::Markup, "```");
     }
 
     /// A table in Markdown, and a list on a terminal.

@@ -85,6 +85,7 @@ impl Page {
 fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     let clock = review.map_or(Clock(None), |it| it.wording.clock);
     if let Some(review) = review {
+        page.verbatim("Summary", &review.wording.summary);
         page.handover(&review.handover);
         comparison(review, page);
         review.focus.iter().for_each(|it| page.paragraph(it));
@@ -102,8 +103,8 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     }
     page.failures(review.map_or(&[], |it| &it.failures));
     timeline(debrief, review, clock, page);
-    commands("Reference solution", &debrief.solution, page);
-    commands("Common fix that does not work", &debrief.trap, page);
+    page.verbatim("Reference solution", &debrief.solution);
+    page.verbatim("Common fix that does not work", &debrief.trap);
 }
 
 fn assessment(review: &Review, page: &mut Page) {
@@ -331,16 +332,4 @@ fn timeline(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut
             page.push(if depth == 0 { Role::Item } else { Role::Link }, text);
         }
     }
-}
-
-fn commands(title: &str, lines: &[String], page: &mut Page) {
-    if lines.is_empty() {
-        return;
-    }
-    page.heading(title);
-    page.push(Role::Markup, "```text");
-    for line in lines {
-        page.push(Role::Code, line);
-    }
-    page.push(Role::Markup, "```");
 }

@@ -42,6 +42,7 @@ impl Survey<'_> {
             }
         }
         builder.add_forbidden();
+        builder.add_outage();
         for fault in self.faults() {
             builder.add_fault(&fault);
         }
@@ -66,6 +67,10 @@ impl Builder<'_> {
         let standing = match command.filter(|_| is_helpful) {
             Some(it) if it.impact.is_single_change() => Standing::Mitigation,
             Some(_) => Standing::Untested,
+            // The purpose of maintenance is unknown.
+            None if standing == Standing::Unrelated && self.survey.playbook().is_maintenance => {
+                Standing::Remark
+            }
             None => standing,
         };
         let is_blanket = entry.is_some_and(|it| self.is_blanket(it));
@@ -273,12 +278,38 @@ impl Builder<'_> {
             .iter()
             .any(|it| it.entries.contains(&index) && it.standing.points() > 0);
         if is_disruptive && !is_repair && !has_harm && !self.is_called_for(entry, meaning) {
+            let standing = if survey.playbook().is_maintenance {
+                Standing::Remark
+            } else {
+                Standing::Disruption
+            };
             self.add(
                 Some(index),
-                Standing::Disruption,
+                standing,
                 part,
                 wording::action(meaning, part, &entry.impact.out_of_sync, survey.config()),
             );
+        }
+    }
+
+    fn add_outage(&mut self) {
+        let survey = self.survey;
+        let outage = &survey.rehearsal.outages.outage;
+        // The run may have gone on after its verdict.
+        let given = outage
+            .entries
+            .iter()
+            .filter(|&&it| it < survey.entries.len());
+        let mut given = given.copied();
+        if let Some(first) = given.next() {
+            let row = self.add(
+                Some(first),
+                Standing::Outage,
+                PropertyOwner::Cluster,
+                outage.text(),
+            );
+            row.entries.extend(given);
+            row.points = outage.surcharge();
         }
     }
 

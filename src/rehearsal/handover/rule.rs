@@ -67,25 +67,15 @@ impl<'a> Rule<'a> {
     /// Whether a broker had a fault when a command was given, or a
     /// client was a cause of the incident.
     pub(super) fn is_culprit(&self, host: Peer, entry: &Entry) -> bool {
-        let is_at_fault = |it: &Property| match (host, it) {
-            (
-                _,
-                Property::Scrapes(_)
-                | Property::IdleTimeout(..)
-                | Property::Setting(PropertyOwner::Cluster, _),
-            ) => false,
-            (Peer::Broker(_), _) => it.hosts(self.survey.simulation).contains(&host),
-            _ => is_application(it) && it.part() == PropertyOwner::Host(host),
-        };
-        self.fixed_clients.contains(&host) || entry.impact.faults.iter().any(is_at_fault)
+        self.fixed_clients.contains(&host) || entry.impact.was_faulty(host, self.survey.simulation)
     }
 
-    /// The changes of a property that the solution or a step calls for.
-    pub(super) fn prescribed(&self, property: &Property) -> impl Iterator<Item = &Value> {
+    /// The changes of a property, or of one with the same effect, that the solution or a step calls
+    /// for.
+    pub(super) fn prescribed(&self, property: &Property) -> impl Iterator<Item = &Effect> {
         self.prescribed
             .iter()
-            .filter(move |it| it.property == *property)
-            .map(|it| &it.after)
+            .filter(move |it| safety::has_same_effect(&it.property, property))
     }
 
     /// Judges a value other than the healthy one, which `step` of `entry` has set.
@@ -99,7 +89,7 @@ impl<'a> Rule<'a> {
         if let Some(weakness) = self.weakness(property, value) {
             let is_allowed = self
                 .prescribed(property)
-                .any(|it| self.weakness(property, it).is_some());
+                .any(|it| self.weakness(&it.property, &it.after).is_some());
             let is_partial_repair = entry.impact.faults.contains(property)
                 && entry
                     .impact
@@ -113,7 +103,7 @@ impl<'a> Rule<'a> {
         }
         let is_called_for = self
             .prescribed(property)
-            .any(|it| it.is_fault() == value.is_fault());
+            .any(|it| it.after.is_fault() == value.is_fault());
         // More load is no part of a fix, unless the service has recovered with it.
         if entry
             .impact
@@ -343,7 +333,7 @@ fn adds_load(effect: &Effect) -> bool {
 }
 
 /// Whether a property is a client's process, size or setting.
-const fn is_application(property: &Property) -> bool {
+pub(super) const fn is_application(property: &Property) -> bool {
     matches!(
         property.part(),
         PropertyOwner::Host(Peer::Producer(_) | Peer::Group(_))

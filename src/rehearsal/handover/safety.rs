@@ -36,7 +36,9 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
             ))
             .filter(|it| it.is_ne())
         }
-        (Property::Setting(_, key), _, before) => Some(rank(key, value)?.cmp(&rank(key, before)?)),
+        (Property::Setting(owner, key), _, before) => {
+            Some(rank_at(*owner, key, value)?.cmp(&rank_at(*owner, key, before)?))
+        }
         _ => None,
     }
 }
@@ -45,11 +47,34 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
 pub(super) fn improves(effect: &Effect) -> bool {
     match (&effect.property, &effect.before, &effect.after) {
         (_, Value::Brokers(before), Value::Brokers(after)) => before.len() < after.len(),
-        (Property::Setting(_, key), before, after) => {
-            rank(key, before).is_some_and(|it| Some(it) < rank(key, after))
+        (Property::Setting(owner, key), before @ Value::Text(_), after) => {
+            rank_at(*owner, key, before).is_some_and(|it| Some(it) < rank_at(*owner, key, after))
         }
         _ => false,
     }
+}
+
+/// [`rank`], for which a broker's setting that is not set has Kafka's default.
+fn rank_at(owner: PropertyOwner, key: &str, value: &Value) -> Option<u64> {
+    let is_of_brokers = matches!(
+        owner,
+        PropertyOwner::Cluster | PropertyOwner::Host(Peer::Broker(_))
+    );
+    if !is_of_brokers {
+        return rank(key, value);
+    }
+
+    let key = key.trim_start_matches("log.");
+    let default = match key {
+        _ if *value != Value::Unset => return rank(key, value),
+        "transaction.partition.verification.enable" => "true",
+        "unclean.leader.election.enable" => "false",
+        "min.insync.replicas" => "1",
+        "retention.ms" => "604800000",
+        "retention.bytes" => "-1",
+        _ => return None,
+    };
+    rank(key, &Value::Text(default.to_owned()))
 }
 
 /// Higher is safer.
@@ -82,6 +107,12 @@ pub(super) fn is_cleanup(key: &str) -> bool {
         key.trim_start_matches("log."),
         "retention.ms" | "retention.bytes" | "cleanup.policy"
     )
+}
+
+/// Whether two properties are the same, or the limits by age and by size of one retention.
+pub(super) fn has_same_effect(one: &Property, other: &Property) -> bool {
+    let is_retention = |it: &Property| matches!(it, Property::Setting(_, key) if is_cleanup(key) && key.contains("retention"));
+    one == other || (one.part() == other.part() && is_retention(one) && is_retention(other))
 }
 
 /// Whether an ACL with this value lifts a denial, or allows more than one client needs to produce

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use super::effects::{self, Effect};
 use super::harm::{Exposure, Risk};
+use super::rule::is_application;
 use super::state::{State, whole};
 use super::{safety, wording};
 use crate::compact::{SortedMap, SortedSet};
@@ -15,7 +16,7 @@ use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::{Config, Peer};
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, TopicPartition};
 use crate::sim::time::SimTime;
 
 /// What a command changes, and what it found. It is taken when the command is given.
@@ -41,6 +42,20 @@ impl Impact {
     pub(crate) fn changes(&self) -> impl Iterator<Item = &Effect> {
         let last: SortedMap<_, _> = self.all().map(|it| (&it.property, it)).collect();
         last.into_values().filter(|it| it.before != it.after)
+    }
+
+    /// Whether a broker, or a client's own application, had a fault when the command was given.
+    pub(super) fn was_faulty(&self, host: Peer, simulation: &Simulation) -> bool {
+        self.faults.iter().any(|fault| match (host, fault) {
+            (
+                _,
+                Property::Scrapes(_)
+                | Property::IdleTimeout(..)
+                | Property::Setting(PropertyOwner::Cluster, _),
+            ) => false,
+            (Peer::Broker(_), _) => fault.hosts(simulation).contains(&host),
+            _ => is_application(fault) && fault.part() == PropertyOwner::Host(host),
+        })
     }
 
     /// Whether it changes at most one property, or one setting of several instances.
@@ -366,11 +381,26 @@ impl<'a> Survey<'a> {
         )
     }
 
+    /// The partition whose replicas these are, if it is being reassigned.
+    fn moving(&self, property: &Property) -> Option<TopicPartition> {
+        let moving = self.simulation.moving_partitions().into_iter();
+        let mut names = moving.map(|it| self.simulation.partition(it).name());
+        names.find(|&it| *property == Property::Replicas(it))
+    }
+
+    /// Whether a property has its healthy value, and no change of it is under way.
+    pub(crate) fn is_restored(&self, property: &Property) -> bool {
+        !self.is_different(property) && self.moving(property).is_none()
+    }
+
     /// The command with which a fault's owner ends it.
     /// A process that failed by itself would fail again.
     pub(crate) fn repair(&self, property: &Property) -> Option<String> {
         let is_consequence =
             matches!(property, Property::Process(_)) && !self.struck.contains(property);
+        if let Some(partition) = self.moving(property) {
+            return Some(wording::cancel(partition, self.config()));
+        }
         wording::repair(
             property,
             self.state.get(property),

@@ -34,9 +34,7 @@ impl Form {
     }
 
     fn reassign(self, topic: &str, partition: u32, replicas: &str) -> String {
-        let replicas =
-            format!(r#"{{"topic":"{topic}","partition":{partition},"replicas":[{replicas}]}}"#);
-        let plan = format!(r#"'{{"version":1,"partitions":[{replicas}]}}'"#);
+        let plan = plan(topic, partition, replicas);
         let command =
             self.tool("reassign-partitions") + " --execute --additional --reassignment-json-file";
         match self {
@@ -44,6 +42,19 @@ impl Form {
             Self::Plain => format!("{command} {plan}"),
         }
     }
+}
+
+/// A reassignment's JSON for one partition, quoted for a shell.
+fn plan(topic: &str, partition: u32, replicas: &str) -> String {
+    let item = format!(r#"{{"topic":"{topic}","partition":{partition},"replicas":[{replicas}]}}"#);
+    format!(r#"'{{"version":1,"partitions":[{item}]}}'"#)
+}
+
+/// The command that cancels the reassignment of a partition. It ignores the plan's replicas.
+pub(super) fn cancel(partition: TopicPartition, config: &Config) -> String {
+    let any = names::broker(config, BrokerIndex(0));
+    let plan = plan(config.topic_name(partition.topic), partition.number, &any);
+    format!("kafka-reassign-partitions.sh --cancel --reassignment-json-file {plan}")
 }
 
 /// A broker or client as commands name it.

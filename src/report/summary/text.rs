@@ -40,6 +40,10 @@ impl Mark {
 
 impl SummaryTable {
     pub(crate) fn text(&self, style: Style) -> String {
+        self.text_within(COLUMNS, style)
+    }
+
+    pub(super) fn text_within(&self, columns: usize, style: Style) -> String {
         let bars = if style.is_ascii {
             ['_', '.', ':', '-', '=', '+', '*', '#']
         } else {
@@ -59,7 +63,7 @@ impl SummaryTable {
             let mut head = format!(
                 "  {paint}{mark}{paint:#} {name:NAME_COLUMNS$}{paint}{sparkline:CELLS$}{paint:#}  "
             );
-            for line in lines(&row.clauses) {
+            for line in lines(&row.clauses, columns - TEXT_START) {
                 append(&mut text, format_args!("{head:TEXT_START$}{line}\n"));
                 head.clear();
             }
@@ -84,8 +88,7 @@ impl SummaryTable {
 }
 
 /// Breaks lines between clauses, and within a clause only if it is too long for a line.
-fn lines(clauses: &[String]) -> Vec<String> {
-    let columns = COLUMNS - TEXT_START;
+fn lines(clauses: &[String], columns: usize) -> Vec<String> {
     let width = textwrap::core::display_width;
     let mut lines: Vec<String> = Vec::new();
     for clause in clauses.iter().map(|it| escaped(it)) {

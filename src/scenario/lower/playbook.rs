@@ -5,7 +5,9 @@ use super::rehearsal::check;
 use super::timeline::pointed_at;
 use super::{World, environment};
 use crate::command::{self, CommandProblem, Names, Parsed};
-use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
+use crate::rehearsal::playbook::{
+    Escalation, Opening, PlaybookStep, Script, Task, brokers_stopped,
+};
 use crate::rehearsal::subject::{Directory, EXAMPLES, Subject};
 use crate::rehearsal::{inspection, operator, script};
 use crate::scenario::problem::Problem;
@@ -37,9 +39,14 @@ pub(super) fn script(
             }
         };
         let known = script.meanings.len();
+        let operations = script.operations.len();
         reported(world, node, &line.command, |it| {
             parse_into(&mut script, it, &names, config)
         });
+        let stops = script.operations[operations..].iter().map(brokers_stopped);
+        let stops = std::iter::repeat_n(line.when.offset(), stops.sum());
+        script.stops.extend(stops);
+
         let change = script.meanings[known..].iter().find(|it| it.is_change());
         let follows_change = script
             .changes

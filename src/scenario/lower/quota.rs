@@ -11,7 +11,11 @@ use super::{World, zero};
 const DEFAULT: &str = "<default>";
 
 /// The quotas in file order; of two for the same entity, the later one wins.
-pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>, producers: &[ProducerConfig]) -> Vec<Quota> {
+pub(super) fn quotas(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    producers: &[ProducerConfig],
+) -> Vec<Quota> {
     let mut quotas: Vec<Quota> = Vec::new();
     for fields in root.tables("quota") {
         let name = |key: &str| {

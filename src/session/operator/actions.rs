@@ -171,8 +171,8 @@ impl Session {
         }
     }
 
-    /// The deploy that stands for a restart after a fix or the recovery. Such a producer works, and
-    /// so can flush its records. A playbook's own restart is played as its author has tested it.
+    /// The deploy that stands for a restart in maintenance, or after a fix or the recovery. Such a
+    /// producer can flush its records. A playbook's own restart is played as its author tested it.
     fn graceful_restart(&self, entry: &Entry, operation: &Operation) -> Option<Operation> {
         let &Command::Producer(producer, ProducerFault::Restart) = operation.command()? else {
             return None;
@@ -181,6 +181,7 @@ impl Session {
         let simulation = &self.simulation;
         let mut earlier = self.command_log().until(entry.at).iter();
         let is_fixed = self.rehearsal()?.recovery().is_some()
+            || self.spec.maintenance.is_some()
             || earlier.any(|it| it.impact.reconfigures(host, simulation));
         let can_flush = simulation.producer(producer).state == ProcessState::Running
             && !simulation.is_client_unusable(producer);

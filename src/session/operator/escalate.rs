@@ -14,6 +14,8 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::{abridged, append, escaped};
 
 const REPAIRED: &str = "There was a fault, but it has been repaired.";
+/// How long after its repair a team looks at the result.
+const REPAIR_CHECK: SimSpan = SimSpan::from_seconds(15);
 
 /// What a team says and does.
 struct Response {
@@ -199,8 +201,9 @@ impl Session {
                 .filter_map(|it| command::parse_action(&survey.repair(it)?, &self.names).ok());
             let operations: Vec<_> = repairs.collect();
             let found: Vec<_> = faults.iter().map(|it| survey.describe(it)).collect();
-            let result = match operations.len() {
-                0 => "We cannot repair that from here",
+            let result = match self.repaired_by(&operations, &faults) {
+                _ if operations.is_empty() => "We cannot repair that from here",
+                0 => "We tried to repair that, but it has not worked so far",
                 repaired if repaired < faults.len() => "We could repair only a part of that",
                 _ => "We have repaired that",
             };
@@ -223,14 +226,42 @@ impl Session {
                 .chain([&Property::Process(host)])
                 .any(|it| it.owner() == team)
         });
-        let is_affected =
-            !involved.is_empty() || subject.is_some_and(|it| it.includes_any(&affected));
+        let paged = self.rehearsal()?.paged_hosts_of(team);
+        let is_affected = !involved.is_empty()
+            || subject.map_or(!paged.is_empty(), |it| {
+                it.includes_any(&[affected, paged.clone()].concat())
+            });
         let name = subject.map_or("our side", |it| &it.name);
         is_affected.then(|| {
             Response::words(format!(
                 "We can see that {name} is involved, but have no repair to offer."
             ))
         })
+    }
+
+    /// How many of these faults are gone in a copy of the run, shortly after a team's operations.
+    fn repaired_by(&self, operations: &[Operation], faults: &[Property]) -> usize {
+        if operations.is_empty() {
+            return 0;
+        }
+
+        let mut copy = self.clone();
+        copy.reduce_to_trial();
+        let scheduled = operations
+            .iter()
+            .map(|it| self.after(ESCALATION, it.clone()));
+        let entry = Entry {
+            scheduled: scheduled.collect(),
+            ..Entry::new(self.now(), "", Kind::Change)
+        };
+        // The caller meets the same end of the run, or the same interruption.
+        let _submitted = copy.submit(entry);
+        let _reached = copy.run_to("asking the team", self.now() + ESCALATION + REPAIR_CHECK);
+
+        let survey = copy.survey();
+        let is_restored =
+            |fault: &&Property| survey.as_ref().is_some_and(|it| it.is_restored(fault));
+        faults.iter().filter(is_restored).count()
     }
 
     fn directory(&self) -> Directory<'_> {

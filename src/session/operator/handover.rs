@@ -8,18 +8,18 @@ use crate::session::until::Stride;
 use crate::sim::command::operation::Operation;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// With more doubtful changes than this, none is replayed: they cost the whole score.
+/// With more doubtful changes than this, none is replayed.
 const DOUBTFUL_MAX: usize = 6;
 /// A change was needed if the recovery takes this much longer without it.
 const GAIN_MIN: SimSpan = SimSpan::from_seconds(10);
 
 impl Session {
-    /// The cluster now, compared with the healthy one; `None` unless the run is graded.
+    /// The cluster now, compared with the healthy one; `None` if the run has no handover.
     pub(crate) fn survey(&self) -> Option<Survey<'_>> {
         let rehearsal = self
             .rehearsal
             .as_ref()
-            .filter(|it| !it.playbook().victory.is_empty())?;
+            .filter(|it| it.playbook().has_handover())?;
         Some(Survey::of(
             rehearsal,
             self.command_log(),

@@ -46,10 +46,10 @@ fn size(bytes: u64, options: &Options) -> String {
 }
 
 impl Machine<'_> {
-    /// The broker whose log directory a path is in, or else that of the current host.
+    /// The broker that `path` names or whose log directory it is in, or else the current host's.
     fn broker_of(&self, path: &str) -> Result<BrokerIndex, Stop> {
         let id = in_log_dir(path).and_then(|it| it.split('/').next());
-        let named = id.and_then(|it| self.backend.names().broker(it));
+        let named = self.backend.names().broker(id.unwrap_or(path));
         named.map_or_else(|| self.current_broker(), Ok)
     }
 
@@ -298,7 +298,15 @@ impl Machine<'_> {
 
     pub(super) fn iostat(&mut self, words: &[String]) -> Status {
         let options = Options::parse(words, "x z d k m t y h N")?;
-        let (broker, _) = self.inspect_disk("iostat", Verb::DiskLoad, None)?;
+        // On a host, or after a flag, a number is the interval between reports.
+        let named = words
+            .get(1)
+            .filter(|_| words.len() == 2 && self.state.host.is_none());
+        let (broker, _) = self.inspect_disk("iostat", Verb::DiskLoad, named)?;
+        if named.is_some() {
+            let id = self.backend.names().broker_name(broker);
+            self.note(&format!("note: this is the disk of broker {id}"));
+        }
         let simulation = self.backend.simulation();
         let slowed = simulation.disk_rate(broker).map(|it| it as f64);
         let limit = slowed.unwrap_or(UNLIMITED_RATE);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::{Run, refused};
 use crate::command::prompt::table::RehearsalCommand;
 use crate::rehearsal::Verdict;
+use crate::report::summary::summarized;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::model::Rehearsing;
@@ -47,11 +48,12 @@ pub(super) fn conclude(run: &mut Run) {
     }
     let review = run.session.at_verdict().and_then(|then| {
         let is_quick = then.replay_time(then.end().since(SimTime::ZERO)) < COMPARISON_TIME_MAX;
-        if is_quick {
+        let review = if is_quick {
             then.review()
         } else {
             then.quick_review()
-        }
+        };
+        Some(summarized(review?, &then))
     });
     run.session.reveal();
     run.send(RehearsalMsg::Decided(review.map(Box::new)));

@@ -208,7 +208,7 @@ fn a_replay_tells_an_unlisted_fix_from_an_unrelated_change() {
 #[test]
 fn a_blanket_restart_and_test_records_cost_points_beside_a_repair() {
     let restarted = played("broker pause 2", &["broker restart *", "wait 5m"]);
-    assert_eq!(kinds(&review(&restarted)), ["disruption"]);
+    assert_eq!(kinds(&review(&restarted)), ["outage"]);
     let probed = played(
         CUT,
         &[
@@ -447,12 +447,12 @@ fn a_runbook_is_undecided_only_by_a_line_that_could_change_something() {
         ("ssh kafka-2 'dmesg; ./repair'", 3, "might resolve it"),
         (
             "kubectl scale deploy/<app> --replicas=4",
-            1,
+            3,
             "add --var app=VALUE",
         ),
         (
             "kubectl scale deploy/billing --replicas=<now + 1>",
-            1,
+            3,
             "needs a value",
         ),
         (

@@ -65,18 +65,18 @@ fn a_runbook_resolves_an_incident_from_its_first_page() {
 }
 
 #[test]
-fn a_runbook_with_unfilled_placeholders_does_not_resolve_the_incident() {
+fn a_runbook_whose_fix_lacks_a_value_is_undecided() {
     let sandbox = Sandbox::of("runbook");
     sandbox
-        .run("runbook under-replicated.md down.toml", 1)
+        .run("runbook under-replicated.md down.toml", 3)
         .has("31 needs a value ssh kafka-<broker id> sudo systemctl start kafka")
         .has("add --var broker-id=VALUE")
         .has("not resolved as played")
         .has("Goals not met: every replica is in sync");
     sandbox
-        .run("runbook under-replicated.md down.toml --format junit", 1)
-        .has(r#"tests="6""#)
-        .has(r#"failures="1""#)
+        .run("runbook under-replicated.md down.toml --format junit", 3)
+        .has(r#"tests="7""#)
+        .has(r#"failures="0""#)
         .has(r#"file="under-replicated.md" line="31""#);
 }
 
@@ -102,7 +102,7 @@ fn failed_outdated_and_unsupported_lines_are_told_apart() {
         statuses(&report),
         [(2, "failed"), (3, "outdated"), (4, "unsupported")]
     );
-    let tolerable = format!("```sh\n{LIST}\nterraform apply\n```\n");
+    let tolerable = format!("```sh\n{LIST}\nterraform plan\n```\n");
     play(&tolerable, "", 0);
     play(&tolerable, "--strict", 1);
     play("```sh\nterraform apply\n```\n", "", 3);

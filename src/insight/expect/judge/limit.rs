@@ -123,7 +123,10 @@ impl LimitState {
             let lag = view.lag();
             peak.is_known = lag.is_some();
             if let Some(lag) = lag.filter(|&it| peak.records < it) {
-                let unread = view.partitions.iter().filter_map(GroupPartitionView::unread);
+                let unread = view
+                    .partitions
+                    .iter()
+                    .filter_map(GroupPartitionView::unread);
                 peak.records = lag;
                 peak.uncommitted = lag.saturating_sub(unread.sum());
                 peak.at = records.simulation.now();

@@ -4,13 +4,13 @@ use super::Builder;
 use crate::insight::names;
 use crate::rehearsal::handover::state::whole;
 use crate::rehearsal::log::Entry;
+use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Step, Verb};
 use crate::sim::command::property::{Property, PropertyOwner};
 use crate::sim::config::Peer;
 
 impl Builder<'_> {
-    /// The deployment, group, broker or topic by which costs are counted once.
+    /// The deployment, group, broker or topic that a part belongs to.
     pub(super) fn subject(&self, part: PropertyOwner) -> PropertyOwner {
         match part {
             PropertyOwner::Host(Peer::Producer(it)) => {
@@ -34,16 +34,13 @@ impl Builder<'_> {
             .filter(move |it| it.is_same_command(&entries[index]))
     }
 
-    /// Whether the playbook calls for an action. Starting a broker is no reason to restart it
-    /// while it is healthy.
     pub(super) fn is_called_for(&self, entry: &Entry, meaning: &Meaning) -> bool {
         let playbook = self.survey.playbook();
-        let is_healthy_restart = meaning.verb == Verb::RestartBroker
-            && !meaning.hosts().any(|it| self.rule.is_culprit(it, entry))
-            && !playbook
-                .prescribed()
-                .any(|it| matches!(it, Step::Restart(_)));
-        playbook.calls_for(meaning) && !is_healthy_restart
+        if meaning.hosts().any(|it| self.rule.is_culprit(it, entry)) {
+            playbook.calls_for(meaning)
+        } else {
+            playbook.calls_for_on_healthy(meaning)
+        }
     }
 
     /// Whether a command replaces a process of this part that has failed, or whose restart the

@@ -128,6 +128,57 @@ fn check(tier: Tier, variant: u64) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+/// The reference solution and then `more`, with the seconds from the page of each line.
+fn solution_with(incident: &str, more: &[&str]) -> Vec<(u64, String)> {
+    let scenario = open(incident, None);
+    let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
+    let timed = solution.iter().map(|line| match line.when {
+        script::Moment::AfterPage(span) => (span.as_millis() / 1000, line.command.clone()),
+        script::Moment::At(_) => panic!("{incident} counts from the start"),
+    });
+    let mut lines: Vec<_> = timed.collect();
+
+    // A restart takes 20 s, and the broker then has 25 s to catch up.
+    let recovered = lines.last().expect("a line").0 + 90;
+    let times = (recovered..).step_by(45);
+    lines.extend(times.zip(more.iter().map(|&it| it.to_owned())));
+    lines
+}
+
+fn check_outages(tier: Tier) {
+    let outage = ["broker restart *"];
+    let rolling = ["broker restart 1", "broker restart 2", "broker restart 3"];
+    let sandbox = Sandbox::empty();
+    for incident in tier.select(incidents(), 12) {
+        for (more, code) in [(&[][..], 0), (&outage, 1)] {
+            let mut now = 0;
+            let lines = solution_with(incident, more).into_iter().map(|(at, line)| {
+                let pause = at.saturating_sub(std::mem::replace(&mut now, at));
+                format!("sleep {pause}\n{line}")
+            });
+            let lines = lines.collect::<Vec<_>>().join("\n");
+            sandbox.write("r.md", format!("```sh\n{lines}\n```"));
+            sandbox
+                .run(&format!("runbook r.md {incident} --pause 0s"), code)
+                .has(["Harm: none", "partitions went offline"][more.len()]);
+        }
+
+        let [low, high] = [&outage[..], &rolling].map(|more| {
+            let lines = solution_with(incident, more).into_iter();
+            let lines = lines.map(|(at, line)| format!("at page+{at}s {line}"));
+            sandbox.write("a.txt", lines.collect::<Vec<_>>().join("\n"));
+            let line = format!("rehearse {incident} --mode operator --script a.txt --format json");
+            sandbox.run(&line, 0).json()["score"].as_u64()
+        });
+        assert!(low < high, "{incident}: {low:?} and {high:?}");
+    }
+}
+
+#[test]
+fn an_outage_after_the_solution_fails_a_runbook_and_scores_below_a_rolling_restart() {
+    check_outages(Tier::Sample);
+}
+
 #[test]
 fn only_a_harmful_or_unrelated_command_lowers_the_score() {
     check(Tier::Sample, 0);
@@ -140,6 +191,12 @@ mod slow {
     #[ignore = "21 incidents"]
     fn only_a_harmful_or_unrelated_command_lowers_the_score_in_the_other_incidents() {
         check(Tier::Rest, 0);
+    }
+
+    #[test]
+    #[ignore = "22 incidents"]
+    fn an_outage_fails_a_runbook_and_scores_below_a_rolling_restart_in_the_other_incidents() {
+        check_outages(Tier::Rest);
     }
 
     #[test]

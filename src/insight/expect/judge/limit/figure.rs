@@ -184,7 +184,9 @@ impl Service<'_> {
                 number::count(missing)
             ),
         };
-        let skipped = self.sum(Selection::missed).saturating_sub(delivery.never_sent);
+        let skipped = self
+            .sum(Selection::missed)
+            .saturating_sub(delivery.never_sent);
         if summary.is_some() && skipped > 0 {
             let skipped = number::count(skipped);
             text = format!("{text}; {skipped} more were skipped during its own waits for results");

@@ -1,0 +1,49 @@
+//! Runs for a runbook: planned maintenance, which has a handover but no goals, and replays that
+//! tell the runbook's harm from the incident's.
+
+use std::sync::Arc;
+
+use super::spec::RunSpec;
+use super::{Memory, Session};
+use crate::insight::Insight;
+use crate::rehearsal::Rehearsal;
+use crate::rehearsal::plan::Plan;
+use crate::rehearsal::playbook::Playbook;
+use crate::scenario::Loaded;
+use crate::sim::time::SimTime;
+
+impl Session {
+    /// A run of a scenario without goals, whose handover compares it with the cluster at `begins`.
+    pub(crate) fn for_maintenance(scenario: Loaded, begins: SimTime) -> Self {
+        let spec = RunSpec {
+            maintenance: Some(begins),
+            ..RunSpec::new(scenario)
+        };
+        Self::start(spec, Memory::ForwardsOnly)
+    }
+
+    /// Another scenario at time zero, with this run's commands still to come.
+    pub(crate) fn rerun_in(&self, scenario: Loaded) -> Self {
+        Self::start(self.spec.with_scenario(scenario), Memory::ForwardsOnly)
+    }
+}
+
+impl RunSpec {
+    /// The rehearsal at time zero, if the run has one.
+    pub(super) fn rehearsal(&self, insight: &mut Insight) -> Option<Rehearsal> {
+        let scenario = &self.scenario;
+        let (playbook, plan) = match self.maintenance {
+            None => (Arc::clone(&scenario.playbook), scenario.plan.clone()?),
+            Some(begins) => {
+                let playbook = Playbook {
+                    begins,
+                    is_maintenance: true,
+                    ..Playbook::clone(&scenario.playbook)
+                };
+                let plan = Plan::summarizing(&playbook);
+                (Arc::new(playbook), Arc::new(plan))
+            }
+        };
+        Some(Rehearsal::open(&playbook, &plan, insight, &scenario.config))
+    }
+}
