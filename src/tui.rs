@@ -8,7 +8,7 @@
 //! Invariants:
 //! - The UI does not decide what happens in a run. Keys become commands or change the pace, and the
 //!   pace only slices simulated time, which does not affect the engine.
-//! - Drawing changes no state and never fails, at any terminal size.
+//! - Drawing never fails, at any terminal size, and changes only what `state::steady` remembers.
 //! - Colour alone never carries meaning, and untrusted text never reaches the terminal unescaped.
 //! - The terminal is restored however the program ends.
 

@@ -37,8 +37,8 @@ const WARNINGS_MAX: usize = 100;
 #[command(
     after_help = "Exit codes: 0 the incident was resolved, no line failed and the runbook did no \
     harm, 1 it was not resolved, a line failed or is outdated, or the runbook did harm, 2 invalid \
-    usage, runbook or scenario, 3 the result depends on a line that was not played, 4 the report \
-    could not be written."
+    usage, runbook or scenario, 3 the result is open, as when a line that could change something \
+    was not played, 4 the report could not be written."
 )]
 pub struct RunbookOptions {
     /// The runbook, or - for standard input.

@@ -44,6 +44,15 @@ pub(crate) fn repair_of(step: &Step) -> Remedy {
         Step::Address(..) => Remedy::CorrectAddress,
         Step::Restart(_) => Remedy::RestoreBroker,
         Step::DelayRequest(_) | Step::IdleTimeout(..) => Remedy::RepairNetwork,
-        _ => Remedy::AvoidCommand,
+        Step::Start(_)
+        | Step::Roll(_)
+        | Step::RevertLink(..)
+        | Step::RevertDiskRate(_)
+        | Step::RevertIdleTimeout(..)
+        | Step::FailScrapes(_)
+        | Step::HealScrapes(_)
+        | Step::Produce(_)
+        | Step::StoreQuota(..)
+        | Step::Deferred(_) => Remedy::AvoidCommand,
     }
 }

@@ -68,6 +68,10 @@ impl Machine<'_> {
             "false" => Ok(1),
             "break" => Err(Stop::Break),
             "continue" => Err(Stop::Continue),
+            "return" => {
+                let status = arguments.first().map(|it| it.parse().unwrap_or(2));
+                Err(Stop::Return(status.unwrap_or(self.state.status)))
+            }
             "exit" | "logout" => self.exit(arguments),
             "export" | "readonly" | "local" => self.export(arguments),
             "unset" => {
@@ -176,7 +180,12 @@ impl Machine<'_> {
             }
         }
         let body = self.state.functions.get(&words[0])?.clone();
-        Some(self.with_arguments(&words[1..], |it| it.compound(&body)))
+        Some(
+            match self.with_arguments(&words[1..], |it| it.compound(&body)) {
+                Err(Stop::Return(status)) => Ok(status),
+                other => other,
+            },
+        )
     }
 
     pub(super) fn with_arguments(

@@ -31,6 +31,7 @@ pub(super) enum Stop {
     Refused(Problem),
     Break,
     Continue,
+    Return(u8),
     Exit(u8),
 }
 
@@ -150,7 +151,9 @@ impl<'a> Machine<'a> {
         };
         match result {
             Err(Stop::Failed(problem) | Stop::Refused(problem)) => self.fail(problem),
-            Err(Stop::Exit(status @ 1..)) => self.fail(problem(&format!("exit status {status}"))),
+            Err(Stop::Exit(status @ 1..) | Stop::Return(status @ 1..)) => {
+                self.fail(problem(&format!("exit status {status}")))
+            }
             _ => {}
         }
         let transcript = self.state.secrets.mask(&self.transcript);

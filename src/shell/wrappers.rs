@@ -187,8 +187,9 @@ impl Machine<'_> {
         let every = clock::duration(last.strip_prefix("sleep ")?).ok()?;
         let text = commands.join("\n");
         let is_endless = is_in(&texts(condition).concat(), "true :")
-            && !text.contains("break")
-            && !text.contains("exit");
+            && !["break", "return", "exit"]
+                .iter()
+                .any(|it| text.contains(it));
         is_endless.then(|| self.start_watch(text, every))
     }
 

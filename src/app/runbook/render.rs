@@ -56,7 +56,7 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
             let margin = std::mem::take(&mut margin);
             append(&mut text, format_args!("{margin:MARGIN$}{}\n", shown(part)));
         }
-        for note in notes(line).iter().flat_map(|it| it.lines()) {
+        for note in notes(line, report).iter().flat_map(|it| it.lines()) {
             paragraph(&mut text, MARGIN + 2, note);
         }
         for part in line.output.lines().filter(|_| shows_output) {
@@ -109,6 +109,9 @@ fn harm(report: &Report) -> String {
     let found = report.harm.join("; ");
     let unplayed = report.lines.iter().find(|it| it.may_hide_change());
     match (report.safety(), unplayed.map(|it| it.line)) {
+        (Outcome::Held, _) if report.lines.iter().any(|it| it.mistake.is_some()) => {
+            "none was observed, but the handover has changes that cost points".to_owned()
+        }
         (Outcome::Held, _) => "none".to_owned(),
         (Outcome::Failed, _) => found,
         (_, None) => "undecided, because an expectation is inconclusive".to_owned(),
@@ -167,7 +170,7 @@ pub(super) fn junit(report: &Report) -> String {
     let name = escaped(&report.runbook);
     let mut suite = TestSuite::new(format!("{name} against {}", escaped(&report.scenario)));
     suite.add_test_cases(report.lines.iter().map(|line| {
-        let message = format!("{}: {}", line.status, notes(line).join("; "));
+        let message = format!("{}: {}", line.status, notes(line, report).join("; "));
         let status = match line.status {
             _ if report.is_failure(line) => failure(&one_line(&message)),
             Status::Worked => TestCaseStatus::success(),
@@ -208,9 +211,9 @@ pub(super) fn junit(report: &Report) -> String {
     document("kdrill runbook", vec![suite])
 }
 
-fn notes(line: &Played) -> Vec<String> {
+fn notes(line: &Played, report: &Report) -> Vec<String> {
     let mistake = line.mistake.map(|it| {
-        if it.is_needless() {
+        if it.is_needless() && report.incident.is_some() {
             format!("{it}: resolving the incident does not require it")
         } else {
             format!("{it}: see the handover")

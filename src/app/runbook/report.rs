@@ -40,9 +40,9 @@ pub(super) struct Effects {
     #[serde(serialize_with = "summary_rows")]
     pub(super) summary: SummaryTable,
     pub(super) expectations: Vec<Checked>,
-    /// A clause for each service whose records fail because of the runbook.
+    /// A clause for each service, group or broker that is in trouble because of the runbook.
     #[serde(skip)]
-    pub(super) failing: Vec<String>,
+    pub(super) troubles: Vec<String>,
 }
 
 /// One of the user's expectations.
@@ -151,9 +151,9 @@ impl Report {
         let outage = self.handover.outage().map(str::to_owned);
         let broken = self.expectations_with(Outcome::Failed);
         let broken = broken.map(|it| format!("the expectation \"{}\" fails", it.name));
-        let failing = self.effects.failing.iter().cloned();
+        let troubles = self.effects.troubles.iter().cloned();
         let lost = self.handover.loss().into_iter();
-        lost.chain(outage).chain(broken).chain(failing).collect()
+        lost.chain(outage).chain(broken).chain(troubles).collect()
     }
 
     /// Whether the runbook does no harm. An unplayed line might prevent any but a loss of records,

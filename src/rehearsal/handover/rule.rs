@@ -172,11 +172,12 @@ impl<'a> Rule<'a> {
                 .any(uses)
     }
 
-    /// Whether it is a setting of an affected part that a fault, the solution or a step changes
-    /// elsewhere.
+    /// Whether it is a quota that a fault changes, or a setting of an affected part that a fault,
+    /// the solution or a step changes elsewhere.
     fn is_related(&self, property: &Property) -> bool {
         let Property::Setting(part, key) = property else {
-            return false;
+            return matches!(property, Property::Quota(..))
+                && self.survey.struck.contains(property);
         };
         let mut known = self
             .prescribed

@@ -66,9 +66,22 @@ fn assert_current(page: &str, generated: &str) {
 fn append_help(page: &mut String, name: &str, command: &clap::Command) {
     let help = command.clone().term_width(80).render_long_help();
     writeln!(page, "\n## {name}\n\n```text").expect("a string");
-    for line in help.to_string().trim_end().lines() {
-        writeln!(page, "{}", line.trim_end()).expect("a string");
+    let mut text: String = help
+        .to_string()
+        .lines()
+        .map(|it| it.trim_end().to_owned() + "\n")
+        .collect();
+    // Most subcommands have the same section.
+    if let Some(start) = text.find("\nAppearance:\n") {
+        let lines = text[start + 1..].split_inclusive('\n').skip(1);
+        let body = lines
+            .take_while(|it| it.starts_with([' ', '\n']))
+            .collect::<String>();
+        if page.contains(body.trim_end()) {
+            text = text.replacen(&body, "  The same options as above.\n\n", 1);
+        }
     }
+    writeln!(page, "{}", text.trim_end()).expect("a string");
     page.push_str("```\n");
     for sub in command.get_subcommands() {
         if sub.get_name() != "help" && !sub.is_hide_set() {

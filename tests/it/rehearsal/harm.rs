@@ -10,6 +10,7 @@ const CLUSTER: &str = r#"
 scenario = { title = "Shop", duration = "300s", sample = "1s" }
 cluster = { brokers = 3, disk-size = "100MB" }
 topic = [{ name = "orders", partitions = 3, replication-factor = 3, config.min.insync.replicas = 2 }]
+consumer = [{ group = "billing", topic = "orders" }]
 
 [[producer]]
 name = "shop"
@@ -57,7 +58,7 @@ fn handover_points(lines: &[(u32, &str)]) -> u64 {
 }
 
 #[test]
-fn maintenance_fails_by_an_outage_a_loss_or_records_that_keep_failing() {
+fn maintenance_fails_by_an_outage_a_loss_or_the_trouble_that_it_leaves() {
     for (lines, harm) in [
         (
             "kubectl delete pod -l app=kafka",
@@ -77,6 +78,12 @@ fn maintenance_fails_by_an_outage_a_loss_or_records_that_keep_failing() {
         ),
         ("topic config orders retention.ms=1000", "cleanup deletes"),
         (TOO_LARGE, "still fails at the end"),
+        ("kubectl scale deploy/shop --replicas=0", "is left stopped"),
+        (
+            "kubectl scale deploy/billing --replicas=0",
+            "further behind",
+        ),
+        ("broker stop 3", "broker 3 is left down"),
     ] {
         let report = runbook("", lines, "", 1);
         assert!(report["harm"].to_string().contains(harm), "{report:#}");
@@ -87,6 +94,9 @@ fn maintenance_fails_by_an_outage_a_loss_or_records_that_keep_failing() {
 fn careful_maintenance_passes_with_its_summary_and_handover() {
     for lines in [
         ROLLING,
+        "synced() {\n  while true; do\n    n=$(kafka-topics.sh --describe --under-replicated-partitions | wc -l)\n    \
+         if [ $n -eq 0 ]; then return; fi\n    sleep 5\n  done\n}\n\
+         for n in 1 2 3; do broker restart $n; sleep 10; synced; done",
         "kubectl rollout restart deploy/shop",
         "topic config orders segment.ms=600000",
     ] {
@@ -192,6 +202,16 @@ fn an_alternative_with_the_same_effect_is_no_mistake() {
             "{line}"
         );
     }
+}
+
+#[test]
+fn a_faulty_quota_can_be_raised_in_stages() {
+    let quota = |it| {
+        format!("kafka-configs.sh --alter --client-defaults --add-config producer_byte_rate={it}")
+    };
+    let incident = INCIDENT.replace("link cut shop 2 --for 30s", &quota(100));
+    let debrief = attempt(&incident, &[(1, &quota(100_000)), (5, &quota(900_000))]);
+    assert_eq!(debrief["mistakes"], serde_json::json!([]));
 }
 
 #[test]

@@ -149,7 +149,7 @@ fn check_outages(tier: Tier) {
     let outage = ["broker restart *"];
     let rolling = ["broker restart 1", "broker restart 2", "broker restart 3"];
     let sandbox = Sandbox::empty();
-    for incident in tier.select(incidents(), 12) {
+    for incident in &tier.select(incidents(), 12) {
         for (more, code) in [(&[][..], 0), (&outage, 1)] {
             let mut now = 0;
             let lines = solution_with(incident, more).into_iter().map(|(at, line)| {
