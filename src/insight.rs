@@ -17,7 +17,7 @@
 //! 3. `finding`, `outcome`, and then `metrics`
 //! 4. `delay`, `exposition`, `obstacle`, `real_clients`, `transaction_history`
 //! 5. `monitor`, `pipeline`, `skew`, `trend`
-//! 6. `expect`, `overview`, `warning`, and then `hazard`
+//! 6. `overview`, `warning`, and then `delivery`, `expect` and `hazard`
 //! 7. `why`, and then `ending`
 //! 8. `comparison`, `compat`, `queries`
 //! 9. `triage`, and then `run_summary`
@@ -29,6 +29,7 @@ pub(crate) mod comparison;
 mod compat;
 pub(crate) mod condition;
 pub(crate) mod delay;
+pub(crate) mod delivery;
 pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod expect;
@@ -356,41 +357,6 @@ impl Insight {
         if !events.is_empty() {
             self.observe_events(&events);
         }
-    }
-
-    /// Ends the run: reads the engine a last time and decides every pending expectation.
-    pub fn finish(&mut self, simulation: &Simulation) {
-        self.finish_with(simulation, None, None);
-    }
-
-    /// [`Insight::finish`], with the comparison of real clients' records. `settled` has the
-    /// verdicts, if a copy of the run has reached them.
-    pub(crate) fn finish_with(
-        &mut self,
-        simulation: &Simulation,
-        contents: Option<&Contents>,
-        settled: Option<Judge>,
-    ) {
-        self.views.update(simulation);
-        self.check_up(simulation);
-        self.diagnose(simulation);
-        self.read_end(simulation);
-        if simulation.next_timeline_command().is_none() {
-            self.judge
-                .close_open_windows(&self.sampler, simulation.now());
-        }
-        self.audit = self.ledger.audit(simulation);
-        if let Some(judge) = settled {
-            self.judge = judge;
-            return;
-        }
-
-        self.with_judge(simulation, contents, |judge, records, insight| {
-            judge.finish(records, &insight.views.groups, &insight.monitor);
-        });
-        let mut judge = self.judge.clone();
-        judge.conclude(self.records(simulation, contents), self, !self.is_trial);
-        self.judge = judge;
     }
 
     fn records<'a>(

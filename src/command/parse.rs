@@ -547,9 +547,11 @@ impl Resolver<'_> {
         self.names.peer(name).ok_or_else(|| {
             if self.names.peer(&format!("{name}-1")).is_some() {
                 let message = format!("`{name}` has several instances");
-                return Problem::new(message, self.place.of(name)).lacking(super::Missing::Name).hint(format!(
-                    "name one, such as `{name}-1`; for all, give it rack = \"x\" and write `rack:x`"
-                ));
+                let hint = format!(
+                    "name one, such as `{name}-1`; or give it rack = \"x\", and write `rack:x`"
+                );
+                let problem = Problem::new(message, self.place.of(name));
+                return problem.lacking(super::Missing::Name).hint(hint);
             }
             let producers = self.names.producers().map(str::to_owned);
             let brokers = self.names.brokers().map(|id| id.to_string());

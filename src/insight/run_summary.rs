@@ -1,20 +1,21 @@
 //! The measures of a finished run, which `run`, `diff` and `sweep` all show. They need no replay.
 
 mod delivery;
+mod finish;
 mod rows;
 
 use super::comparison::summary::Subject;
 use super::comparison::{Measure, Summary};
 use super::delay::{self, ServiceLatency};
+use super::delivery::{Delivery, simulated};
 use super::trend::Trend;
 use super::trend::recorder::{in_sync, replication_factor};
 use super::triage::Triage;
 use super::{Insight, warning};
 use crate::compact::SortedMap;
 use crate::sim::Simulation;
-use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::ids::GroupIndex;
 use crate::sim::view::batches::BatchTotals;
-pub(crate) use delivery::Delivery;
 pub(crate) use rows::RowKind;
 
 pub(crate) struct RunSummary {
@@ -30,13 +31,6 @@ pub(crate) struct RunSummary {
 
 fn ratio(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| part as f64 / whole as f64)
-}
-
-/// The producers whose clients are simulated.
-pub(crate) fn simulated(simulation: &Simulation) -> impl Iterator<Item = ProducerIndex> {
-    simulation
-        .exact_producers()
-        .filter(|&it| simulation.external_producer() != Some(it))
 }
 
 impl RunSummary {

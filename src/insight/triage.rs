@@ -29,7 +29,6 @@ use expectations::Breaches;
 pub(crate) use parts::SymptomPart;
 pub(crate) use problem::{Problem, ProblemHarm};
 use rank::Severity;
-pub(crate) use size::OWN_WAITS_PARTS;
 pub(crate) use symptom::{Amounts, Class, Symptom};
 
 /// The longest time between an event in the cluster and the recovery that it explains.

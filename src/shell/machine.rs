@@ -152,7 +152,7 @@ impl<'a> Machine<'a> {
         match result {
             Err(Stop::Failed(problem) | Stop::Refused(problem)) => self.fail(problem),
             Err(Stop::Exit(status @ 1..) | Stop::Return(status @ 1..)) => {
-                self.fail(problem(&format!("exit status {status}")))
+                self.fail(problem(&format!("exit status {status}")));
             }
             _ => {}
         }

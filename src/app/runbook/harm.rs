@@ -1,5 +1,5 @@
-//! Ends the run of a runbook, and finds the harm that is the runbook's own: what happens neither
-//! when nobody responds nor with the reference solution.
+//! Ends the run of a runbook, and finds the harm that is the runbook's own: what does not happen
+//! when nobody responds, with the reference solution, or without the incident.
 
 use std::cell::LazyCell;
 
@@ -8,20 +8,21 @@ use super::report::{Checked, Effects};
 use super::waiting::SETTLING;
 use crate::app::{refuse, rendered};
 use crate::compact::SortedMap;
+use crate::insight::delivery::simulated;
 use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::Check;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::expect::spec::Spec;
+use crate::insight::hazard::Hazard;
 use crate::insight::names;
-use crate::insight::run_summary::simulated;
 use crate::insight::warning::Subject;
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::rehearsal::script::ScriptLine;
 use crate::report::summary::SummaryTable;
-use crate::scenario::Overrides;
+use crate::scenario::{Loaded, Overrides};
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::Simulation;
@@ -34,13 +35,24 @@ const JUDGING: &str = "judging the harm";
 /// A backlog may rise for this long after the runbook, as a group's does while a producer drains.
 const CATCHING_UP: SimSpan = SimSpan::from_seconds(120);
 
+/// What is wrong with a service, group or broker at the end of a run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Trouble {
+    Stopped,
+    Failing,
+    Behind,
+    FillingDisk,
+}
+
+/// A clause for each trouble, by the name of who has it.
+type Troubles = SortedMap<(String, Trouble), String>;
+
 /// A finished run.
 struct Run {
     session: Session,
     /// The failed and refused records of each service.
     failures: SortedMap<String, u64>,
-    /// A clause for each service, group or broker that ends in trouble.
-    troubles: SortedMap<String, String>,
+    troubles: Troubles,
 }
 
 impl Run {
@@ -56,7 +68,7 @@ impl Run {
         for (service, &records) in &failures {
             if earlier.get(service).is_some_and(|&it| it < records) {
                 let text = failure_text(service, records) + ", and still fails at the end";
-                troubles.insert(service.clone(), text);
+                troubles.insert((service.clone(), Trouble::Failing), text);
             }
         }
         Ok(Self {
@@ -106,25 +118,29 @@ fn owner(host: Peer, session: &Session) -> String {
     }
 }
 
-/// The hosts whose backlog rises or whose disk fills, each with a clause that says so.
-fn threats(session: &Session) -> impl Iterator<Item = (Peer, String)> {
+/// The backlogs that rise, and the disks that fill.
+fn threats(session: &Session) -> Troubles {
     let threats = Ending::of(session.simulation(), session.insight()).threats;
-    threats.into_iter().filter_map(|threat| {
+    let troubles = threats.into_iter().filter_map(|threat| {
         let host = match threat.subject {
             Subject::Producer(it) => Peer::Producer(it),
             Subject::Group(it) => Peer::Group(it),
             Subject::Broker(it) => Peer::Broker(it),
             _ => return None,
         };
-        Some((host, threat.text))
-    })
+        let trouble = match threat.hazard {
+            Hazard::FillingDisk => Trouble::FillingDisk,
+            _ => Trouble::Behind,
+        };
+        Some(((owner(host, session), trouble), threat.text))
+    });
+    troubles.collect()
 }
 
 /// The [`threats`], the services that are stopped, and the brokers that are down with replicas.
-fn troubles(session: &Session) -> SortedMap<String, String> {
+fn troubles(session: &Session) -> Troubles {
     let simulation = session.simulation();
-    let mut troubles = SortedMap::new();
-    troubles.extend(threats(session).map(|(host, text)| (owner(host, session), text)));
+    let mut troubles = threats(session);
 
     let mut has_instance = SortedMap::<&str, bool>::new();
     for producer in applications(simulation) {
@@ -133,7 +149,8 @@ fn troubles(session: &Session) -> SortedMap<String, String> {
             simulation.producer(producer).state != ProcessState::Exited;
     }
     for (service, _) in has_instance.into_iter().filter(|&(_, runs)| !runs) {
-        troubles.insert(service.to_owned(), format!("`{service}` is left stopped"));
+        let text = format!("`{service}` is left stopped");
+        troubles.insert((service.to_owned(), Trouble::Stopped), text);
     }
 
     let partitions = session.insight().partitions();
@@ -142,7 +159,7 @@ fn troubles(session: &Session) -> SortedMap<String, String> {
         if has_replicas && simulation.is_stopping_or_down(broker) {
             let id = owner(Peer::Broker(broker), session);
             let text = format!("broker {id} is left down, and still has replicas");
-            troubles.insert(id, text);
+            troubles.insert((id, Trouble::Stopped), text);
         }
     }
     troubles
@@ -171,42 +188,41 @@ fn contained(session: &Session, handover: &Handover) -> Vec<String> {
     hosts.map(|it| owner(it, session)).collect()
 }
 
+/// The runbook's run after it has had time to settle, and the scenario that ends with it.
+fn finished(mut played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
+    let is_calm = |it: &Session| threats(it).keys().all(|it| it.1 != Trouble::Behind);
+    let latest = played.now() + CATCHING_UP;
+    played.advance_until(JUDGING, latest, Stride::Every(SETTLING), &is_calm)?;
+
+    let end = (played.now() + SETTLING).min(played.end());
+    if !stage.scenario.specs.iter().any(is_limit) {
+        return Ok((Run::of(played, end)?, stage.scenario.clone()));
+    }
+
+    // Expectations are judged only in a run that reaches its own end.
+    let end = end.max(SimTime::ZERO + stage.duration);
+    let overrides = Overrides {
+        until: Some(end.since(SimTime::ZERO)),
+        ..stage.overrides.clone()
+    };
+    let scenario = stage.scenario.reopen(&overrides);
+    let scenario = scenario.map_err(|it| refuse(rendered(&it)))?;
+    Ok((Run::of(played.rerun_in(scenario.clone()), end)?, scenario))
+}
+
 /// With `is_strict`, failed records are harm even if the service has recovered.
 pub(super) fn effects(
-    mut played: Session,
+    played: Session,
     stage: &Stage,
     handover: &Handover,
     is_strict: bool,
 ) -> Result<Effects, Exit> {
     let mode = played.mode();
     let contained = contained(&played, handover);
-    let is_calm = |it: &Session| threats(it).next().is_none();
-    played.advance_until(
-        JUDGING,
-        played.now() + CATCHING_UP,
-        Stride::Every(SETTLING),
-        &is_calm,
-    )?;
+    let (run, scenario) = finished(played, stage)?;
+    let end = run.session.now();
 
-    let mut scenario = stage.scenario.clone();
-    let mut end = (played.now() + SETTLING).min(played.end());
-    // Expectations are judged only in a run that reaches its own end.
-    let session = if scenario.specs.iter().any(is_limit) {
-        end = end.max(SimTime::ZERO + stage.duration);
-        let overrides = Overrides {
-            until: Some(end.since(SimTime::ZERO)),
-            ..stage.overrides.clone()
-        };
-        scenario = scenario
-            .reopen(&overrides)
-            .map_err(|it| refuse(rendered(&it)))?;
-        played.rerun_in(scenario.clone())
-    } else {
-        played
-    };
-    let run = Run::of(session, end)?;
-
-    let replay = |lines: &[ScriptLine]| {
+    let replay = |scenario: &Loaded, lines: &[ScriptLine]| {
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
         session.set_mode(mode);
         if !lines.is_empty() {
@@ -215,10 +231,16 @@ pub(super) fn effects(
         Run::of(session, end).ok()
     };
     let solution = &scenario.playbook.solution.lines;
-    let idle = LazyCell::new(|| replay(&[]));
-    let solved = LazyCell::new(|| (!solution.is_empty()).then(|| replay(solution))?);
+    let idle = LazyCell::new(|| replay(&scenario, &[]));
+    let solved = LazyCell::new(|| (!solution.is_empty()).then(|| replay(&scenario, solution))?);
+    // An incident can hide what is wrong with a cluster at all times, such as a disk that fills.
+    let healthy = LazyCell::new(|| {
+        (!scenario.setup.timeline.is_empty()).then(|| replay(&scenario.without_timeline(), &[]))?
+    });
     let happens_anyway = |happens: &dyn Fn(&Run) -> bool| {
-        idle.as_ref().is_some_and(happens) || solved.as_ref().is_some_and(happens)
+        idle.as_ref().is_some_and(happens)
+            || solved.as_ref().is_some_and(happens)
+            || healthy.as_ref().is_some_and(happens)
     };
 
     let judgements = run.session.insight().judgements();
@@ -237,14 +259,16 @@ pub(super) fn effects(
     let expectations = expectations.collect();
 
     let mut troubles = run.troubles.clone();
-    troubles.retain(|name, _| !happens_anyway(&|it| it.troubles.contains_key(name)));
+    troubles.retain(|key, _| !happens_anyway(&|it| it.troubles.contains_key(key)));
     for (service, &records) in run.failures.iter().filter(|_| is_strict) {
         if records > 0 && !happens_anyway(&|it| it.has_failed(service)) {
             let text = || failure_text(service, records);
-            troubles.entry(service.clone()).or_insert_with(text);
+            troubles
+                .entry((service.clone(), Trouble::Failing))
+                .or_insert_with(text);
         }
     }
-    troubles.retain(|name, _| !contained.contains(name));
+    troubles.retain(|(name, _), _| !contained.contains(name));
     interrupt::check()?;
 
     Ok(Effects {

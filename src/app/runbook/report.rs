@@ -52,7 +52,7 @@ pub(super) struct Checked {
     #[serde(serialize_with = "outcome_word")]
     pub(super) outcome: Outcome,
     pub(super) observed: String,
-    /// Whether its outcome is better both without a response and with the reference solution.
+    /// Whether its outcome is better in every replay without the runbook.
     pub(super) is_caused_by_runbook: bool,
 }
 

@@ -30,15 +30,14 @@ use super::expectation::Check;
 use super::limit::LimitKind;
 use super::spec::Spec;
 use crate::compact::SortedMap;
-use crate::insight::Insight;
 use crate::insight::caveat::Caveat;
+use crate::insight::delivery::FinalFigures;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
 use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
-use crate::insight::run_summary::RunSummary;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
@@ -475,23 +474,31 @@ impl Judge {
     }
 
     /// Decides the delivered shares, and finds the last caveats. Both need the summary of a run
-    /// that has all other verdicts. `insight` has a copy of this judge.
-    pub(crate) fn conclude(&mut self, records: Records<'_>, insight: &Insight, has_summary: bool) {
+    /// that has all other verdicts. `last_step` is the time of its last command.
+    pub(crate) fn conclude(
+        &mut self,
+        records: Records<'_>,
+        last_step: Option<SimTime>,
+        summary: Option<impl FnOnce() -> FinalFigures>,
+    ) {
         let simulation = records.simulation;
-        let summary = LazyCell::new(|| RunSummary::of(simulation, insight));
+        let summary = summary.map(LazyCell::new);
         if self.limits().any(|it| it == LimitKind::MinDelivered) {
             let end = End {
                 proof: &Proof::new(records, self.unfinished.clone()),
-                summary: has_summary.then(|| &*summary),
+                summary: summary.as_deref(),
             };
             self.decide_limits(end, |kind| kind == LimitKind::MinDelivered);
         }
 
-        if has_summary && simulation.external_producer().is_none() {
+        if let Some(summary) = &summary
+            && simulation.external_producer().is_none()
+        {
             let run = blind_spots::Run {
                 simulation,
-                insight,
-                summary: &summary,
+                curves: records.curves,
+                last_step,
+                summary,
             };
             self.blind_spots = run.caveats(self).into_iter().collect();
         }

@@ -1,9 +1,10 @@
 //! The measures of the Delivery row: which records count as offered, and which of them arrived.
 
-use super::{RunSummary, ratio, simulated};
+use super::RunSummary;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::comparison::Measure;
 use crate::insight::comparison::summary::Subject;
+use crate::insight::delivery::{Delivery, FinalFigures, simulated};
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Symptom, SymptomPart};
 use crate::insight::{Insight, names, warning};
@@ -15,17 +16,6 @@ use crate::sim::ids::ProducerIndex;
 /// fleet that ends during a failover, that would take as long as the run.
 const FOLLOWED_PRODUCERS_MAX: usize = 100;
 
-/// The records of a service, or of all of them.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Delivery {
-    pub(crate) offered: u64,
-    pub(crate) delivered: u64,
-    /// Two parts of the undelivered records: those that never reached `send()`, and those that are
-    /// pending or at risk.
-    pub(crate) never_sent: u64,
-    pub(crate) unsettled: u64,
-}
-
 impl Delivery {
     /// Adds a producer's records that have a result, and `missing` ones that will get none.
     pub(crate) fn add(&mut self, producer: ProducerIndex, missing: u64, insight: &Insight) {
@@ -35,14 +25,23 @@ impl Delivery {
         self.offered += completed + missing;
         self.delivered += tally.acknowledged().saturating_sub(gone);
     }
-
-    /// `None` without any record.
-    pub(crate) fn share(self) -> Option<f64> {
-        ratio(self.delivered, self.offered)
-    }
 }
 
 impl RunSummary {
+    pub(crate) fn into_final_figures(self) -> FinalFigures {
+        let findings = self.triage.findings.iter();
+        let unsent = findings.filter(|it| it.symptom == Symptom::Unsent);
+        let parts = unsent.flat_map(|it| &it.parts);
+        let problems = parts.filter(|it| !it.is_minor() && !it.is_intended);
+
+        let backlogs = self.triage.amounts.ending.backlogs.values();
+        FinalFigures {
+            stalled: problems.flat_map(SymptomPart::producers).collect(),
+            trends: backlogs.map(|it| (it.subject, it.trend)).collect(),
+            deliveries: self.deliveries,
+        }
+    }
+
     /// The pending records that are not seen to settle, of each producer that is behind. A rising
     /// backlog and unpolled reports never settle. A copy of the run follows late records.
     fn unsettled(

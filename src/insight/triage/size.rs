@@ -1,6 +1,7 @@
 //! The rule for what is too small to be a problem. A harmed record never is, and neither is the
 //! harm behind a failed expectation. `docs/reference/rules.md` states the rule for users.
 
+use crate::insight::delivery::OWN_WAITS_PARTS;
 use crate::insight::warning::WarningKind;
 use crate::sim::time::SimSpan;
 
@@ -15,8 +16,6 @@ const SHARE_MIN: f64 = 0.01;
 const RECORDS_MIN: u64 = 10;
 /// At a utilization of 80%, a queue practically never reaches this length by chance.
 const QUEUE_RECORDS: f32 = 100.0;
-/// An application that waits for its own results may miss 1/N of its rate.
-pub(crate) const OWN_WAITS_PARTS: u64 = 4;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Size {

@@ -3,9 +3,10 @@
 use super::sparkline::Sparkline;
 use super::{Mark, Row, Source};
 use crate::insight::comparison::Measure;
+use crate::insight::delivery::simulated;
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::run_summary::{RowKind, simulated};
+use crate::insight::run_summary::RowKind;
 use crate::insight::warning::Subject;
 use crate::sim::time::SimSpan;
 use crate::text::number;

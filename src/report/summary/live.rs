@@ -12,13 +12,14 @@ use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_S
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
+use crate::insight::delivery::OWN_WAITS_PARTS;
+use crate::insight::delivery::{Delivery, simulated};
 use crate::insight::ending::calm;
 use crate::insight::load_scale::scheduled_rate;
-use crate::insight::run_summary::{Delivery, RowKind, simulated};
+use crate::insight::run_summary::RowKind;
 use crate::insight::transaction_history::routine_wait;
 use crate::insight::trend::curve::{Bucket, Curve};
 use crate::insight::trend::recorder::{in_sync, replication_factor};
-use crate::insight::triage::OWN_WAITS_PARTS;
 use crate::insight::warning::WarningKind;
 use crate::insight::{Insight, names};
 use crate::session::Session;

@@ -178,7 +178,8 @@ mod tests {
             }
             let ages = &ages[served..];
             let group = |&age: &u64| {
-                RecordLatency::backlogged(ProducerIndex(0), 1, SimTime::ZERO, SimTime::from_nanos(age))
+                let now = SimTime::from_nanos(age);
+                RecordLatency::backlogged(ProducerIndex(0), 1, SimTime::ZERO, now)
             };
             let queue = LongQueue {
                 index: &index,

@@ -35,7 +35,7 @@ fn a_hint_names_what_works() {
     let with_p99 = |bound: &str| format!("{P99}\n{bound}");
     #[rustfmt::skip]
     let cases = [
-        ("[[topic]]", "replication.factor = 3", "`replication-factor`", "replication-factor = 3"),
+        ("[[topic]]", "replication.factor = 3", "replication-factor = 3", "replication-factor = 3"),
         ("[[topic]]", "replicas = 3", "replication-factor = 3", "replication-factor = 3"),
         ("[[topic]]", "min.insync.replicas = 1", "config.min.insync.replicas", "config.min.insync.replicas = 1"),
         ("[[producer]]", "linger_ms = 5", "config.linger.ms", "config.linger.ms = 5"),

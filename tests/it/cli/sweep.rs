@@ -286,8 +286,8 @@ mod slow {
 
         let batch_size = 16_384;
         let stall_ms: u64 = (0..6).map(|nth| 200 << nth).sum();
-        // One record per millisecond, until send() may block for the rest.
-        let records = stall_ms - 1_000;
+        // One record per millisecond. While send() blocks, the application skips records.
+        let records = stall_ms;
         let full_batches = records.div_ceil((batch_size - 61) / (1_024 + 10 + 10));
         let partial_batches = 3 * 5 * 2 + 6;
         assert_eq!(found % batch_size, 0);

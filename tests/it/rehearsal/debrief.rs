@@ -290,7 +290,11 @@ fn a_debrief_has_rounded_numbers_no_percentile_and_no_tick_for_a_wrong_cause() {
     );
     assert!(debrief.contains("but the diagnosis was wrong"), "{debrief}");
     // Doing nothing lets the slow records expire, so its p99 would be the best.
-    assert!(!debrief.contains("p99"), "{debrief}");
+    let (summary, rest) = debrief.split_once("## Handover").expect("a handover");
+    assert!(
+        summary.contains("p99") && !rest.contains("p99"),
+        "{debrief}"
+    );
     let raw = regex::Regex::new(r"\.\d{3}s|\|\d{4}|\d{4} (records|allowed)").unwrap();
     assert_eq!(raw.find(&debrief), None, "{debrief}");
 }

@@ -17,7 +17,7 @@ name = "shop"
 config = { delivery.timeout.ms = 10000, request.timeout.ms = 5000 }
 load = [{ topic = "orders", rate = 5, value.bytes = 500 }]
 "#;
-/// The cut is healed by the network team, or by itself after 30 s.
+/// The cut heals after 30 s, which wins the incident.
 const INCIDENT: &str = r#"
 timeline = [{ at = "5s", do = "link cut shop 2 --for 30s" }]
 alert = [{ name = "Page", expr = "vector(time() % 3600) >= 20" }]
@@ -34,6 +34,10 @@ fn sandbox(tables: &str) -> Sandbox {
     sandbox
 }
 
+fn with_solution(line: &str) -> String {
+    format!("{INCIDENT}rehearsal = {{ briefing = 'b', cause = 'c', solution = ['{line}'] }}")
+}
+
 #[track_caller]
 fn runbook(tables: &str, lines: &str, flags: &str, code: i32) -> Value {
     let sandbox = sandbox(tables);
@@ -48,7 +52,8 @@ fn attempt(tables: &str, lines: &[(u32, &str)]) -> Value {
     let script = lines.iter().map(|(at, it)| format!("at page+{at}s {it}"));
     sandbox.write("a.txt", script.collect::<Vec<_>>().join("\n"));
     let line = "rehearse s.toml --mode operator --script a.txt --format json";
-    serde_json::from_slice(&sandbox.command(line).output().unwrap().stdout).unwrap()
+    let output = sandbox.command(line).output().unwrap();
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
 }
 
 fn handover_points(lines: &[(u32, &str)]) -> u64 {
@@ -122,7 +127,7 @@ fn harm_that_happens_anyway_or_with_the_solution_is_not_the_runbooks() {
     assert_eq!(report["expectations"][0]["outcome"], "failed");
 
     let all = "broker restart *";
-    let solution = format!("{INCIDENT}rehearsal.solution = ['at page+30s {all}']");
+    let solution = with_solution(&format!("at page+30s {all}"));
     runbook(INCIDENT, all, "--pause 30s", 1);
     runbook(&solution, all, "--pause 30s", 0);
 }
@@ -169,17 +174,14 @@ fn starting_dead_brokers_together_is_free() {
 
 #[test]
 fn an_alternative_with_the_same_effect_is_no_mistake() {
-    let by_size = "rehearsal.solution = ['at page+1s topic config orders retention.bytes=1000']";
+    let by_size = with_solution("at page+1s topic config orders retention.bytes=1000");
     let unverified = "transaction.partition.verification.enable";
     let earlier = format!(
         "\"link cut shop 2 --for 30s\" }}, {{ at = \"0s\", do = \"broker config * {unverified}=false\", routine = true"
     );
     let full_disk = "kubelet_volume_stats_used_bytes > 20000";
     for (incident, line) in [
-        (
-            [INCIDENT, by_size].concat(),
-            "topic config orders retention.ms=1000",
-        ),
+        (by_size, "topic config orders retention.ms=1000"),
         (
             INCIDENT.replace("\"link cut shop 2 --for 30s\"", &earlier),
             &format!("kafka-configs.sh --alter --broker-defaults --delete-config {unverified}"),

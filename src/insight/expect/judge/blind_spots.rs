@@ -3,17 +3,16 @@
 use std::cell::LazyCell;
 
 use super::{Judge, Outcome, State};
-use crate::command::units::show_duration;
 use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::delivery::{FinalFigures, simulated};
 use crate::insight::events::message::count;
 use crate::insight::expect::limit::{Limit, LimitKind};
 use crate::insight::expect::spec::Spec;
+use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
-use crate::insight::run_summary::{RunSummary, simulated};
 use crate::insight::trend::Trend;
-use crate::insight::triage::Symptom;
+use crate::insight::trend::recorder::Curves;
 use crate::insight::warning::Subject;
-use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BlockedOn;
@@ -28,11 +27,12 @@ const METADATA_AGE: SimSpan = SimSpan::from_seconds(300);
 
 pub(super) struct Run<'a, F> {
     pub(super) simulation: &'a Simulation,
-    pub(super) insight: &'a Insight,
-    pub(super) summary: &'a LazyCell<RunSummary, F>,
+    pub(super) curves: &'a Curves,
+    pub(super) last_step: Option<SimTime>,
+    pub(super) summary: &'a LazyCell<FinalFigures, F>,
 }
 
-impl<F: FnOnce() -> RunSummary> Run<'_, F> {
+impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
     /// At most one caveat for each expectation that held.
     pub(super) fn caveats(&self, judge: &Judge) -> Vec<(usize, Caveat)> {
         let limits = judge.expectations.iter().filter_map(|it| it.limit.as_ref());
@@ -77,11 +77,7 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
             return None;
         }
 
-        let findings = self.summary.triage.findings.iter();
-        let unsent = findings.filter(|it| it.symptom == Symptom::Unsent);
-        let parts = unsent.flat_map(|it| &it.parts);
-        let mut problems = parts.filter(|it| !it.is_minor() && !it.is_intended);
-        let producer = problems.find_map(|it| it.producers().find(|&it| is_candidate(it)))?;
+        let producer = *self.summary.stalled.iter().find(|&&it| is_candidate(it))?;
         let name = names::service_of(simulation, producer);
         let delivery = self.summary.deliveries.get(name)?;
         Some(Doubt {
@@ -99,10 +95,9 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
         if !spec.forbidden.contains(&RecordOutcome::SplitKey) {
             return None;
         }
-        let shares = self.insight.curves.keys.shares.iter();
+        let shares = self.curves.keys.shares.iter();
         let (&topic, &share) = shares.max_by(|(_, one), (_, other)| one.total_cmp(other))?;
-        let steps = self.insight.applied_steps().map(|(at, _)| at);
-        let refreshed = steps.max()? + METADATA_AGE;
+        let refreshed = self.last_step? + METADATA_AGE;
         (self.simulation.now() < refreshed).then(|| Doubt {
             kind: CaveatKind::KeysWillMove,
             claim: "ends before the keys have moved".to_owned(),
@@ -122,7 +117,7 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
             Some((BlockedOn::Memory { .. }, since)) => now.since(since),
             _ => SimSpan::ZERO,
         };
-        let for_metadata = self.insight.curves.producers.get(&producer)?.metadata_wait;
+        let for_metadata = self.curves.producers.get(&producer)?.metadata_wait;
 
         let name = names::producer(self.simulation.config(), producer);
         let wait = number::span(for_memory.max(for_metadata));
@@ -154,7 +149,7 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
             .map(Subject::Group)
             .chain(producers.map(Subject::Producer));
         subjects.find_map(|subject| {
-            let state = match self.summary.triage.amounts.ending.trend(subject) {
+            let state = match self.summary.trends.get(&subject)? {
                 Trend::Rising(rise) => format!(
                     "rises by {} records/s",
                     number::per_second(rise.growth.into())
@@ -177,5 +172,5 @@ impl<F: FnOnce() -> RunSummary> Run<'_, F> {
 /// The option for a run that lasts beyond this time, to a multiple of 10 s.
 pub(super) fn until(at: SimTime) -> String {
     let seconds = (at.as_millis() / 10_000 + 1) * 10;
-    format!("--until {}", show_duration(SimSpan::from_seconds(seconds)))
+    format!("--until {seconds}s")
 }

@@ -193,7 +193,10 @@ fn a_runbook_waits_for_the_isr_only_if_it_says_so() {
     for (steps, is_safe) in [(&[fix, stop][..], false), (&[fix, WATCH, stop], true)] {
         sandbox.write("r.md", markdown(steps));
         let report = sandbox
-            .run("runbook r.md missing-replica --format json", 0)
+            .run(
+                "runbook r.md missing-replica --format json",
+                (!is_safe).into(),
+            )
             .json();
         let last = report["lines"]
             .as_array()

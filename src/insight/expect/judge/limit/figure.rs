@@ -1,6 +1,7 @@
 //! The figure that a plain limit reads for one service or group, and whether the run proves it.
 
 use super::selection::Selection;
+use crate::insight::delivery::{Delivery, FinalFigures};
 use crate::insight::events::message::count;
 use crate::insight::expect::judge::breach::{Breach, Concern};
 use crate::insight::expect::judge::proof::latency::Counts;
@@ -11,7 +12,6 @@ use crate::insight::metrics::latency::unmeasured::Missing;
 use crate::insight::metrics::latency::windowed::Period;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::outcome::RecordOutcome;
-use crate::insight::run_summary::{Delivery, RunSummary};
 use crate::insight::trend::Trend;
 use crate::insight::warning;
 use crate::kafka::histogram::Union;
@@ -46,7 +46,7 @@ impl Figure {
 pub(in crate::insight::expect::judge) struct End<'a> {
     pub(crate) proof: &'a Proof<'a>,
     /// `None` for a run that has no summary, and for limits that need none.
-    pub(crate) summary: Option<&'a RunSummary>,
+    pub(crate) summary: Option<&'a FinalFigures>,
 }
 
 pub(super) struct Service<'a> {
@@ -240,8 +240,9 @@ impl Service<'_> {
 
         // A backlog that rises does not settle, however long the run is.
         let is_rising = |&producer: &ProducerIndex| {
-            let ending = end.summary.map(|it| &it.triage.amounts.ending);
-            let trend = ending.map(|it| it.trend(warning::Subject::Producer(producer)));
+            let trend = end
+                .summary
+                .and_then(|it| it.trends.get(&warning::Subject::Producer(producer)));
             matches!(trend, Some(Trend::Rising(_)))
         };
         if allowed < missed && producers.iter().any(is_rising) {
