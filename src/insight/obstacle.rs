@@ -206,15 +206,16 @@ fn has_record_before(time: SimTime, view: &ProducerView, simulation: &Simulation
         .is_some_and(|age| simulation.now() - age < time)
 }
 
-/// A producer's queues that are backed up.
-pub(super) fn backed_up(view: &ProducerView, simulation: &Simulation) -> Vec<PartitionQueue> {
+/// Visits the partitions whose queue in a producer is backed up, some of them several times.
+pub(super) fn for_each_backed_up(
+    view: &ProducerView,
+    simulation: &Simulation,
+    visit: impl FnMut(PartitionIndex),
+) {
     let overdue = overdue(view.index, simulation);
-    if !has_record_before(overdue, view, simulation) {
-        return Vec::new();
+    if has_record_before(overdue, view, simulation) {
+        simulation.for_each_overdue(view.index, overdue, visit);
     }
-    let mut queues = simulation.partition_queues(view.index);
-    queues.retain(|it| it.oldest < overdue);
-    queues
 }
 
 /// Offline partitions first, then by broker.

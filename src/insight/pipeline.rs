@@ -49,9 +49,9 @@ impl Backlogs {
     pub(crate) fn of(producers: &[ProducerView], simulation: &Simulation) -> Self {
         let mut waiting = vec![None; simulation.partition_count()];
         for view in producers {
-            for queue in obstacle::backed_up(view, simulation) {
-                waiting[queue.partition.index()].get_or_insert(view.index);
-            }
+            obstacle::for_each_backed_up(view, simulation, |partition| {
+                waiting[partition.index()].get_or_insert(view.index);
+            });
         }
         Self(waiting)
     }

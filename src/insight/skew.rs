@@ -10,7 +10,7 @@ pub(super) mod sticky;
 use std::collections::BTreeSet;
 
 use crate::compact::SortedSet;
-use crate::insight::obstacle::backed_up;
+use crate::insight::obstacle::for_each_backed_up;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -377,8 +377,11 @@ pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
         let takes_long =
             quickest.is_some_and(|least| least + REQUEST_TIME_BEHIND <= view.request_time);
         let is_awaited = |producer| {
-            let queues = backed_up(&simulation.producer(producer), simulation);
-            queues.iter().any(|it| it.leader == Some(view.index))
+            let mut waits = false;
+            for_each_backed_up(&simulation.producer(producer), simulation, |partition| {
+                waits |= simulation.leader_of(partition) == Some(view.index);
+            });
+            waits
         };
         DISK_SKEWS <= view.disk_backlog
             || (has_many && simulation.exact_producers().any(is_awaited))

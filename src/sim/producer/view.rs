@@ -73,10 +73,11 @@ impl Producer {
 
     /// Records that the client holds and has not reported to the application yet.
     pub(crate) fn records_pending(&self) -> u64 {
-        let Some(client) = self.live_client().and_then(Library::rdkafka) else {
-            return self.records_waiting_since(SimTime::NEVER);
-        };
-        client.records_pending()
+        match self.live_client() {
+            Some(Library::Java(client)) => client.accumulator.records_pending(),
+            Some(Library::Rdkafka(client)) => client.records_pending(),
+            None => 0,
+        }
     }
 
     pub(crate) fn records_unsent(&self, now: SimTime) -> Unsent {
@@ -234,6 +235,21 @@ impl Producer {
         };
         queues.retain(|queue| queue.records_sent > 0 || queue.len() > 0);
         queues
+    }
+
+    /// Visits the partitions with a record from before `time` that is queued or in flight. A
+    /// partition can occur several times. Idle partitions cost nothing.
+    pub(crate) fn for_each_overdue(&self, time: SimTime, mut visit: impl FnMut(PartitionIndex)) {
+        let accumulator = match self.live_client() {
+            Some(Library::Java(client)) => &client.accumulator,
+            Some(Library::Rdkafka(client)) => return client.for_each_overdue(time, visit),
+            None => return,
+        };
+        accumulator.for_each_group(|first, _| {
+            if first.created < time && first.stage != Stage::Free {
+                visit(accumulator.queues[first.queue as usize].partition);
+            }
+        });
     }
 
     /// Visits the batches that are queued or in flight. A partition can occur several times.

@@ -144,18 +144,29 @@ impl Simulation {
             .chain(has_state_log.then_some(TopicIndex::TRANSACTION_STATE))
     }
 
+    /// A partition's leader in the controller's metadata.
+    pub(crate) fn leader_of(&self, partition: PartitionIndex) -> Option<BrokerIndex> {
+        let image = self.cluster.controller().image();
+        image.partition(partition).leader
+    }
+
     /// One producer's queue for each partition that it has sent to.
     pub(crate) fn partition_queues(&self, producer: ProducerIndex) -> Vec<PartitionQueue> {
         let mut queues = self.producers[producer.index()].partition_queues();
         for queue in &mut queues {
-            queue.leader = self
-                .cluster
-                .controller()
-                .image()
-                .partition(queue.partition)
-                .leader;
+            queue.leader = self.leader_of(queue.partition);
         }
         queues
+    }
+
+    /// Visits the partitions for which a producer still has a record from before `time`.
+    pub(crate) fn for_each_overdue(
+        &self,
+        producer: ProducerIndex,
+        time: SimTime,
+        visit: impl FnMut(PartitionIndex),
+    ) {
+        self.producers[producer.index()].for_each_overdue(time, visit);
     }
 
     pub(super) fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, Queued)) {

@@ -84,6 +84,20 @@ impl Rdkafka {
         queues
     }
 
+    /// Visits the partitions with a message from before `time` that is queued or in flight.
+    pub(crate) fn for_each_overdue(&self, time: SimTime, mut visit: impl FnMut(PartitionIndex)) {
+        for toppar in self.active_toppars() {
+            if toppar.head().is_some_and(|(head, _)| head.enqueued < time) {
+                visit(toppar.partition);
+            }
+        }
+        for (toppar, totals) in self.batches.totals() {
+            if totals.oldest() < time {
+                visit(self.toppars[toppar].partition);
+            }
+        }
+    }
+
     /// Producer id and epoch, once assigned.
     pub fn producer_id(&self) -> Option<(i64, i16)> {
         self.producer_ids.current()

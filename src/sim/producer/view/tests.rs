@@ -1,5 +1,7 @@
 //! Checks a producer's views, which read running totals, against a walk over everything it holds.
 
+use std::collections::BTreeSet;
+
 use super::*;
 use crate::compact::{Sort, SortedMap};
 use crate::sim::fact::latency::{RecordLatency, RecordState};
@@ -98,6 +100,7 @@ impl Producer {
         assert_eq!(self.view(network, now).oldest_age(), age);
 
         self.check_queues(&walk.held);
+        self.check_overdue(&walk.held);
         for quarter in 0..=4 {
             let time = now - SimSpan::from_nanos(age.unwrap_or_default().as_nanos() * quarter / 4);
             let waits = |it: &&Held| it.stage != Stage::ExpiredInFlight && it.appended <= time;
@@ -131,6 +134,19 @@ impl Producer {
             assert_eq!(queue.counts(), counts);
             let oldest = own().map(|it| it.appended).min();
             assert_eq!(queue.oldest, oldest.unwrap_or(SimTime::NEVER));
+        }
+    }
+
+    fn check_overdue(&self, held: &[Held]) {
+        let middle = held.get(held.len() / 2).map(|it| it.appended);
+        for time in middle.into_iter().chain([SimTime::ZERO, SimTime::NEVER]) {
+            let mut visited = BTreeSet::new();
+            self.for_each_overdue(time, |partition| {
+                visited.insert(partition);
+            });
+
+            let overdue = held.iter().filter(|it| it.appended < time);
+            assert_eq!(visited, overdue.map(|it| it.partition).collect());
         }
     }
 }

@@ -142,6 +142,16 @@ impl Accumulator {
         }
     }
 
+    /// The records without a result.
+    pub(crate) fn records_pending(&self) -> u64 {
+        let mut records = 0;
+        for queue in self.active.iter() {
+            self.for_each_outside_backlog(queue, |id| records += u64::from(self.size_of(id).0));
+            records += self.backlogs[queue as usize].records;
+        }
+        records
+    }
+
     /// The records without a result in the batches that were created at `time` or earlier.
     pub(crate) fn records_waiting_since(&self, time: SimTime) -> u64 {
         let mut records = 0;
