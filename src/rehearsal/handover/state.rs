@@ -463,8 +463,9 @@ impl State {
     /// Reads the part of the network that a step has named. A fleet has too many links to list.
     fn add_network(&mut self, step: &Step, simulation: &Simulation) {
         match *step {
-            Step::Command(Command::Link(_, _, LinkFault::Heal | LinkFault::Reset)) => {}
-            Step::Command(Command::Link(a, b, _)) => {
+            Step::Command(Command::Link(a, b, fault))
+                if !matches!(fault, LinkFault::Heal | LinkFault::Reset) =>
+            {
                 let value = match simulation.link_state(a, b) {
                     LinkState::Up => Value::Unset,
                     LinkState::Degraded => Value::Slow,
@@ -484,7 +485,27 @@ impl State {
                 Property::Scrapes(host),
                 Value::Broken.when(simulation.fails_scrapes(host)),
             ),
-            _ => {}
+            // These leave no lasting network fault.
+            Step::Command(_)
+            | Step::Restart(_)
+            | Step::Start(_)
+            | Step::RevertLink(..)
+            | Step::RevertDiskRate(_)
+            | Step::ResizeDisk(..)
+            | Step::ResizeHeap(..)
+            | Step::Roll(_)
+            | Step::DelayRequest(_)
+            | Step::RevertIdleTimeout(..)
+            | Step::Address(_, _, None)
+            | Step::HealScrapes(_)
+            | Step::Credential(..)
+            | Step::AddAcls(_)
+            | Step::RemoveAcls(_)
+            | Step::Deploy(_)
+            | Step::Produce(_)
+            | Step::ResetGroups(_)
+            | Step::StoreQuota(..)
+            | Step::Deferred(_) => {}
         }
     }
 }

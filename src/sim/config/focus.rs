@@ -273,7 +273,25 @@ impl Step {
             Self::DelayRequest(delay) => vec![delay.from, delay.to],
             Self::Address(_, clients, _) => vec![clients],
             Self::Deferred(ref deferred) => deferred.clients.clone(),
-            _ => Vec::new(),
+            // These name no network, or end a fault whose start has named both ends.
+            Self::Command(_)
+            | Self::Restart(_)
+            | Self::Start(_)
+            | Self::RevertLink(..)
+            | Self::RevertDiskRate(_)
+            | Self::ResizeDisk(..)
+            | Self::ResizeHeap(..)
+            | Self::Roll(_)
+            | Self::RevertIdleTimeout(..)
+            | Self::FailScrapes(_)
+            | Self::HealScrapes(_)
+            | Self::Credential(..)
+            | Self::AddAcls(_)
+            | Self::RemoveAcls(_)
+            | Self::Deploy(_)
+            | Self::Produce(_)
+            | Self::ResetGroups(_)
+            | Self::StoreQuota(..) => Vec::new(),
         }
     }
 }
