@@ -228,17 +228,17 @@ metrics! {
     RequestSizeMax "request-size-max" Max Bytes
         "Bytes of the largest request with its frame."
     SelectRate "select-rate" Rate PerSecond
-        "Selector polls by the sender thread, per second."
+        "Selector polls by the sender thread, per second. Not simulated."
     SelectTotal "select-total" Total Count
-        "Selector polls by the sender thread."
+        "Selector polls by the sender thread. Not simulated."
     IoWaitTimeNsAvg "io-wait-time-ns-avg" Avg Nanoseconds
-        "Time that the sender thread waited for a ready socket, on average."
+        "Time that the sender thread waited for a ready socket, on average. Not simulated."
     IoWaitRatio "io-wait-ratio" Ratio Ratio
         "The share of time that the sender thread waited for I/O."
     IoWaitTimeNsTotal "io-wait-time-ns-total" Total Nanoseconds
         "Time that the sender thread waited for I/O."
     IoTimeNsAvg "io-time-ns-avg" Avg Nanoseconds
-        "Time of one round of reads and writes, on average."
+        "Time of one round of reads and writes, on average. Not simulated."
     IoRatio "io-ratio" Ratio Ratio
         "The share of time that the sender thread spent on I/O."
     IoTimeNsTotal "io-time-ns-total" Total Nanoseconds

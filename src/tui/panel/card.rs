@@ -16,8 +16,9 @@ const LOG_VIEW: &str = "The partition log is the simulator's own state: no real 
     stopped broker's log, or which records were acknowledged. A long log keeps only its last 64 \
     batches and no keys, unless its topic sets `history`. The latest 8 truncations and 128 ranges \
     of duplicated or reordered records keep their offsets; failed records are located only among \
-    the last 512 offsets. To scale, a mark takes at least one cell, and a cell shows the first 4 \
-    transactions in it. All replicas share one log start offset and are compacted together.";
+    the last 512 offsets. When the log is drawn to scale, each mark takes at least one cell, and \
+    a cell shows its first 4 transactions. All replicas share one log start offset and are \
+    compacted together.";
 
 const fn pane_name(content: &Content) -> PaneName {
     match content {
