@@ -37,6 +37,8 @@ pub(crate) struct Attempt {
     pub(crate) is_briefed: bool,
     /// Whether a person types the commands, so that a new page ends a `wait`.
     pub(crate) is_at_prompt: bool,
+    /// Whether the commands go on after the verdict, which then does not end a `wait`.
+    pub(crate) outlasts_verdict: bool,
     pub(crate) replies: Replies,
     /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.
     pub(crate) alias: Option<&'static str>,

@@ -303,6 +303,12 @@ impl Handover {
         .filter(|it| !it.is_empty())
     }
 
+    pub(crate) fn has_open_fault(&self) -> bool {
+        self.rows
+            .iter()
+            .any(|it| it.standing == Standing::OpenFault)
+    }
+
     pub(crate) fn outage(&self) -> Option<&str> {
         let row = self
             .parts

@@ -153,7 +153,8 @@ impl Session {
                     .and_then(Rehearsal::reminder)
                     .is_some_and(|(at, _)| from < at)
         };
-        let is_decided = |it: &Self| it.verdict() != verdict || is_paged(it) || is_reminded(it);
+        let is_over = |it: &Self| it.verdict() != verdict && !it.spec.attempt.outlasts_verdict;
+        let is_decided = |it: &Self| is_over(it) || is_paged(it) || is_reminded(it);
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
         let mut text = format!("waited until {}", self.clock().time(self.now()));

@@ -107,8 +107,9 @@ impl Session {
         self.shell.status
     }
 
-    /// From now on, a command fails if its host is a broker that does not exist.
-    pub(crate) const fn check_broker_hosts(&mut self) {
+    /// From now on, the commands are those of a runbook under test.
+    pub(crate) const fn test_runbook(&mut self) {
+        self.spec.attempt.outlasts_verdict = true;
         self.shell.checks_brokers = true;
     }
 

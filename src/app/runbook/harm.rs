@@ -7,7 +7,7 @@ use super::Stage;
 use super::report::{Checked, Effects};
 use super::waiting::SETTLING;
 use crate::app::{refuse, rendered};
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::delivery::simulated;
 use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
@@ -26,6 +26,7 @@ use crate::scenario::{Loaded, Overrides};
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::Simulation;
+use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -82,6 +83,20 @@ impl Run {
         self.failures.get(service).is_some_and(|&it| it > 0)
     }
 
+    /// The unsent records of a service, if they exceed 1% of those that it sent.
+    fn never_sent(&self, service: &str) -> Option<u64> {
+        let simulation = self.session.simulation();
+        let instances =
+            || applications(simulation).filter(|&it| names::service_of(simulation, it) == service);
+        let unsent: u64 = instances()
+            .map(|it| simulation.records_unsent(it).total())
+            .sum();
+        let sent: u64 = instances()
+            .map(|it| simulation.producer_totals(it).records_sent)
+            .sum();
+        (sent < 100 * unsent).then_some(unsent)
+    }
+
     fn outcome(&self, expectation: usize) -> Outcome {
         self.session.insight().judgements()[expectation].outcome
     }
@@ -108,6 +123,26 @@ fn failure_text(service: &str, records: u64) -> String {
         "`{service}` had {} failed or refused",
         count(records, "record")
     )
+}
+
+/// A clause for each setting of the runbook whose effect the simulation lacks.
+fn unsimulated(session: &Session) -> Vec<String> {
+    let mut keys = SortedSet::<&str>::new();
+    let commands = session.command_log().schedule().iter();
+    for step in commands.flat_map(|it| &it.operation.steps) {
+        match step {
+            Step::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
+            Step::Command(command) => {
+                let own = command.unsimulated_keys(session.simulation().config());
+                keys.extend(own.into_iter().map(String::as_str));
+            }
+            _ => {}
+        }
+    }
+
+    keys.into_iter()
+        .map(|key| format!("the effect of `{key}` is not simulated"))
+        .collect()
 }
 
 /// The service, group or broker that a host belongs to.
@@ -210,6 +245,28 @@ fn finished(mut played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
     Ok((Run::of(played.rerun_in(scenario.clone()), end)?, scenario))
 }
 
+/// The user's limits. `happens_anyway` tells whether a replay without the runbook passes a test.
+fn checked(
+    run: &Run,
+    scenario: &Loaded,
+    happens_anyway: impl Fn(&dyn Fn(&Run) -> bool) -> bool,
+) -> Vec<Checked> {
+    let judgements = run.session.insight().judgements();
+    let limits = (0..judgements.len()).filter(|&it| is_limit(&scenario.specs[it]));
+    let expectations = limits.map(|index| {
+        let judgement = &judgements[index];
+        let is_as_bad =
+            |it: &Run| [judgement.outcome, Outcome::Failed].contains(&it.outcome(index));
+        Checked {
+            name: judgement.name.clone(),
+            outcome: judgement.outcome,
+            observed: judgement.observed.clone(),
+            is_caused_by_runbook: judgement.outcome != Outcome::Held && !happens_anyway(&is_as_bad),
+        }
+    });
+    expectations.collect()
+}
+
 /// With `is_strict`, failed records are harm even if the service has recovered.
 pub(super) fn effects(
     played: Session,
@@ -243,29 +300,33 @@ pub(super) fn effects(
             || healthy.as_ref().is_some_and(happens)
     };
 
-    let judgements = run.session.insight().judgements();
-    let limits = (0..judgements.len()).filter(|&it| is_limit(&scenario.specs[it]));
-    let expectations = limits.map(|index| {
-        let judgement = &judgements[index];
-        let is_as_bad =
-            |it: &Run| [judgement.outcome, Outcome::Failed].contains(&it.outcome(index));
-        Checked {
-            name: judgement.name.clone(),
-            outcome: judgement.outcome,
-            observed: judgement.observed.clone(),
-            is_caused_by_runbook: judgement.outcome != Outcome::Held && !happens_anyway(&is_as_bad),
-        }
-    });
-    let expectations = expectations.collect();
+    let expectations = checked(&run, &scenario, happens_anyway);
 
     let mut troubles = run.troubles.clone();
     troubles.retain(|key, _| !happens_anyway(&|it| it.troubles.contains_key(key)));
-    for (service, &records) in run.failures.iter().filter(|_| is_strict) {
+    let mut remarks = unsimulated(&run.session);
+    for (service, &records) in run
+        .failures
+        .iter()
+        .filter(|(it, _)| !contained.contains(it))
+    {
         if records > 0 && !happens_anyway(&|it| it.has_failed(service)) {
-            let text = || failure_text(service, records);
-            troubles
-                .entry((service.clone(), Trouble::Failing))
-                .or_insert_with(text);
+            let text = failure_text(service, records);
+            if is_strict {
+                troubles
+                    .entry((service.clone(), Trouble::Failing))
+                    .or_insert(text);
+            } else {
+                remarks.push(text + ", which fails with --strict");
+            }
+        }
+        if let Some(unsent) = run.never_sent(service)
+            && !happens_anyway(&|it| it.never_sent(service).is_some())
+        {
+            let records = count(unsent, "record");
+            remarks.push(format!(
+                "`{service}` never sent {records}, which `min-delivered` can limit"
+            ));
         }
     }
     troubles.retain(|(name, _), _| !contained.contains(name));
@@ -275,5 +336,6 @@ pub(super) fn effects(
         summary: SummaryTable::of(&run.session, &run.session.run_summary()),
         expectations,
         troubles: troubles.into_values().collect(),
+        remarks,
     })
 }

@@ -51,7 +51,7 @@ pub(super) fn play(
         Session::for_maintenance(scenario, SimTime::ZERO + delay)
     };
     session.set_mode(options.mode);
-    session.check_broker_hosts();
+    session.test_runbook();
     if let Some(folder) = runbook.folder() {
         session.allow_folder(folder);
     }
@@ -75,7 +75,7 @@ pub(super) fn play(
     player.faulty_host = faulty_host(&player.session);
     let mut lines = player.play_all(&runbook, options.pause)?;
     if is_judged {
-        player.await_verdict()?;
+        player.await_lasting_verdict()?;
     } else {
         let mut waits = waiting::AFTER_MAINTENANCE.iter();
         waits.try_for_each(|it| player.wait_until(it))?;
@@ -300,6 +300,20 @@ impl Player {
         self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
         if self.session.end() <= self.session.now() {
             self.session.finish();
+        }
+        Ok(())
+    }
+
+    /// A restart hides a broker's fault only until that broker gets its leaders back.
+    fn await_lasting_verdict(&mut self) -> Result<(), Interrupted> {
+        self.await_verdict()?;
+
+        let survey = self.session.survey();
+        let has_fault = survey.is_some_and(|it| it.handover(&[]).has_open_fault());
+        let is_won = matches!(self.session.verdict(), Verdict::Won { .. });
+        if is_won && has_fault && !(waiting::PREFERRED_LEADERS.until)(&self.session) {
+            self.wait_until(&waiting::PREFERRED_LEADERS)?;
+            self.await_verdict()?;
         }
         Ok(())
     }

@@ -73,7 +73,8 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
     paragraph(&mut text, 0, &format!("Commands: {counts}."));
     let needless = report.lines.iter().filter(|it| it.is_needless_disruption);
     let needless: Vec<_> = needless.map(|it| format!("line {}", it.line)).collect();
-    if !needless.is_empty() {
+    // The purpose of maintenance is unknown.
+    if !needless.is_empty() && report.incident.is_some() {
         let lines = needless.join(", ");
         paragraph(&mut text, 0, &format!("Needless disruptions: {lines}."));
     }
@@ -108,11 +109,18 @@ fn effects(report: &Report) -> String {
 fn harm(report: &Report) -> String {
     let found = report.harm.join("; ");
     let unplayed = report.lines.iter().find(|it| it.may_hide_change());
+    let mut remarks = report.effects.remarks.clone();
+    if report.lines.iter().any(|it| it.mistake.is_some()) {
+        remarks.push("the handover has changes that cost points".to_owned());
+    }
+    if report.handover.has_open_fault() && report.incident.as_ref().is_some_and(|it| it.is_resolved)
+    {
+        remarks.push("a fault is neither repaired nor handed over".to_owned());
+    }
+
     match (report.safety(), unplayed.map(|it| it.line)) {
-        (Outcome::Held, _) if report.lines.iter().any(|it| it.mistake.is_some()) => {
-            "none was observed, but the handover has changes that cost points".to_owned()
-        }
-        (Outcome::Held, _) => "none".to_owned(),
+        (Outcome::Held, _) if remarks.is_empty() => "none".to_owned(),
+        (Outcome::Held, _) => format!("none that fails this test, but {}", remarks.join("; ")),
         (Outcome::Failed, _) => found,
         (_, None) => "undecided, because an expectation is inconclusive".to_owned(),
         (_, Some(line)) if found.is_empty() => format!(

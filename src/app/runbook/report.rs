@@ -43,6 +43,8 @@ pub(super) struct Effects {
     /// A clause for each service, group or broker that is in trouble because of the runbook.
     #[serde(skip)]
     pub(super) troubles: Vec<String>,
+    /// A clause for each of its costs that fails nothing, and for each setting that went untested.
+    pub(super) remarks: Vec<String>,
 }
 
 /// One of the user's expectations.

@@ -47,6 +47,19 @@ const RECORDS: Wait = Wait {
     limit: SimSpan::from_seconds(120),
 };
 
+/// Until each broker that is up leads the partitions that prefer it. The limit allows for its start
+/// and for Kafka's default `leader.imbalance.check.interval.seconds`.
+pub(super) const PREFERRED_LEADERS: Wait = Wait {
+    until: |session| {
+        session.insight().partitions().iter().all(|partition| {
+            partition.replicas.first().is_none_or(|&it| {
+                partition.leader == Some(it) || session.simulation().stays_down(it)
+            })
+        })
+    },
+    limit: SimSpan::from_seconds(120 + 300),
+};
+
 /// After the last command of a runbook without an incident to resolve.
 pub(super) const AFTER_MAINTENANCE: [Wait; 4] = [
     ALL_ACTIONS,

@@ -4,13 +4,14 @@ use std::cmp::Ordering;
 use std::mem::discriminant;
 
 use super::effects::{Effect, THROTTLED};
-use super::state::topics_of;
+use super::state::{topics_of, whole};
 use super::{Standing, Survey, safety};
 use crate::compact::SortedSet;
 use crate::kafka::acl::{Acl, AclOperation, Permission, ResourceType};
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::{Step, Verb};
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 
@@ -112,6 +113,8 @@ impl<'a> Rule<'a> {
             && self.survey.rehearsal.recovery.is_none_or(|it| it.is_undone)
         {
             Standing::Unrelated
+        } else if self.is_needless_kill(step, entry) {
+            Standing::Disruption
         } else if self.is_containment(property, value, step, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {
@@ -187,6 +190,23 @@ impl<'a> Rule<'a> {
         key != RATE
             && self.affected.contains(part)
             && known.any(|it| matches!(it, Property::Setting(_, own) if own == key))
+    }
+
+    /// Whether it kills a broker that could have shut down in a controlled way, because only its
+    /// links to clients have a fault.
+    fn is_needless_kill(&self, step: &Step, entry: &Entry) -> bool {
+        let &Step::Command(Command::Broker(broker, BrokerFault::Kill { .. })) = step else {
+            return false;
+        };
+        let is_client = |host| matches!(whole(host), Peer::Producer(_) | Peer::Group(_));
+        let spares_broker = |fault: &Property| match *fault {
+            Property::Link(one, other) if is_client(one) || is_client(other) => true,
+            _ => !fault
+                .hosts(self.survey.simulation)
+                .contains(&Peer::Broker(broker)),
+        };
+        entry.impact.faults.iter().all(spares_broker)
+            && self.survey.playbook().prescribed().all(|it| it != step)
     }
 
     /// Whether it stops, throttles or rolls back a culprit, or moves work off a faulty broker.

@@ -234,3 +234,59 @@ fn a_solution_can_inspect_a_brokers_disk_by_its_id() {
     let debrief = attempt(INCIDENT, &[(1, "df 2"), (2, "iostat 2"), (3, "du 2")]);
     assert_eq!(debrief["failures"], serde_json::json!([]));
 }
+
+#[test]
+fn a_sleep_lasts_its_whole_time_although_the_incident_is_won_meanwhile() {
+    let report = runbook(INCIDENT, "sleep 200\ndate", "", 0);
+    let [sleep, date] = [0, 1].map(|it| report["lines"][it]["at_seconds"].as_f64().unwrap());
+    assert!(report["incident"]["resolved_seconds"].as_f64().unwrap() < sleep + 60.0);
+    // Two seconds pass between the commands of a block.
+    assert_eq!((date - sleep) as u64, 200 + 2);
+}
+
+#[test]
+fn a_restart_that_hides_a_fault_until_the_leaders_return_resolves_nothing() {
+    let lasting = INCIDENT.replace("link cut shop 2 --for 30s", "link delay shop 2 2s");
+    let flags = "--set duration=600s --set key.uniform=100";
+    let hidden = runbook(&lasting, "broker restart 2", flags, 1);
+    assert!(
+        hidden["incident"]["text"]
+            .to_string()
+            .contains("broken again"),
+        "{hidden:#}"
+    );
+
+    runbook(
+        &lasting,
+        "broker restart 2\nescalate network broker 2",
+        flags,
+        0,
+    );
+}
+
+#[test]
+fn a_runbook_that_passes_still_names_its_costs_and_untested_settings() {
+    let undone = format!("{TOO_LARGE}\nsleep 20\ntopic config orders max.message.bytes=1048588");
+    for (lines, remark) in [
+        (&undone[..], "failed or refused"),
+        (
+            "kubectl scale deploy/shop --replicas=0\nsleep 90\nkubectl scale deploy/shop --replicas=1",
+            "never sent",
+        ),
+        (
+            "kafka-configs.sh --alter --client-defaults --add-config consumer_byte_rate=10",
+            "`consumer_byte_rate` is not simulated",
+        ),
+        (ROLLING, "[]"),
+    ] {
+        let remarks = runbook("", lines, "", 0)["remarks"].to_string();
+        assert!(remarks.contains(remark), "{lines}: {remarks}");
+    }
+}
+
+#[test]
+fn killing_a_broker_that_could_shut_down_costs_a_disruption() {
+    let [stopped, killed] = ["systemctl stop kafka", "pkill -9 -f kafka.Kafka"]
+        .map(|it| handover_points(&[(1, &format!("ssh kafka-2 {it}"))]));
+    assert_eq!(killed, stopped + 15);
+}
