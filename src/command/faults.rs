@@ -334,7 +334,10 @@ impl Resolver<'_> {
             return Ok(brokers?.into_iter().map(Peer::Broker).collect());
         }
         if !name.starts_with(RACK) {
-            return Ok(vec![self.peer(name)?]);
+            return match self.peer(name) {
+                Ok(host) => Ok(vec![host]),
+                Err(problem) => super::deploy::hosts(name, self.names).ok_or(problem),
+            };
         }
         let hosts = self.names.rack(&name[RACK.len()..]);
         let unknown = || {

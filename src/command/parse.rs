@@ -547,9 +547,7 @@ impl Resolver<'_> {
         self.names.peer(name).ok_or_else(|| {
             if self.names.peer(&format!("{name}-1")).is_some() {
                 let message = format!("`{name}` has several instances");
-                let hint = format!(
-                    "name one, such as `{name}-1`; or give it rack = \"x\", and write `rack:x`"
-                );
+                let hint = format!("name one, such as `{name}-1`");
                 let problem = Problem::new(message, self.place.of(name));
                 return problem.lacking(super::Missing::Name).hint(hint);
             }

@@ -40,6 +40,9 @@ pub(crate) enum CaveatKind {
     UncountedWait,
     KeysWillMove,
     BacklogRises,
+    SplitKeys,
+    OffsetsSkipped,
+    WeakAcks,
 }
 
 /// A caveat about an expectation, before that is named.

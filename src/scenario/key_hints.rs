@@ -18,7 +18,7 @@ use crate::text::strings::{listed, nearest};
 
 /// A table, the words of keys that it lacks, and what to write instead.
 #[rustfmt::skip]
-const ELSEWHERE: [(&str, &str, &str); 15] = [
+const ELSEWHERE: [(&str, &str, &str); 21] = [
     ("[cluster]", "rack racks zone zones az azs",
         "give each broker a table of its own: [[broker]] with id = 1 and rack = \"a\""),
     ("[cluster]", "version kafka", "write kafka = \"3.9\" in [scenario]"),
@@ -38,7 +38,19 @@ const ELSEWHERE: [(&str, &str, &str); 15] = [
     ("[[producer.load]]", "size bytes", "write value.bytes = 1024"),
     ("[[producer.load]]", "sync synchronous", "write await = \"each\""),
     ("[[producer.load]]", "keys", KEYS),
-    ("key = { … }", "distribution hot skew", KEYS),
+    ("key = { … }", "distribution hot skew exponent", KEYS),
+    ("[[expect]]", "error errors failure failures", "write no = [\"failed\", \"refused\"]"),
+    ("[[expect]]", "skew imbalance hot",
+        "write metric = \"topic.*.kdrill-max-over-mean\" and below = 1.5"),
+    ("[[expect]]", "throughput rate",
+        "write min-delivered = \"95%\", which is a share of the load's rate"),
+    ("[[expect]]", "end e2e freshness",
+        "limit the producer with max-p99 = \"500ms\", and the consumers with max-lag = 5000"),
+    ("[[expect]]", "isr replicas replicated",
+        "write metric = \"broker.*.UnderMinIsrPartitionCount\", below = 1 and reduce = \"max\""),
+    ("[[expect]]", "min max",
+        "the limits are min-delivered, max-p99, max-blocked and max-lag; for any other value, \
+         write `metric` and `below` or `above`, with a path from `kdrill metrics`"),
 ];
 const KEYS: &str =
     "write key = { uniform = 1000 }, or for a hot key, key = { zipf = 2.0, count = 1000 }";
@@ -92,7 +104,7 @@ pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> Str
 
     let specific = || {
         as_property(spec, &whole)
-            .or_else(|| as_expectation(spec, table, &whole))
+            .or_else(|| as_expectation(spec, table, &whole, &entry.node))
             .or_else(|| timing::hint(spec, table, &entry.key))
             .or_else(|| {
                 let mut own = ELSEWHERE.iter().filter(|(name, ..)| *name == spec.name);
@@ -122,15 +134,26 @@ fn as_property(spec: &TableSpec, key: &str) -> Option<String> {
         .then(|| format!("Kafka properties go under `config.`, so write config.{key}"))
 }
 
-fn as_expectation(spec: &TableSpec, table: &Table, key: &str) -> Option<String> {
+fn as_expectation(spec: &TableSpec, table: &Table, key: &str, node: &Node) -> Option<String> {
     if spec.name != EXPECT.name {
         return None;
     }
+
+    let number = written(&node.value).parse::<f64>().ok();
     if table.get("metric").is_some() && has_word(key, "max maximum under most") {
-        return Some("for an upper limit, write below = 0.1 and reduce = \"max\"".to_owned());
+        let bound = match number.unwrap_or(0.1) {
+            0.0 => "equals = 0".to_owned(),
+            limit => format!("below = {limit}"),
+        };
+        return Some(format!(
+            "for an upper limit, write {bound} and reduce = \"max\""
+        ));
     }
     if table.get("metric").is_some() && has_word(key, "min minimum over least") {
-        return Some("for a lower limit, write above = 100 and reduce = \"min\"".to_owned());
+        let limit = number.unwrap_or(100.0);
+        return Some(format!(
+            "for a lower limit, write above = {limit} and reduce = \"min\""
+        ));
     }
 
     let outcome = RecordOutcome::suggested(key).or_else(|| {
@@ -160,6 +183,10 @@ pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String>
              { from = \"10s\", rate = 3000, ramp = \"60s\" }]"
                 .to_owned(),
         ),
+        "producer" | "group" if node.as_array().is_some() => {
+            Some("give each name a table of its own".to_owned())
+        }
+        "isolation" => Some("write isolation = \"read_committed\"".to_owned()),
         "max-lag" => Some("lag is a number of records, as in max-lag = 5000".to_owned()),
         "no" if RecordOutcome::named(&text).is_some() => Some(format!("write no = [\"{text}\"]")),
         "below" | "above" | "equals" => Some(in_unit(table.get("metric")?.as_text()?, key, &text)),

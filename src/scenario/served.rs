@@ -86,8 +86,12 @@ pub(super) fn suggest_serve(
     source: &Source,
     overrides: &Overrides,
 ) -> Problems {
+    // Otherwise only an override fits the added producer, as a Java property does.
+    let is_written_for_it = || open_if_for_serve(source, &Overrides::default()).is_some();
     match open_if_for_serve(source, overrides) {
-        Some(Ok(_)) => problems.hint("this scenario is for real clients; use `kdrill serve`"),
+        Some(Ok(_)) if is_written_for_it() => {
+            problems.hint("this scenario is for real clients; use `kdrill serve`")
+        }
         _ => problems,
     }
 }

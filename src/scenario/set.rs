@@ -13,6 +13,7 @@ use super::read::table_spec;
 use super::sources::Sources;
 use super::tree::{Entry, Node, SourceId, Span, Table, Value, node};
 use super::{secrets, short_name};
+use crate::kafka::config::catalog::Component;
 use crate::text::strings::{listed, nearest};
 
 /// The file name that diagnostics show for an override.
@@ -86,8 +87,21 @@ fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, diagnostics: &
         return diagnostics.problem(problem);
     }
     if let Err(problem) = put(&ROOT, root, &parts, node) {
-        diagnostics.problem(misplaced(root, &parts).unwrap_or(problem));
+        let specific = misplaced(root, &parts).or_else(|| without_client(path, source));
+        diagnostics.problem(specific.unwrap_or(problem));
     }
+}
+
+/// The error for a property of a client that none of the scenario's producers uses.
+fn without_client(key: &str, source: SourceId) -> Option<Problem> {
+    let client = match [Component::Producer, Component::Librdkafka].map(|it| it.find(key)) {
+        [Some(_), None] => "java",
+        [None, Some(_)] => "librdkafka",
+        _ => return None,
+    };
+    let problem = Problem::of_path(format!("no producer has the property `{key}`"));
+    let label = format!("it needs a producer with client = \"{client}\"");
+    Some(problem.at(Span::new(source, &(0..key.len())), label))
 }
 
 /// Whether a path such as `acks` or `producer.trips.acks` names no field of its table.

@@ -6,7 +6,7 @@
 //! An expectation holds or fails only on what was observed. Otherwise it is inconclusive, and its
 //! observed value gives the reason.
 
-mod blind_spots;
+pub(crate) mod blind_spots;
 pub(crate) mod breach;
 mod compat;
 mod event;
@@ -474,11 +474,11 @@ impl Judge {
     }
 
     /// Decides the delivered shares, and finds the last caveats. Both need the summary of a run
-    /// that has all other verdicts. `last_step` is the time of its last command.
+    /// that has all other verdicts.
     pub(crate) fn conclude(
         &mut self,
         records: Records<'_>,
-        last_step: Option<SimTime>,
+        commands: blind_spots::Applied,
         summary: Option<impl FnOnce() -> FinalFigures>,
     ) {
         let simulation = records.simulation;
@@ -497,7 +497,7 @@ impl Judge {
             let run = blind_spots::Run {
                 simulation,
                 curves: records.curves,
-                last_step,
+                commands,
                 summary,
             };
             self.blind_spots = run.caveats(self).into_iter().collect();

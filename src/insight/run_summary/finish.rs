@@ -3,8 +3,11 @@
 use super::RunSummary;
 use crate::insight::Insight;
 use crate::insight::expect::judge::Judge;
+use crate::insight::expect::judge::blind_spots::Applied;
 use crate::insight::real_clients::Contents;
 use crate::sim::Simulation;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{BrokerFault, Command};
 
 impl Insight {
     /// Ends the run: reads the engine a last time and decides every pending expectation.
@@ -40,8 +43,16 @@ impl Insight {
         let mut judge = self.judge.clone();
         let figures = || RunSummary::of(simulation, self).into_final_figures();
         let figures = (!self.is_trial).then_some(figures);
-        let last_step = self.applied_steps().map(|(at, _)| at).max();
-        judge.conclude(self.records(simulation, contents), last_step, figures);
+        let commands = Applied {
+            last: self.applied_steps().map(|(at, _)| at).max(),
+            has_crash: self.applied_steps().any(|(_, step)| {
+                matches!(
+                    step,
+                    Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))
+                )
+            }),
+        };
+        judge.conclude(self.records(simulation, contents), commands, figures);
         self.judge = judge;
     }
 }

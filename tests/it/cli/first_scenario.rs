@@ -53,7 +53,13 @@ fn a_hint_names_what_works() {
         ("[[expect]]", "lag = 5", "max-lag = 5000", "max-lag = 5000"),
         ("[[expect]]", "max-latency = '1s'", "max-p99 = \"500ms\"", "max-p99 = '500ms'"),
         ("[[expect]]", "no = ['unsent']", "min-delivered = \"100%\"", "min-delivered = '100%'"),
-        ("[[expect]]", &with_p99("max = 5"), "below = 0.1 and reduce", &with_p99("below = 0.1\nreduce = 'max'")),
+        ("[[expect]]", &with_p99("max = 5"), "below = 5 and reduce", &with_p99("below = 5\nreduce = 'max'")),
+        ("[[expect]]", &with_p99("max = 0"), "equals = 0 and reduce", &with_p99("equals = 0\nreduce = 'max'")),
+        ("[[expect]]", "max-errors = 0", "no = [\"failed\", \"refused\"]", "no = ['failed', 'refused']"),
+        ("[[expect]]", "max-skew = 2", "topic.*.kdrill-max-over-mean", "metric = 'topic.*.kdrill-max-over-mean'\nbelow = 1.5"),
+        ("[[expect]]", "min-isr = 2", "broker.*.UnderMinIsrPartitionCount", "metric = 'broker.*.UnderMinIsrPartitionCount'\nbelow = 1"),
+        ("[[expect]]", "min-throughput = 9", "min-delivered = \"95%\"", "min-delivered = '95%'"),
+        ("[[expect]]", "max-rebalances = 1", "`kdrill metrics`", "max-lag = 5000"),
         ("[[expect]]", &with_p99("below = '0.2s'"), "in ms, so write below = 200", &with_p99("below = 200")),
         ("[[expect]]", "metric = 'producer.shop.p99'\nbelow = 1", "`kdrill-record-latency-p99-ms`", &with_p99("below = 1")),
         ("[[expect]]", "metric = 'bufferpool-wait-ratio'\nbelow = 1", "`producer.shop.bufferpool-wait-ratio`", "max-blocked = '1s'"),
@@ -182,4 +188,12 @@ fn short_help_fits_about_one_screen_and_its_examples_parse() {
         root.try_get_matches_from(["kdrill", "run", "slow-acks", "--twist", "any"])
             .is_ok()
     );
+}
+
+#[test]
+fn a_property_of_the_other_client_is_named_as_such() {
+    let sandbox = with_line("[[producer]]", "client = 'librdkafka'");
+    let refused = sandbox.run("s.toml --brief --set buffer.memory=1000000", 2);
+    assert!(!refused.err.contains("kdrill serve"), "{}", refused.err);
+    refused.has("client = \"java\"");
 }

@@ -7,12 +7,12 @@ use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
 use crate::insight::delivery::{FinalFigures, simulated};
 use crate::insight::events::message::count;
 use crate::insight::expect::limit::{Limit, LimitKind};
-use crate::insight::expect::spec::Spec;
 use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::trend::Trend;
 use crate::insight::trend::recorder::Curves;
 use crate::insight::warning::Subject;
+use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BlockedOn;
@@ -24,11 +24,21 @@ use crate::text::number;
 const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
 /// The default interval of both clients between two refreshes of their metadata.
 const METADATA_AGE: SimSpan = SimSpan::from_seconds(300);
+/// An application's usual waits for its results skip at most this share of its load.
+const USUAL_SKIPS_MAX: f64 = 0.05;
+
+/// What the caveats need of a run's commands.
+#[derive(Clone, Copy)]
+pub(crate) struct Applied {
+    pub(crate) last: Option<SimTime>,
+    /// Whether one killed a broker.
+    pub(crate) has_crash: bool,
+}
 
 pub(super) struct Run<'a, F> {
     pub(super) simulation: &'a Simulation,
     pub(super) curves: &'a Curves,
-    pub(super) last_step: Option<SimTime>,
+    pub(super) commands: Applied,
     pub(super) summary: &'a LazyCell<FinalFigures, F>,
 }
 
@@ -46,8 +56,9 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
                 let mut own = limits.clone().filter(|it| it.kind == kind);
                 own.any(|it| it.selects_producer(producer, self.simulation))
             };
+            let is_unlimited = |it| !is_covered(LimitKind::MinDelivered, it);
             let doubt = match &judge.states[index] {
-                State::Limit(state) => self.rising(&state.limit),
+                State::Limit(state) => self.of_limit(&state.limit, &is_unlimited),
                 State::Metric(state) => {
                     let metrics = state.limited_until(self.simulation.now());
                     let waits = metrics.filter(|it| it.is_buffer_wait());
@@ -59,21 +70,115 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
                         _ => None,
                     })
                 }
-                _ => self
-                    .never_sent(spec, &|it| is_covered(LimitKind::MinDelivered, it))
-                    .or_else(|| self.moved_keys(spec)),
+                _ => spec.forbidden.iter().find_map(|outcome| match outcome {
+                    RecordOutcome::Unwritten => self.never_sent(&is_unlimited),
+                    RecordOutcome::SplitKey => self.moved_keys(),
+                    RecordOutcome::Reorder => self.split_keys(judge),
+                    RecordOutcome::AcknowledgedLoss => {
+                        self.skipped_offsets(&|_| true).or_else(|| self.weak_acks())
+                    }
+                    _ => None,
+                }),
             };
             caveats.extend(doubt.map(|it| (index, it.about(&spec.expectation.name))));
         }
         caveats
     }
 
-    fn never_sent(&self, spec: &Spec, is_covered: &dyn Fn(ProducerIndex) -> bool) -> Option<Doubt> {
+    /// `is_unlimited` selects the producers that no `min-delivered` covers.
+    fn of_limit(
+        &self,
+        limit: &Limit,
+        is_unlimited: &dyn Fn(ProducerIndex) -> bool,
+    ) -> Option<Doubt> {
+        let is_selected = |it| limit.selects_producer(it, self.simulation);
+        self.rising(limit).or_else(|| match limit.kind {
+            _ if !limit.is_of_whole_run() => None,
+            LimitKind::MinDelivered => self.own_waits(limit),
+            // Such an application waits in other calls than send().
+            LimitKind::MaxBlocked => self.never_sent(&|it| {
+                let producer = &self.simulation.config().producers[it.index()];
+                producer.waits_for_results() && is_selected(it) && is_unlimited(it)
+            }),
+            LimitKind::MaxLag => self.skipped_offsets(&|name| limit.selects(name)),
+            LimitKind::MaxP99 => None,
+        })
+    }
+
+    fn own_waits(&self, limit: &Limit) -> Option<Doubt> {
         let simulation = self.simulation;
-        let is_candidate = |it| simulation.records_unsent(it).total() > 0 && !is_covered(it);
-        if !spec.forbidden.contains(&RecordOutcome::Unwritten)
-            || !simulated(simulation).any(is_candidate)
-        {
+        let mut selected =
+            simulated(simulation).filter(|&it| limit.selects_producer(it, simulation));
+        selected.find_map(|producer| {
+            let skipped = simulation.records_unsent(producer).skipped;
+            let due = simulation.producer_totals(producer).records_sent + skipped;
+            let share = skipped as f64 / due as f64;
+            let config = &simulation.config().producers[producer.index()];
+            let is_hidden = config.waits_for_results() && !self.summary.stalled.contains(&producer);
+            (is_hidden && USUAL_SKIPS_MAX < share && !limit.allows(1.0 - share)).then(|| Doubt {
+                kind: CaveatKind::UnsentRecords,
+                claim: "ignores what an application skips while it waits for results".to_owned(),
+                detail: format!(
+                    "`{}` skipped {} of its load; to queue those records, set `pacing = \"open\"`",
+                    config.name,
+                    number::share(share)
+                ),
+            })
+        })
+    }
+
+    fn skipped_offsets(&self, is_selected: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+        let simulation = self.simulation;
+        simulation.config().group_indices().find_map(|group| {
+            let name = names::group(simulation.config(), group);
+            let skipped = simulation.offsets_skipped(&simulation.group(group));
+            (skipped > 0 && is_selected(name)).then(|| Doubt {
+                kind: CaveatKind::OffsetsSkipped,
+                claim: "ignores records that consumers skip".to_owned(),
+                detail: format!(
+                    "`{name}` skipped {}, which no expectation counts",
+                    count(skipped, "offset")
+                ),
+            })
+        })
+    }
+
+    /// A crash loses only what is not replicated at that instant, which may be nothing.
+    fn weak_acks(&self) -> Option<Doubt> {
+        let simulation = self.simulation;
+        let is_weak = |&it: &ProducerIndex| {
+            simulation
+                .client_settings(it)
+                .acks()
+                .is_some_and(|acks| acks != Acks::All)
+        };
+        let name = names::service_of(simulation, simulated(simulation).find(is_weak)?);
+        self.commands.has_crash.then(|| Doubt {
+            kind: CaveatKind::WeakAcks,
+            claim: "may hold by chance".to_owned(),
+            detail: format!(
+                "`{name}` lacks acks=all, so a crash at another instant can lose its records; \
+                 delay the followers' links before the crash to test that"
+            ),
+        })
+    }
+
+    fn split_keys(&self, judge: &Judge) -> Option<Doubt> {
+        let keys = self.simulation.split_keys_in_all();
+        let mut forbidden = judge.expectations.iter().flat_map(|it| &it.forbidden);
+        let is_covered = forbidden
+            .any(|it| matches!(it, RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead));
+        (keys > 0 && !is_covered).then(|| Doubt {
+            kind: CaveatKind::SplitKeys,
+            claim: "checks only the order within each partition, unlike `split-key`".to_owned(),
+            detail: format!("{} had records on several partitions", count(keys, "key")),
+        })
+    }
+
+    fn never_sent(&self, is_selected: &dyn Fn(ProducerIndex) -> bool) -> Option<Doubt> {
+        let simulation = self.simulation;
+        let is_candidate = |it| simulation.records_unsent(it).total() > 0 && is_selected(it);
+        if !simulated(simulation).any(is_candidate) {
             return None;
         }
 
@@ -91,13 +196,10 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
         })
     }
 
-    fn moved_keys(&self, spec: &Spec) -> Option<Doubt> {
-        if !spec.forbidden.contains(&RecordOutcome::SplitKey) {
-            return None;
-        }
+    fn moved_keys(&self) -> Option<Doubt> {
         let shares = self.curves.keys.shares.iter();
         let (&topic, &share) = shares.max_by(|(_, one), (_, other)| one.total_cmp(other))?;
-        let refreshed = self.last_step? + METADATA_AGE;
+        let refreshed = self.commands.last? + METADATA_AGE;
         (self.simulation.now() < refreshed).then(|| Doubt {
             kind: CaveatKind::KeysWillMove,
             claim: "ends before the keys have moved".to_owned(),

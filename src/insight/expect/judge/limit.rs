@@ -211,6 +211,7 @@ impl PeakLag {
         let name = escaped(name);
         let value = self.records as f64;
         let mut text = match self.records {
+            0 if !self.is_known => format!("no lag was measured for `{name}`"),
             0 => format!("`{name}` had no lag"),
             peak => format!(
                 "the lag of `{name}` peaked at {} after {}",

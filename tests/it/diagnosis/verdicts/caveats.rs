@@ -16,7 +16,23 @@ struct Trap {
 const OUTAGE: &str = "10s link cut shop * --for 10s";
 const SMALL_BUFFER: &str = "--set buffer.memory=500000";
 
-const TRAPS: [Trap; 8] = [
+const TRAPS: [Trap; 10] = [
+    Trap {
+        kind: "split-keys",
+        fault: "10s kafka-topics.sh --alter --topic orders --partitions 11",
+        options: "--set key.uniform=50 --set producer.shop.config.metadata.max.age.ms=5000",
+        written: "no = ['reorder']",
+        recommended: "no = ['split-key']",
+        advice: "`split-key`",
+    },
+    Trap {
+        kind: "unsent-records",
+        fault: OUTAGE,
+        options: "--set await=each --set linger.ms=0",
+        written: "max-blocked = '1s'",
+        recommended: "min-delivered = '100%'",
+        advice: "`min-delivered`",
+    },
     Trap {
         kind: "last-sample-only",
         fault: "10s consumer pause billing --for 12s",
@@ -168,4 +184,27 @@ fn the_last_report_of_a_paused_load_waits_for_poll() {
     shop(&["10s rate shop 0"], &[limit])
         .run("s.toml --brief --set client=librdkafka", 1)
         .has("wait for its next call of poll()");
+}
+
+#[test]
+fn harm_that_no_spelling_counts_has_a_caveat_and_its_safe_twin_has_none() {
+    const GROW: &str = "10s kafka-topics.sh --alter --topic orders --partitions 11";
+    const LATE_READER: &str = "--set producer.shop.config.metadata.max.age.ms=2000 \
+                               --set consumer.1.config.metadata.max.age.ms=20000 \
+                               --set auto.offset.reset=latest";
+    const COMMITS: &str = "--set transactional.id=shop --set transaction.every=20ms";
+    #[rustfmt::skip]
+    let cases = [
+        ("offsets-skipped", GROW, "max-lag = 9000", LATE_READER, "auto.offset.reset=earliest"),
+        ("weak-acks", "10s broker kill 1 --for 5s", "no = ['lost']", "--set acks=1", "acks=all"),
+        ("unsent-records", "1s rate shop 200", "min-delivered = '100%'", COMMITS, "transaction.every=1s"),
+    ];
+    for (kind, fault, check, options, cure) in cases {
+        let scenario = shop(&[fault], &[check]);
+        let harmed = report(&scenario, options);
+        assert_eq!(harmed["caveats"][0]["kind"], kind, "{}", harmed["answer"]);
+
+        let safe = report(&scenario, &format!("{options} --set {cure}"));
+        assert_eq!(caveats(&safe), [], "{kind}");
+    }
 }
