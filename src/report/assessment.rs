@@ -5,11 +5,13 @@ use super::Report;
 use super::answer::{Answer, Section};
 use super::details::Details;
 use crate::compact::Sort;
+use crate::insight::triage::ProblemHarm;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::fix::Fix;
 use crate::session::replay::causes::Conclusion;
 use crate::session::replay::fixes::FixVerdict;
+use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 
 /// All texts are escaped.
@@ -17,8 +19,8 @@ pub(crate) struct Assessment {
     pub(crate) result: String,
     /// The cause of the main problem; empty without a problem.
     pub(crate) cause: String,
-    /// The faults that cause it only together.
-    pub(crate) joint_faults: Vec<Fault>,
+    /// The harm that describes each problem, with the faults that cause it only together.
+    pub(crate) problems: Vec<(ProblemHarm, Vec<Fault>)>,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
     /// What the report advises for the main problem, apart from its fixes.
@@ -65,8 +67,9 @@ impl Assessment {
             }
         }
         let main = details.findings.problems.first();
-        let joint_faults = match main.map(|it| &it.causes.conclusion) {
-            Some(Conclusion::Together(all)) => all
+        let problems = details.findings.problems.iter();
+        let joint_faults = |problem: &TestedProblem| match &problem.causes.conclusion {
+            Conclusion::Together(all) => all
                 .iter()
                 .map(|&it| details.findings.faults[it].clone())
                 .collect(),
@@ -75,7 +78,9 @@ impl Assessment {
         Self {
             result: super::result::with_counts(&report, &details, false),
             cause: answer.cause().unwrap_or_default(),
-            joint_faults,
+            problems: problems
+                .map(|it| (it.lead().clone(), joint_faults(it)))
+                .collect(),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {
                 Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),

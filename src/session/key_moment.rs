@@ -41,7 +41,10 @@ impl Session {
             return Some(KeyMoment::at(at));
         }
         let triage = Triage::of(&self.simulation, &self.insight, None);
-        let problem = triage.leads().next()?;
+        triage.leads().next().map(|it| self.moment_of(it))
+    }
+
+    pub(crate) fn moment_of(&self, problem: &ProblemHarm) -> KeyMoment {
         let victim = problem
             .main()
             .victims
@@ -53,11 +56,11 @@ impl Session {
             .height(problem, victim)
             .as_nanos()
             .div_ceil(sample.as_nanos());
-        Some(KeyMoment {
+        KeyMoment {
             at: self.now().min(SimTime::ZERO + sample.times(samples)),
             symptom: Some(problem.symptom),
             victim,
-        })
+        }
     }
 
     /// The symptoms of the problems so far, those of the worst problem first.

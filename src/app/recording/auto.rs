@@ -99,7 +99,8 @@ impl Storyboard {
         .0
     }
 
-    /// Plays from `start` to the key moment, then again with a change, and compares the two runs.
+    /// Plays from `start` to the last problem, then with a change to the key moment, and compares
+    /// the two runs.
     fn with_fix(mut self, change: Change, start: SimTime, dry: &DryRun) -> Vec<Action> {
         let key = dry.key.at.min(change.end).max(start);
         let play = |board: &Self| {
@@ -107,8 +108,15 @@ impl Storyboard {
                 .script(board.scale_for(board.reading_time() + REPLAYING), 0.0)
                 .0
         };
-        self.end = key;
-        self.stops.retain(|it| it.at <= key);
+        let problems = self
+            .stops
+            .iter()
+            .filter(|it| it.is_key && dry.tells_findings());
+        let last = problems
+            .map(|it| it.at.min(change.end))
+            .fold(key, SimTime::max);
+        self.end = last;
+        self.stops.retain(|it| it.at <= last);
         if !self.stops.iter().any(|it| it.is_key) {
             self.stops
                 .push(Stop::key(key, "This is the moment to compare.".to_owned()));
@@ -129,10 +137,13 @@ impl Storyboard {
         actions.extend(dry.tells_findings().then_some(Action::Show(dry.key)));
         let scale = REPLAYING / key.since(start).as_seconds().sqrt();
         self.travel(start..key, scale, &mut actions);
-        self.stops = vec![Stop::key(
-            key,
-            "The same moment as before, with that change.".to_owned(),
-        )];
+        let moment = if last == key {
+            "The same moment as before"
+        } else {
+            "The moment of the main problem"
+        };
+        self.end = key;
+        self.stops = vec![Stop::key(key, format!("{moment}, with that change."))];
         actions.extend(play(&self));
         actions.extend([Action::Compare(change.choice), Action::Wait(COMPARING)]);
         actions

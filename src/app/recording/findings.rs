@@ -5,14 +5,17 @@ use std::cell::OnceCell;
 
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
+use crate::insight::load_scale::scheduled_rate;
 use crate::insight::names;
 use crate::insight::triage::{Amounts, ProblemHarm, Symptom, Triage};
 use crate::insight::warning::Subject;
+use crate::insight::why::{Explanation, Mechanism};
 use crate::os::interrupt::Interrupted;
 use crate::report::assessment::Assessment;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::key_moment::KeyMoment;
+use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 
@@ -79,7 +82,7 @@ impl DryRun {
             && !session.scenario().is_blind()
     }
 
-    /// The main problem and its cause, or else the first faults; and then the result.
+    /// The problems and their causes, or else the first faults; and then the result.
     pub(super) fn captions(&self, from: SimTime) -> Result<Vec<Stop>, Interrupted> {
         let session = &self.session;
         let mut stops = Vec::new();
@@ -88,14 +91,23 @@ impl DryRun {
         }
         let triage = Triage::of(session.simulation(), session.insight(), None);
         if let Some(problem) = triage.leads().next() {
-            let mut then = session.clone();
-            then.approach(self.key.at);
-            then.run_to("planning", self.key.at)?;
-            stops.push(Stop::key(
-                self.key.at,
-                format!("{}.", harm(&then, problem.symptom, self.key.victim)),
-            ));
-            stops.extend(self.causes(problem));
+            let problems = &self.assessment().problems;
+            let joint = problems.first().map_or(&[][..], |(_, faults)| faults);
+            let main = if problems.len() > 1 {
+                "main problem"
+            } else {
+                "problem"
+            };
+            let text = self.harm_at(self.key, problem)?;
+            stops.push(Stop::key(self.key.at, format!("The {main}: {text}.")));
+            stops.extend(self.causes(problem, joint, self.key.at, ""));
+
+            for (other, joint) in problems.iter().take(PROBLEMS_MAX).skip(1) {
+                let moment = session.moment_of(other);
+                let text = self.harm_at(moment, other)?;
+                stops.extend(self.causes(other, joint, moment.at, " of another problem"));
+                stops.push(Stop::key(moment.at, format!("Another problem: {text}.")));
+            }
         } else {
             let faults = session.applied_faults().into_iter().take(FAULTS_MAX);
             stops.extend(
@@ -118,12 +130,42 @@ impl DryRun {
         Ok(stops)
     }
 
-    /// A caption for each fault that a problem needs, or else for the root of its chain.
-    fn causes(&self, problem: &ProblemHarm) -> Vec<Stop> {
+    fn harm_at(&self, moment: KeyMoment, problem: &ProblemHarm) -> Result<String, Interrupted> {
+        let mut then = self.session.clone();
+        then.approach(moment.at);
+        then.run_to("planning", moment.at)?;
+        Ok(harm(&then, problem.symptom, moment.victim))
+    }
+
+    /// The start of a sentence, if the load at the end of a chain rises by its schedule.
+    fn surge(&self, cause: &Explanation) -> Option<String> {
+        let Mechanism::Overload(producer) = cause.mechanisms().next_back()? else {
+            return None;
+        };
+        let simulation = self.session.simulation();
+        let mut loads = simulation.config().producers[producer.index()].loads.iter();
+        let rises = loads.any(|it| scheduled_rate(it, true) < scheduled_rate(it, false));
+        rises.then(|| {
+            format!(
+                "the load of `{}` rises, and ",
+                names::service_of(simulation, producer)
+            )
+        })
+    }
+
+    /// A caption for each of the joint `faults` of a problem, or else for the root of its chain.
+    /// `key` is the time at which the problem is shown, and `whose` follows the word "cause".
+    fn causes(
+        &self,
+        problem: &ProblemHarm,
+        faults: &[Fault],
+        key: SimTime,
+        whose: &str,
+    ) -> Vec<Stop> {
         let name = |fault: &Fault| fault.name(|line| format!("`{line}`"));
-        let faults = &self.assessment().joint_faults;
         if (2..=FAULTS_MAX).contains(&faults.len()) {
-            let caption = |it: &Fault| format!("One of {} causes: {}.", faults.len(), name(it));
+            let caption =
+                |it: &Fault| format!("One of {} causes{whose}: {}.", faults.len(), name(it));
             return faults
                 .iter()
                 .map(|it| Stop::new(it.at, caption(it)))
@@ -146,12 +188,13 @@ impl DryRun {
             (at, composite.map_or(root.text.clone(), name))
         } else {
             // The panes mark a bottleneck only once it has lasted.
-            let marked = self.key.at.min(part.first + SimSpan::from_seconds(1));
+            let marked = key.min(part.first + SimSpan::from_seconds(1));
             // The load at the end of a chain is the same in a healthy run.
             let limit = part.cause.key_link().filter(|it| links.contains(it));
-            (marked, limit.unwrap_or(root).text.clone())
+            let surge = self.surge(&part.cause).unwrap_or_default();
+            (marked, surge + &limit.unwrap_or(root).text)
         };
-        vec![Stop::new(at, format!("The cause: {cause}."))]
+        vec![Stop::new(at, format!("The cause{whose}: {cause}."))]
     }
 }
 
@@ -161,7 +204,7 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
     let insight = session.insight();
     let amounts = Amounts::new(simulation, insight);
     let records = count(amounts.of(symptom), "record");
-    let text = match (symptom, victim) {
+    match (symptom, victim) {
         (Symptom::Records(Measure::Lost), _) => format!("{records} acknowledged, and then lost"),
         (Symptom::Records(Measure::Refused), _) => {
             let calls = count(amounts.of(symptom), "send() call");
@@ -214,6 +257,5 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
             )
         }
         _ => "an expectation fails".to_owned(),
-    };
-    format!("The problem: {text}")
+    }
 }

@@ -278,7 +278,7 @@ impl Curves {
         // An idle partition can stay blocked, so all are visited while any is.
         let blocked = |view: &PartitionView| {
             let is_open = view.last_stable_offset < view.high_watermark;
-            is_open.then(|| now.since(simulation.appended_at(view.index, view.last_stable_offset)))
+            is_open.then(|| now.since(simulation.opened_at(view.index, view.last_stable_offset)))
         };
         let longest = if is_due || self.readers_blocked.last() > 0.0 {
             views.partitions.iter().filter_map(blocked).max()

@@ -21,6 +21,7 @@ use crate::insight::transaction_history::routine_wait;
 use crate::insight::trend::curve::{Bucket, Curve};
 use crate::insight::trend::recorder::{in_sync, replication_factor};
 use crate::insight::warning::WarningKind;
+use crate::insight::why::Mechanism;
 use crate::insight::{Insight, names};
 use crate::session::Session;
 use crate::sim::Simulation;
@@ -164,7 +165,9 @@ impl<'a> Run<'a> {
         }
 
         let latency = self.insight.latency().by_record.producer(producer);
-        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak);
+        let mut delays = self.insight.diagnoses().delays(producer).iter();
+        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak)
+            || delays.any(|it| it.cause.has(Mechanism::Stopped));
         let due = self.simulation.producer_totals(producer).records_sent + missed;
         let is_large = due <= missed * OWN_WAITS_PARTS && self.scheduled(producer) < missed as f64;
         if has_stalled || is_large { missed } else { 0 }
@@ -370,15 +373,39 @@ impl<'a> Run<'a> {
 
         let lag = number::count(lag);
         let name = names::group(self.simulation.config(), group);
+        let unreadable = self.unreadable();
+        let mark = mark.max(Mark::Cost.when(unreadable > 0));
         let brief = match skipped {
             0 if is_rising => format!("lag {lag}, rising"),
             0 => format!("lag {lag}"),
             _ => format!("{} skipped", number::count(skipped)),
         };
-        let text = format!("{brief} in `{name}`");
+        let text = match unreadable {
+            0 => format!("{brief} in `{name}`"),
+            records => format!("{brief}; {} unreadable", number::count(records)),
+        };
         let status = Status { mark, brief, text };
         let trace = Trace::of_peaks(curve, WAIT_SCALE * curve.notable_level());
         Some((status, Some(trace)))
+    }
+
+    /// The records that groups cannot read, and that are in no lag: below `min.insync.replicas`,
+    /// the high watermark stands still.
+    fn unreadable(self) -> u64 {
+        let is_read = |topic| {
+            self.simulation
+                .config()
+                .consumers
+                .iter()
+                .any(|it| it.topics.contains(&topic))
+        };
+        let partitions = self.insight.partitions().iter();
+        let stalled = partitions.filter(|it| {
+            it.isr.len() < it.min_isr && it.high_watermark < it.log_end_offset && is_read(it.topic)
+        });
+        stalled
+            .map(|it| it.log_end_offset - it.high_watermark)
+            .sum()
     }
 
     /// The partition that lacks the most replicas, or else the one that has the fewest.

@@ -126,7 +126,14 @@ impl Simulation {
         found.filter(|(offset, _)| *offset < partition.high_watermark)
     }
 
-    /// When the batch with this offset was appended.
+    /// When the transaction that starts at this offset wrote its first batch.
+    pub(crate) fn opened_at(&self, index: PartitionIndex, offset: u64) -> SimTime {
+        let states = self.cluster.partition(index).transactions();
+        let exact = states.and_then(|it| it.opened_at(offset));
+        exact.unwrap_or_else(|| self.appended_at(index, offset))
+    }
+
+    /// When the batch with this offset was appended. In a summarized part, that is an estimate.
     pub(crate) fn appended_at(&self, index: PartitionIndex, offset: u64) -> SimTime {
         let partition = self.cluster.partition(index);
         if offset >= summarized_end(partition) {

@@ -33,6 +33,8 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
+/// A warning about the scenario's own settings is raised by this time.
+const STARTED: SimTime = SimTime::from_seconds(1);
 /// The lines for the worst problem and the last event.
 pub(crate) const STATUS_ROWS: u16 = 2;
 
@@ -138,12 +140,13 @@ fn draw_status(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-/// The headline of the most harmful active warning.
+/// The headline of the most harmful active warning. One that the run began with comes last, so
+/// that it hides no incident.
 fn worst_problem(scene: &Scene<'_>) -> Option<String> {
     let warnings = scene.session.insight().warnings();
     let active = warnings.all().iter().enumerate().filter_map(|(index, it)| {
-        let class = Symptom::Warning(it.kind()?).class();
-        (it.standing == Standing::Active && !scene.is_secret()).then_some((class, index))
+        let rank = (it.first <= STARTED, Symptom::Warning(it.kind()?).class());
+        (it.standing == Standing::Active && !scene.is_secret()).then_some((rank, index))
     });
     let worst = active.min().map(|(_, index)| index);
 

@@ -177,7 +177,8 @@ impl Panel for Room<'_> {
             return;
         }
         let curves = [Curve {
-            name: "blocked",
+            // The line above the chart names its only curve.
+            name: "",
             samples: &self.history,
             stroke: Stroke::Thick,
             style: self.theme.styles.chart.truth,

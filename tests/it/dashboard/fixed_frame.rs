@@ -303,6 +303,48 @@ fn a_healed_cut_is_blamed_until_tcp_retransmits() {
     stage.at(FAULT_SECONDS + 9.0).lacks("was cut");
 }
 
+#[test]
+fn a_partition_that_has_lost_records_stays_in_a_short_table() {
+    let text = "scenario.duration = '60s'
+        cluster.brokers = 3
+        topic = [{ name = 't', partitions = 12, replication-factor = 3 }]
+        producer = [{ name = 'p', config.acks = 1, load = [{ topic = 't', rate = 120, key.uniform = 999 }] }]
+        timeline = [
+            { at = '5s', do = 'link cut 3 1,2 --for 3s' },
+            { at = '7s', do = 'broker kill 3 --for 12s' },
+        ]";
+    // Broker 3 leads every third partition, of which this is the last.
+    open(text, MEDIUM).at(55.0).shows("│ t-11 ");
+}
+
+#[test]
+fn readers_are_blocked_since_the_first_write_of_a_dead_transaction() {
+    let text = "scenario.duration = '99s'
+        cluster.brokers = 3
+        topic = [{ name = 't' }]
+        timeline = [{ at = '20.5s', do = 'producer crash dead' }]
+        [[producer]]
+        name = 'dead'
+        config = { transactional.id = 'dead', transaction.timeout.ms = 900000 }
+        load = [{ topic = 't', rate = 900, transaction.every = '300ms' }]
+        [[producer]]
+        name = 'other'
+        load = [{ topic = 't', rate = 50 }]";
+    // It began at most 0.3 s before the crash. The log has long forgotten that batch.
+    let stage = open(text, MEDIUM).at(22.5).shows("never sent");
+    stage.at(70.5).shows("readers blocked for 50 s");
+}
+
+#[test]
+fn records_above_a_stalled_high_watermark_mark_the_consumers() {
+    let text = scenario(1)
+        .replace(FAULTS[1].0, "broker stop 2")
+        .replace("factor = 3", "factor = 3, config.min.insync.replicas = 3")
+        .replace("max.block.ms = 1500", "acks = 1");
+    let stage = open(&text, MEDIUM).at(5.0).lacks("unreadable");
+    stage.at(12.0).shows("▲ Consumers").shows("unreadable");
+}
+
 mod slow {
     use super::*;
 

@@ -86,6 +86,8 @@ struct State {
     coordinator_epoch: Option<u32>,
     /// First offset of the open transaction.
     open_since: Option<u64>,
+    /// The first offset and the append time of its latest transaction, unless it was rebuilt.
+    opened: Option<(u64, SimTime)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -367,6 +369,12 @@ impl ProducerStates {
         open.chain(ended.map(|ended| ended.first_offset)).min()
     }
 
+    /// When the first batch of a producer's latest transaction was appended at this offset.
+    pub(crate) fn opened_at(&self, offset: u64) -> Option<SimTime> {
+        let mut all = self.now.producers.values().filter_map(|state| state.opened);
+        all.find_map(|(first, at)| (first == offset).then_some(at))
+    }
+
     fn is_open(&self, producer_id: i64, epoch: i16) -> bool {
         let state = self.now.producers.get(&producer_id);
         state.is_some_and(|state| state.open_since.is_some() && state.batches.epoch() == epoch)
@@ -546,6 +554,7 @@ impl States {
             batches: ProducerState::new(producer),
             coordinator_epoch: None,
             open_since: None,
+            opened: None,
         })
     }
 
@@ -565,7 +574,10 @@ impl States {
             batch.base_offset,
         );
         state.batches.note_write(batch.at);
-        state.open_since.get_or_insert(batch.base_offset);
+        if state.open_since.is_none() {
+            state.open_since = Some(batch.base_offset);
+            state.opened = Some((batch.base_offset, batch.at));
+        }
     }
 
     fn enter_marker(&mut self, marker: &Marker) {

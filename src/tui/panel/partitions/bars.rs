@@ -183,7 +183,8 @@ impl BarTable {
             |value: f64| ((value / self.top * f64::from(bar_cells)).round() as u16).min(bar_cells);
         let mean_cell = |row: &BarRow| {
             let mean = row.mean.filter(|mean| *mean > 0.0)?;
-            Some(cell_of(mean).min(bar_cells - 1))
+            // In the first cell, it would hide the whole of a short bar.
+            Some(cell_of(mean).max(1).min(bar_cells - 1))
         };
         self.draw_heading(theme, self.rows.first().and_then(mean_cell), area, buffer);
         let segments = self.rows.iter().flat_map(|row| &row.segments);

@@ -76,7 +76,7 @@ pub(in crate::tui::panel) fn read<'a>(
     let mut order = scene.arranged(PANE, &rows, &sort_keys, Row::name);
     let height = area.height.saturating_sub(1);
     scene.worst_first(PANE, &mut order, height, |it| {
-        severity::of_topic(rows[it].views, lags, scene.backlogs()).max()
+        severity::of_topic(rows[it].views, lags, scene).max()
     });
     let visible = scene.visible(PANE, &order, height).iter();
     let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();

@@ -47,7 +47,7 @@ impl<'a> HeatMap<'a> {
         let name = |view: &PartitionView| names::partition(scene.config(), view.index);
         let mut order = scene.arranged(PANE, views, &SORT_KEYS, name);
         let height = area.height.saturating_sub(MARGIN_LINES);
-        let severities = severity::of_all(views, &Lags::read(scene), scene.backlogs());
+        let severities = severity::of_all(views, &Lags::read(scene), scene);
         scene.worst_first(PANE, &mut order, height, |it| severities[it]);
         let visible = scene.visible(PANE, &order, height).iter();
         let visible = visible

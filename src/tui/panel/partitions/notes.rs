@@ -171,7 +171,7 @@ pub(super) fn cause(scene: &Scene<'_>, hot: &Hot, view: &PartitionView) -> Strin
     Reason::of(session.simulation(), sampled, view).brief
 }
 
-/// The note of a partition that a fault holds up, while others flow.
+/// The note of a partition that has stalled or that a fault holds up, while others flow.
 fn backlog(
     scene: &Scene<'_>,
     view: &PartitionView,
@@ -184,12 +184,18 @@ fn backlog(
         .partitions()
         .iter()
         .find(|it| !backlogs.has(it) && it.records_in > 0)?;
-    let fault = backlogs.fault(view, scene.session.simulation())?;
-    let cause = obstacle_text(scene, fault, &[view.leader?], producer);
-    let cause = Some(cause).filter(|_| !scene.is_secret());
+
+    let traffic = scene.session.insight().sampler().traffic().recent();
+    let fault = backlogs.fault(view, scene.session.simulation());
+    let cause = match fault {
+        Some(_) if scene.is_secret() => None,
+        Some(it) => Some(obstacle_text(scene, it, &[view.leader?], producer)),
+        None if traffic.rates(view.index)?.records == 0.0 => Some("no record arrives".to_owned()),
+        None => return None,
+    };
     Some(State {
         rank: 1,
-        kind: Some(fault),
+        kind: fault,
         value: Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause)),
     })
 }
@@ -203,7 +209,7 @@ fn unused(scene: &Scene<'_>, view: &PartitionView) -> Option<Note> {
     Some(Note::new(scene.theme(), Tone::Remark, &headline, None))
 }
 
-fn has_lost_records(scene: &Scene<'_>, view: &PartitionView) -> bool {
+pub(super) fn has_lost_records(scene: &Scene<'_>, view: &PartitionView) -> bool {
     let ledger = scene.session.insight().ledger();
     !scene.is_secret()
         && ledger.total().acknowledged_lost > 0

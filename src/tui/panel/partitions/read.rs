@@ -56,7 +56,7 @@ impl<'a> Partitions<'a> {
             Role::Secondary => (0..views.len()).collect(),
         };
         pane.listed = order.len();
-        let severities = severity::of_all(views, &lags, scene.backlogs());
+        let severities = severity::of_all(views, &lags, scene);
         let hot = loads.iter().flat_map(|load| &load.hot);
         let hot: SortedSet<_> = hot.map(|hot| hot.partition).collect();
         let severity =

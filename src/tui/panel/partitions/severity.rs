@@ -1,9 +1,9 @@
-//! Ranks partitions by severity (availability, queue, replication, skew, lag), so that the
+//! Ranks partitions by severity (availability, loss, queue, replication, skew, lag), so that the
 //! dashboard lists the worst first. The steps are coarse, so rows rarely swap.
 
 use std::sync::Arc;
 
-use crate::insight::pipeline::Backlogs;
+use super::notes::has_lost_records;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
@@ -21,6 +21,7 @@ pub(crate) const fn is_lag_outlier(lag: u64, mean: u64) -> bool {
 enum Availability {
     #[default]
     Writable,
+    LostRecords,
     UnderMinIsr,
     Offline,
 }
@@ -50,8 +51,10 @@ impl Severity {
 pub(super) fn of_topic(
     views: &[PartitionView],
     lags: &Lags,
-    backlogs: &Backlogs,
+    scene: &Scene<'_>,
 ) -> impl Iterator<Item = Severity> {
+    let backlogs = scene.backlogs();
+    let has_any_loss = scene.session.insight().ledger().total().acknowledged_lost > 0;
     let total: u64 = views.iter().map(|view| view.records_in).sum();
     let skew_per_record = views.len() as f64 / (FLAG_FACTOR * total.max(1) as f64);
     let queued: u64 = views.iter().map(|view| view.queued_bytes).sum();
@@ -63,6 +66,7 @@ pub(super) fn of_topic(
         availability: match view.leader {
             None => Availability::Offline,
             Some(_) if view.isr.len() < view.min_isr => Availability::UnderMinIsr,
+            Some(_) if has_any_loss && has_lost_records(scene, view) => Availability::LostRecords,
             Some(_) => Availability::Writable,
         },
         queue: if backlogs.has(view) {
@@ -80,10 +84,10 @@ pub(super) fn of_topic(
 }
 
 /// The severity of each partition of any number of topics.
-pub(super) fn of_all(views: &[PartitionView], lags: &Lags, backlogs: &Backlogs) -> Vec<Severity> {
+pub(super) fn of_all(views: &[PartitionView], lags: &Lags, scene: &Scene<'_>) -> Vec<Severity> {
     let topics = views.chunk_by(|a, b| a.topic == b.topic);
     topics
-        .flat_map(|topic| of_topic(topic, lags, backlogs))
+        .flat_map(|topic| of_topic(topic, lags, scene))
         .collect()
 }
 

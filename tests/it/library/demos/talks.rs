@@ -283,3 +283,37 @@ mod slow {
         }
     }
 }
+
+#[test]
+fn a_demo_tells_each_problem_with_its_cause_before_the_fix() {
+    let folder = Folder::new();
+    folder.write(
+        "two.toml",
+        "scenario.duration = '50s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 50 }] }]
+        consumer = [{ group = 'g', topic = 't' }]
+        timeline = [
+            { at = '5s', do = 'deploy p max.request.size=100' },
+            { at = '10s', do = 'rollback p' },
+            { at = '20s', do = 'consumer pause g' },
+        ]",
+    );
+    let recording = record(&folder, "two.toml --auto --fix");
+
+    let mut captions = labels(&recording).into_iter();
+    for start in [
+        "The cause:",
+        "The main problem:",
+        "The cause of another problem:",
+        "Another problem: group g",
+        "The fix:",
+    ] {
+        assert!(
+            captions.any(|it| it.starts_with(start)),
+            "{start} in {:?}",
+            labels(&recording)
+        );
+    }
+}
