@@ -514,6 +514,12 @@ remedies! {
     FewerConsumers: Application {
         advice: "Remove consumers or add partitions, unless the idle members are standbys.",
     }
+    ShorterPolls: Setting {
+        advice: "Lower `max.poll.records`, so that members rejoin a rebalance sooner.",
+    }
+    CommitOffsetsSooner: Setting {
+        advice: "Commit offsets more often, or allow for one commit interval in the limit.",
+    }
     SmallerPolls: Setting {
         advice: "Lower `max.poll.records`, so that one poll is processed within \
             `max.poll.interval.ms`.",

@@ -15,7 +15,7 @@ use crate::insight::triage::Symptom;
 use crate::insight::warning::WarningKind;
 use crate::insight::why::Explanation;
 use crate::remedy::{self, Approach};
-use crate::session::faults::Fault;
+use crate::session::faults::{self, Fault};
 use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
@@ -363,8 +363,10 @@ impl<'a> Advice<'a> {
                 None,
             ),
             None => (
+                advice
+                    .map(|it| it.advice().to_owned())
+                    .or_else(|| ended(&tested.faults, details.now)),
                 Some(fixes::failures(&tested.trials)),
-                advice.map(|it| it.advice().to_owned()),
             ),
         };
         Self {
@@ -373,6 +375,15 @@ impl<'a> Advice<'a> {
             after,
         }
     }
+}
+
+/// Says that no fault is left to repair.
+fn ended(faults: &[Fault], now: SimTime) -> Option<String> {
+    let at = faults::ended_at(faults, now)?;
+    Some(format!(
+        "The fault ended at {} s.",
+        rounded(at.as_seconds())
+    ))
 }
 
 fn one_line(text: &str) -> String {

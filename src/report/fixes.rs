@@ -104,6 +104,10 @@ impl<'a> Tried<'a> {
         if !left.is_empty() {
             sentences.push(format!("Even then, {}.", harms::joined(&left)));
         }
+        if trial.worsens_other_problem {
+            sentences
+                .push("The worse figures belong to another problem, and may be chance.".to_owned());
+        }
         match trial.failed_expectations {
             [0, _] => {}
             [_, 0] => sentences.push("No expectation fails with it.".to_owned()),
@@ -310,10 +314,16 @@ impl CommandLine {
 pub(super) fn failures(trials: &[Trial]) -> String {
     let mut sentences = Vec::new();
     for trial in trials {
-        let result = match trial.verdict {
-            FixVerdict::Postpones => "only postpones the harm",
-            FixVerdict::Harmful => "does other harm",
-            _ => "has no effect",
+        let result = match (trial.verdict, &trial.broken) {
+            (FixVerdict::Postpones, _) => "only postpones the harm".to_owned(),
+            (FixVerdict::Harmful, Some(name)) => {
+                format!(
+                    "reduces the harm, but fails the expectation \"{}\"",
+                    escaped(name)
+                )
+            }
+            (FixVerdict::Harmful, None) => "does worse harm to records".to_owned(),
+            _ => "has no effect".to_owned(),
         };
         push_new(
             &mut sentences,

@@ -8,14 +8,22 @@ use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
 use crate::insight::names;
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom};
 use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::why::Mechanism;
 use crate::session::Session;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number::{self, plural};
 use crate::text::strings::{append, escaped, listed};
 
 /// The most harms, and the most victims of one, that a headline names.
 const NAMED_MAX: usize = 3;
+/// A shorter period would be printed with two equal times.
+const INSTANT: SimSpan = SimSpan::from_millis(100);
+/// Harm that has stopped for less than 1/N of its own duration may only have paused.
+const PAUSE_PARTS: u64 = 10;
+/// Warnings and stalls are observed this often.
+const CHECK_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 /// The name of a symptom in JSON.
 pub(super) fn name(symptom: Symptom) -> &'static str {
@@ -111,7 +119,7 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Ending(Hazard::RisingLag) => {
             format!("ended with a rising lag of {}", of_groups(Measure::Lag))
         }
-        Symptom::Warning(WarningKind::LagGrows) => {
+        Symptom::Warning(WarningKind::LagGrows | WarningKind::RebalanceStalls) => {
             format!("fell up to {} behind", of_groups(Measure::PeakLag))
         }
         Symptom::Warning(WarningKind::OffsetsSkipped) => {
@@ -165,7 +173,7 @@ pub(super) fn joined(items: &[String]) -> String {
     listed(&items.iter().map(String::as_str).collect::<Vec<_>>(), "and")
 }
 
-/// Sentences on whom a problem harmed, how, and from when. It is empty if the message of a
+/// Sentences on whom a problem harmed, how, and when. It is empty if the message of a
 /// warning or hazard describes the problem. The summary has the delays that come with worse harm.
 pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummary) -> String {
     let lead = problem.lead();
@@ -189,33 +197,66 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         }
     }
 
-    // A warning about consumers is raised only after they have stalled for a while, and a fault
-    // also harms the records that were sent just before it.
-    let start = |part: &SymptomPart| match part.cause.command() {
-        Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => at.min(part.first),
-        Some((at, _)) => at.max(part.first),
-        None => part.first,
-    };
-    // A stall that no sample has explained has no known start, and a hazard is about the end.
-    let with_lead = problem
-        .harms
-        .iter()
-        .filter(|it| is_stated(it) && it.shares_victim(lead.main()))
-        .filter(|it| !matches!(it.symptom, Symptom::Ending(_)));
-    let parts = with_lead.flat_map(|it| &it.parts);
-    let mut start = parts.filter(|it| !it.is_minor()).map(start).min();
-    start.take_if(|at| session.now() <= *at);
-
+    let mut period = period(problem, &is_stated, session.now());
     let mut text = String::new();
     for (subject, predicates) in sentences.into_iter().take(2) {
-        let since = start
-            .take()
-            .map(|at| format!(", starting at {:.1} s", at.as_seconds()));
-        let since = since.unwrap_or_default();
+        let when = period.take().unwrap_or_default();
         append(
             &mut text,
-            format_args!("{subject} {}{since}. ", joined(&predicates)),
+            format_args!("{subject} {}{when}. ", joined(&predicates)),
         );
     }
     text.trim_end().to_owned()
+}
+
+/// When a problem's main victims had its stated harms, as the end of a sentence.
+fn period(
+    problem: &Problem,
+    is_stated: &dyn Fn(&&ProblemHarm) -> bool,
+    now: SimTime,
+) -> Option<String> {
+    let lead = problem.lead();
+    let has_command = lead.main().cause.command().is_some();
+    let mut starts = Vec::new();
+    let mut ends = Vec::new();
+    let harms = problem.harms.iter().filter(is_stated);
+    for harm in harms.filter(|it| it.shares_victim(lead.main())) {
+        // A hazard is about the end.
+        if matches!(harm.symptom, Symptom::Ending(_)) {
+            ends.push(Some(now));
+            continue;
+        }
+
+        for part in harm.parts.iter().filter(|it| !it.is_minor()) {
+            // A warning about consumers is raised only after they have stalled for a while, and a
+            // fault also harms the records that were sent just before it.
+            starts.push(match part.cause.command() {
+                Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => {
+                    at.min(part.first)
+                }
+                Some((at, _)) => at.max(part.first),
+                // The application's usual waits are no part of a fault's period.
+                None if has_command && part.cause.has(Mechanism::Synchronous) => continue,
+                None => part.first,
+            });
+            // A stall that no sample has explained has no known times.
+            ends.push((part.first < now).then_some(part.last));
+        }
+    }
+
+    let start = starts.into_iter().min().filter(|&at| at < now)?;
+    let end = ends
+        .into_iter()
+        .try_fold(start, |latest, end| Some(latest.max(end?)));
+    let from = start.as_seconds();
+    Some(match end {
+        Some(end) if end.since(start) < INSTANT => format!(" at {from:.1} s"),
+        Some(end) if now.since(end) <= CHECK_INTERVAL => {
+            format!(", from {from:.1} s until the end")
+        }
+        Some(end) if end.since(start) < now.since(end).times(PAUSE_PARTS) => {
+            format!(", from {from:.1} s to {:.1} s", end.as_seconds())
+        }
+        _ => format!(", starting at {from:.1} s"),
+    })
 }

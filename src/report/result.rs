@@ -41,13 +41,18 @@ pub(super) fn text(
         _ => sentences.push("Some verdicts may mislead; see the caveats".to_owned()),
     }
     sentences.extend(conclusions(report, details));
+    if sentences.is_empty()
+        && let Some(Symptom::Warning(kind)) = main.map(|it| it.lead().symptom)
+    {
+        sentences.push(format!("Some {}", kind.definition().summary));
+    }
     if sentences.is_empty() {
         let reason = if main.is_some() {
             "The run has a problem"
         } else if !details.summary.is_clear() {
             "Not every row of the summary is clear"
         } else if details.findings.intended().is_some() {
-            "The run has no problem"
+            "Unfinished transactional work was discarded, which is no problem"
         } else if report.ended {
             "The scenario has no expectations"
         } else {

@@ -33,6 +33,8 @@ pub(crate) struct Fault {
     summary: Option<String>,
     /// When `--for` or a later command has restored all that it changed.
     pub(super) end: Option<SimTime>,
+    /// When a later command gave all that it changed other values, though not the scenario's own.
+    replaced: Option<SimTime>,
 }
 
 impl Fault {
@@ -100,6 +102,19 @@ impl Fault {
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
         self.end == Some(at) || self.commands.iter().any(|command| command.at == at)
     }
+}
+
+/// Since when none of these faults has been in force, if that was before `now`.
+pub(crate) fn ended_at(faults: &[Fault], now: SimTime) -> Option<SimTime> {
+    let mut latest = None;
+    for fault in faults {
+        let end = fault.end.or(fault.replaced)?;
+        if fault.times() > 1 || now <= end {
+            return None;
+        }
+        latest = latest.max(Some(end));
+    }
+    latest
 }
 
 /// The index of the fault that applied this step.
@@ -197,6 +212,7 @@ impl Session {
                 repair: repair.unwrap_or(Remedy::AvoidCommand),
                 summary,
                 end: command.operation.duration.map(|span| command.at + span),
+                replaced: None,
                 commands: vec![command],
             };
             pairing.add(fault, steps);

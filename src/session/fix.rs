@@ -26,6 +26,7 @@ use crate::scenario::Loaded;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
+use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use draft::Draft;
 use target::Target;
@@ -42,6 +43,8 @@ pub(crate) struct Fix {
     pub(crate) omitted: Vec<Fault>,
     /// The `--set` argument that leaves them out, with secrets masked.
     omission: Option<String>,
+    /// Since when the run has been without all of them anyway.
+    ended_at: Option<SimTime>,
     /// The changes as the user would make them.
     shown: Vec<Shown>,
 }
@@ -118,9 +121,20 @@ impl Fix {
             None => self
                 .remedies
                 .iter()
-                .map(|it| it.advice())
+                .map(|&it| self.advice_for(it))
                 .collect::<Vec<_>>()
                 .join(" "),
+        }
+    }
+
+    /// A change that has ended needs no repair, and a second rollback would bring it back.
+    fn advice_for(&self, remedy: Remedy) -> String {
+        match (remedy, self.ended_at) {
+            (Remedy::RollBack | Remedy::RemoveDenial | Remedy::GrantAccess, Some(at)) => format!(
+                "Do not repeat the configuration change. It ended at {:.0} s.",
+                at.as_seconds()
+            ),
+            _ => remedy.advice().to_owned(),
         }
     }
 
@@ -147,11 +161,8 @@ impl Fix {
         let all = self
             .remedies
             .iter()
-            .flat_map(|it| [it.advice(), it.definition().price]);
-        all.filter(|it| !it.is_empty())
-            .map(str::to_owned)
-            .chain(instruction)
-            .collect()
+            .flat_map(|&it| [self.advice_for(it), it.definition().price.to_owned()]);
+        all.filter(|it| !it.is_empty()).chain(instruction).collect()
     }
 
     /// The `--set` arguments that apply the fix, with secrets masked.
@@ -377,6 +388,8 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::MorePartitions => consumers::more_partitions,
         Remedy::FasterConsumers => consumers::faster_consumers,
         Remedy::LargerFetches => consumers::larger_fetches,
+        Remedy::ShorterPolls => consumers::shorter_polls,
+        Remedy::CommitOffsetsSooner => consumers::commit_offsets_sooner,
         Remedy::SmallerPolls => consumers::smaller_polls,
         Remedy::StaticMembership => consumers::static_membership,
         Remedy::ShorterSession => consumers::shorter_session,

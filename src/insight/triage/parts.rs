@@ -447,12 +447,17 @@ fn mark_minor(
         .filter(|it| !is_own(it))
         .map(|it| it.amount)
         .max();
+    // A stall that has made records late has also held up the calls that were due meanwhile.
+    let held_up = match symptom {
+        Symptom::Unsent => stalls.excess(Symptom::Late).min(traffic.time_of(others)),
+        _ => SimSpan::ZERO,
+    };
 
     for part in parts {
         part.size = Size::minor_if(if is_own(part) {
             is_unpaced || traffic.is_minor_wait(own)
         } else {
-            traffic.is_minor(others, stalls.excess(symptom))
+            traffic.is_minor(others, stalls.excess(symptom).max(held_up))
                 || traffic.is_minor_share(part.amount, largest.unwrap_or(0))
         });
     }

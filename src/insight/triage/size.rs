@@ -48,6 +48,12 @@ impl Traffic {
         excess < STALL && (records < RECORDS_MIN || (records as f64) < share * self.records as f64)
     }
 
+    /// The time in which this many records were due.
+    pub(super) fn time_of(self, records: u64) -> SimSpan {
+        let share = records as f64 / self.records.max(1) as f64;
+        SimSpan::from_nanos((share * self.duration.as_nanos() as f64) as u64)
+    }
+
     /// For the estimated share of one cause in a stall, beside the `largest` share.
     pub(super) fn is_minor_share(self, records: u64, largest: u64) -> bool {
         (records as f64) < SHARE * largest as f64 && self.is_minor(records, SimSpan::ZERO)

@@ -164,7 +164,7 @@ impl<'a> Context<'a> {
         let heap = self.simulation.environment().broker(broker).heap;
         match heap.size {
             Some(size) if CROWDED * size as f64 <= heap.used as f64 => Cause::Root(Link::now(
-                "most of the heap holds other data (heap-used)".to_owned(),
+                "the broker's heap is nearly full of other data (heap-used)".to_owned(),
             )),
             _ => Cause::Unknown,
         }

@@ -13,7 +13,6 @@ use crate::sim::command::property::joins;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{Peer, TransactionEnd};
 use crate::sim::extension::SkippedMarker;
-use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
@@ -46,7 +45,7 @@ impl<'a> Context<'a> {
             let partitions = self.insight.partitions().iter();
             let open = partitions.filter(|it| it.last_stable_offset < it.high_watermark);
             let oldest =
-                open.min_by_key(|it| self.simulation.appended_at(it.index, it.last_stable_offset));
+                open.min_by_key(|it| self.simulation.opened_at(it.index, it.last_stable_offset));
             effects.extend(oldest.map(|it| Effect::OpenTransaction(it.index)));
         }
         effects
@@ -75,10 +74,7 @@ impl<'a> Context<'a> {
             let log = self.simulation.partition_state(read.partition);
             let has_all = read.position.is_some_and(|at| at >= log.last_stable_offset);
             let is_stuck = has_all && log.last_stable_offset < log.high_watermark;
-            let since = || {
-                self.simulation
-                    .appended_at(log.index, log.last_stable_offset)
-            };
+            let since = || self.simulation.opened_at(log.index, log.last_stable_offset);
             (is_committed && is_stuck).then(|| (since(), read.partition))
         });
         stuck.min_by_key(|(since, _)| *since).map(|(_, it)| it)
@@ -146,24 +142,12 @@ impl<'a> Context<'a> {
                 Box::new(self.member_change(group)),
             )
         } else if view.state != GroupState::Stable {
-            let text = format!(
-                "group `{}` is in state {}: consumption is paused",
-                names::group(self.config(), group),
-                view.state.name()
-            );
-            let at = self.last(|fact| {
-                matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
-            });
-            Cause::Via(
-                Mechanism::Condition(WarningKind::RebalanceStalls, Subject::Group(group)),
-                Link { at, text },
-                Box::new(self.member_change(group)),
-            )
+            self.rebalance_wait(view)
         } else if let Some(unavailable) = read.find_map(|it| self.leader_unavailable(it.partition))
         {
             Cause::Effect(unavailable)
-        } else if let Some(link) = self.cut_link(group) {
-            Cause::Effect(link)
+        } else if let Some(cause) = self.cut_link(group) {
+            cause
         } else if let Some(partition) = self.lagging_hot_partition(view, lag) {
             Cause::Effect(Effect::Skewed(partition))
         } else if lag >= LAG_MIN {
@@ -192,19 +176,6 @@ impl<'a> Context<'a> {
             Link::now(text),
             Box::new(Cause::Effect(Effect::Unavailable(*replicas.first()?))),
         ))
-    }
-
-    /// A link to a broker that carries none of a group's fetches.
-    fn cut_link(self, group: GroupIndex) -> Option<Effect> {
-        let group = Peer::Group(group);
-        let mut brokers = self.config().broker_indices().map(Peer::Broker);
-        let is_down = |&broker: &Peer| {
-            matches!(
-                self.simulation.link_state(group, broker),
-                LinkState::Cut | LinkState::Refusing
-            )
-        };
-        Some(Effect::LinkBroken(group, brokers.find(is_down)?))
     }
 
     /// The hot partition that explains a group's lag.
@@ -360,7 +331,7 @@ impl<'a> Context<'a> {
         let view = self.simulation.partition_state(partition);
         let appended = self
             .simulation
-            .appended_at(partition, view.last_stable_offset);
+            .opened_at(partition, view.last_stable_offset);
         let is_writer = |&producer: &ProducerIndex| {
             transactional_id(self.config(), producer).is_some()
                 && self.writes_to(producer, view.topic)

@@ -12,6 +12,8 @@ use crate::sim::time::{SimSpan, SimTime};
 const REVIEW: SimSpan = SimSpan::from_seconds(1);
 /// The most causes that are kept for one producer.
 const DELAYS_MAX: usize = 16;
+/// A buffer with this fill has only just had a response free some space.
+const FULL: f64 = 0.9;
 
 /// The times at which one causal chain held a producer up.
 #[derive(Clone, Debug)]
@@ -32,6 +34,8 @@ pub(super) struct Delays {
     pub(super) reviewed: SimTime,
     /// Its unsent records at that time.
     pub(super) unsent: u64,
+    /// The time that its threads had waited for buffer space by then.
+    waited: SimSpan,
 }
 
 impl Delays {
@@ -48,8 +52,17 @@ impl Delays {
     ) {
         let now = context.simulation.now();
         let unsent = context.simulation.records_unsent(producer).total();
+        let waited = context.simulation.producer_totals(producer).true_wait;
+
+        // A buffer that drains slowly blocks send() between two reviews too.
+        let mut cause = context.holdup(producer, Some(evidence));
+        let has_blocked = self.waited < waited && self.unsent < unsent;
+        if has_blocked && FULL <= context.simulation.producer(producer).fill().0 {
+            cause = context.with_full_buffer(cause, producer);
+        }
+
         let delay = Delay {
-            cause: context.holdup(producer, Some(evidence)).dated(now),
+            cause: cause.dated(now),
             first: now,
             last: now,
             late: context
@@ -59,6 +72,7 @@ impl Delays {
             unsent: unsent.saturating_sub(self.unsent),
         };
         self.unsent = unsent;
+        self.waited = waited;
         self.add(delay);
     }
 
@@ -173,10 +187,17 @@ impl Context<'_> {
         }
         match self.simulation.producer(producer).longest_wait() {
             Some((BlockedOn::Memory { .. } | BlockedOn::Room, _)) => {
-                let (link, _) = self.full(producer);
-                cause.after(self.mechanism(Effect::Full(producer)), link)
+                self.with_full_buffer(cause, producer)
             }
             _ => cause,
         }
+    }
+
+    fn with_full_buffer(self, cause: Explanation, producer: ProducerIndex) -> Explanation {
+        if cause.has_condition(WarningKind::BufferBound) {
+            return cause;
+        }
+        let (link, _) = self.full(producer);
+        cause.after(self.mechanism(Effect::Full(producer)), link)
     }
 }

@@ -2,17 +2,17 @@
 //! duplicates in a consume-transform-produce (`source`) load.
 
 use super::actions::attribute_to;
-use super::{Cause, Context, Effect, Link};
+use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::warning::rebalances;
+use crate::insight::warning::{Subject, WarningKind, rebalances};
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
-use crate::sim::config::ConsumerConfig;
-use crate::sim::fact::Fact;
+use crate::sim::config::{ConsumerConfig, Peer};
+use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::GroupIndex;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
-use crate::sim::view::{GroupState, GroupView, ProcessState};
+use crate::sim::view::{GroupState, GroupView, LoopState, ProcessState};
 
 impl Context<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
@@ -39,6 +39,59 @@ impl Context<'_> {
             _ => false,
         });
         (Link::now(rebalances::reason(self.simulation, group)), cause)
+    }
+
+    /// What a rebalance that is in progress waits for.
+    pub(super) fn rebalance_wait(self, view: &GroupView) -> Cause {
+        let group = view.index;
+        let name = names::group(self.config(), group);
+        let at =
+            self.last(|it| matches!(it, Fact::GroupRebalancing { group: of, .. } if *of == group));
+        let is_processing = self.insight.consumers().iter().any(|member| {
+            member.group == group
+                && member.state == ProcessState::Running
+                && matches!(member.application, LoopState::Processing { .. })
+        });
+
+        if is_processing && view.state == GroupState::PreparingRebalance {
+            let text =
+                format!("a rebalance of `{name}` waits for a member to process its last poll()");
+            let slowed = self.rate_change(|peer| peer == Peer::Group(group));
+            let cause = slowed.or_else(|| self.member_change(group));
+            return Cause::Via(Mechanism::LongPoll, Link { at, text }, Box::new(cause));
+        }
+
+        let text = format!(
+            "group `{name}` is in state {}: consumption is paused",
+            view.state.name()
+        );
+        Cause::Via(
+            Mechanism::Condition(WarningKind::RebalanceStalls, Subject::Group(group)),
+            Link { at, text },
+            Box::new(self.member_change(group)),
+        )
+    }
+
+    /// A link to a broker that carries none of a group's fetches, or has yet to resend them.
+    pub(super) fn cut_link(self, group: GroupIndex) -> Option<Cause> {
+        let group = Peer::Group(group);
+        let mut brokers = self.config().broker_indices().map(Peer::Broker);
+        brokers.find_map(|broker| match self.simulation.link_state(group, broker) {
+            LinkState::Cut | LinkState::Refusing => {
+                Some(Cause::Effect(Effect::LinkBroken(group, broker)))
+            }
+            LinkState::Up if self.simulation.awaits_retransmission(group, broker) => {
+                let text =
+                    "the group's fetches wait until TCP resends them after the cut".to_owned();
+                let cut = self.last_cut(group, broker);
+                Some(Cause::Via(
+                    Mechanism::Reason,
+                    Link::now(text),
+                    Box::new(cut),
+                ))
+            }
+            _ => None,
+        })
     }
 
     /// The latest command that paused, ended or started a member of a group.

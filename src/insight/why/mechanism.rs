@@ -60,6 +60,10 @@ pub(crate) enum Mechanism {
     SlowConsumers,
     /// Consumers wait for fetches that carry too little.
     SmallFetches,
+    /// A rebalance waits for a member to process the records of one `poll()`.
+    LongPoll,
+    /// Records that were read count as lag until their offsets are committed.
+    CommitInterval,
     /// A partitioner spreads keyless records unevenly.
     Partitioner,
     /// A consumer has stopped, but keeps its partitions.
@@ -125,6 +129,8 @@ impl Mechanism {
                 Remedy::FasterConsumers,
             ],
             Self::SmallFetches => &[Remedy::LargerFetches],
+            Self::LongPoll => &[Remedy::ShorterPolls],
+            Self::CommitInterval => &[Remedy::CommitOffsetsSooner],
             Self::Partitioner => &[Remedy::AdaptivePartitioner],
             Self::AbsentMember => &[Remedy::ShorterSession],
         }

@@ -1,7 +1,8 @@
 //! Explains each group's highest lag, which can fail an expectation without raising a warning.
 
-use super::{Cause, Context, Effect, Explanation};
+use super::{Cause, Context, Effect, Explanation, Link, Mechanism};
 use crate::compact::SortedMap;
+use crate::insight::names;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::GroupPartitionView;
 
@@ -14,7 +15,7 @@ pub(crate) struct PeakLags(SortedMap<GroupIndex, Peak>);
 #[derive(Clone, Debug, Default)]
 struct Peak {
     lag: u64,
-    /// `None` if most of the records were read, and only waited for their commit.
+    /// `None` without any lag.
     cause: Option<Explanation>,
 }
 
@@ -36,9 +37,17 @@ impl PeakLags {
                     .iter()
                     .filter_map(GroupPartitionView::unread)
                     .sum();
-                let explain = || context.follow(Cause::Effect(Effect::GroupBehind(view.index)));
                 peak.lag = lag;
-                peak.cause = (lag <= 2 * unread).then(explain);
+                peak.cause = Some(if lag <= 2 * unread {
+                    context.follow(Cause::Effect(Effect::GroupBehind(view.index)))
+                } else {
+                    let text = format!(
+                        "group `{}` had read most of the records in its lag, but had not yet \
+                         committed their offsets",
+                        names::group(context.config(), view.index)
+                    );
+                    Explanation::default().after(Mechanism::CommitInterval, Link::now(text))
+                });
             }
         }
     }

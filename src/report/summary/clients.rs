@@ -112,6 +112,9 @@ impl Source<'_> {
                 "p50 {median}, p99 {high}{}",
                 self.worst(Measure::Latency)
             ));
+            if self.summary.count(Measure::Acked) == 0 {
+                row.add_marked(Mark::Unknown, "none acknowledged");
+            }
         } else {
             row.add_marked(Mark::Unknown, "no record was sent");
         }
@@ -125,10 +128,11 @@ impl Source<'_> {
         {
             row.raise(Mark::Cost);
         }
-        let waits = services
+        let delayed = services
             .iter()
-            .map(|it| (it.late.max.max(it.backlog.max), &it.name));
-        if let Some((wait, name)) = waits.max().filter(|&(wait, _)| wait > SimSpan::ZERO) {
+            .filter(|it| it.late.max.max(it.backlog.max) > SimSpan::ZERO);
+        let waits = delayed.map(|it| (it.quantiles[3].max(it.backlog.max), &it.name));
+        if let Some((wait, name)) = waits.max() {
             let place = if services.len() > 1 {
                 format!(" in `{name}`")
             } else {

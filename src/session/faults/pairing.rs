@@ -47,12 +47,18 @@ impl<'a> Pairing<'a> {
             .flat_map(|it| it.assignments)
             .partition(|it| it.is_healthy(self.scenario, at));
         restored.stable_sort_by(|a, b| a.property.cmp(&b.property));
+        changes.stable_sort_by(|a, b| a.property.cmp(&b.property));
+
         let mut repaired = Vec::new();
         let mut is_undo = false;
         let latest_first = self.entries.iter_mut().rev();
         for entry in latest_first.filter(|it| it.fault.end.is_none_or(|end| at < end)) {
             let before = entry.changes.len();
             entry.changes.retain(|it| !restores(&restored, it));
+            if fault.end.is_none() && entry.is_replaced_by(&changes) {
+                entry.fault.replaced.get_or_insert(at);
+            }
+
             let is_undone = steps.iter().any(|step| entry.undo(step, is_undo));
             is_undo |= is_undone;
             if is_undone || entry.changes.len() < before {
@@ -88,6 +94,15 @@ fn restores(restored: &[Assignment], change: &Assignment) -> bool {
 }
 
 impl Entry {
+    /// Whether these sorted assignments give each of its changes another value.
+    fn is_replaced_by(&self, later: &[Assignment]) -> bool {
+        let is_replaced = |own: &Assignment| {
+            let same = later.binary_search_by(|it| it.property.cmp(&own.property));
+            same.is_ok_and(|index| later[index].value != own.value)
+        };
+        self.fault.is_setting() && !self.changes.is_empty() && self.changes.iter().all(is_replaced)
+    }
+
     /// Applies a step whose effect depends on the state, and returns whether it undoes this fault.
     /// `has_undone` tells whether it has already undone a later one.
     fn undo(&mut self, step: &Step, has_undone: bool) -> bool {

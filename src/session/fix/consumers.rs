@@ -9,6 +9,8 @@ use crate::sim::config::ConsumerConfig;
 
 /// The shortest session that allows three heartbeats at the default interval.
 const SESSION_MS: u64 = 10_000;
+/// A tenth of the default interval between offset commits.
+const COMMIT_INTERVAL_MS: u64 = 500;
 /// The brokers' default retention.
 const RETENTION_MS: u64 = 604_800_000;
 /// The most partitions and members that are proposed.
@@ -181,9 +183,18 @@ fn faster_source(draft: &mut Draft<'_>) {
 
 /// One poll then takes half of the interval.
 pub(super) fn smaller_polls(draft: &mut Draft<'_>) {
+    limit_polls(draft, |it| it.settings.max_poll_interval_ms as f64 / 2e3);
+}
+
+/// One poll then takes a second.
+pub(super) fn shorter_polls(draft: &mut Draft<'_>) {
+    limit_polls(draft, |_| 1.0);
+}
+
+fn limit_polls(draft: &mut Draft<'_>, seconds: fn(&ConsumerConfig) -> f64) {
     if let Some(Workload { rate, .. }) = Workload::of(draft) {
         draft.consumers(|it| {
-            let records = ((rate * it.settings.max_poll_interval_ms as f64 / 2e3) as u32).max(1);
+            let records = ((rate * seconds(it)) as u32).max(1);
             setting(
                 records < it.settings.max_poll_records,
                 "config.max.poll.records",
@@ -203,6 +214,17 @@ pub(super) fn static_membership(draft: &mut Draft<'_>) {
             .all(|it| !ids.contains_key(&it))
     });
     draft.consumers(|_| setting(true, "config.group.instance.id", "instance"));
+    draft.advise();
+}
+
+pub(super) fn commit_offsets_sooner(draft: &mut Draft<'_>) {
+    draft.consumers(|it| {
+        setting(
+            Some(COMMIT_INTERVAL_MS) < it.settings.auto_commit_interval_ms,
+            "config.auto.commit.interval.ms",
+            COMMIT_INTERVAL_MS,
+        )
+    });
     draft.advise();
 }
 

@@ -10,7 +10,7 @@ use crate::scenario::document::short_time;
 use crate::scenario::quoted;
 use crate::secrets::masked;
 use crate::session::Session;
-use crate::session::faults::Fault;
+use crate::session::faults::{Fault, ended_at};
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{BrokerFault, Command, Placement, Reassign};
 use crate::sim::config::environment::ClientIndex;
@@ -84,6 +84,7 @@ pub(super) fn repairs(run: &Session, causes: &[&Fault]) -> Vec<Fix> {
             .filter(|it| !fix.omitted.iter().any(|fault| it.is_in(fault)));
         let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
         fix.omission = Some(format!("timeline=[{}]", kept.join(",")));
+        fix.ended_at = ended_at(&fix.omitted, run.now());
     }
     fixes
 }

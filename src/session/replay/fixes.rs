@@ -42,6 +42,8 @@ pub(crate) struct Trial {
     pub(crate) broken: Option<String>,
     /// The symptoms of the run that it at least halves.
     pub(crate) relieved: Vec<Symptom>,
+    /// Whether it adds harm to records, but only to those that another problem harms anyway.
+    pub(crate) worsens_other_problem: bool,
     is_cure: bool,
     /// The share of the problem that remains, in thousandths.
     left: u64,
@@ -89,6 +91,7 @@ impl Trial {
             failed_expectations: [0; 2],
             broken: None,
             relieved: Vec::new(),
+            worsens_other_problem: false,
             is_cure: false,
             left: 0,
         }

@@ -215,6 +215,19 @@ impl Pair<'_> {
             &symptoms,
         );
 
+        let victims = producers(problem.lead());
+        let is_others = |measure| {
+            let [was, is] = [before, after].map(|it| it.measures.sum_of(measure, &victims));
+            is <= was && before.measures.value(measure) > Some(was)
+        };
+        let harms = trial
+            .effects
+            .iter()
+            .filter(|it| it.role == effects::Role::Harm);
+        let mut measures = harms.filter_map(|it| it.measure).peekable();
+        trial.worsens_other_problem =
+            !victims.is_empty() && measures.peek().is_some() && measures.all(is_others);
+
         let findings = before.findings.iter();
         let relieved = findings.filter(|it| 2 * after.amount(it.symptom) <= it.amount);
         trial.relieved = relieved.map(|it| it.symptom).collect();

@@ -121,7 +121,7 @@ fn a_timeout_that_outlasts_the_run_is_no_fix() {
     );
     let answer = endless["answer"]["fix"].as_str().expect("text");
     assert!(
-        answer.starts_with("No change that was tried") && answer.ends_with("Repair the network."),
+        answer.starts_with("Repair the network. No change that was tried"),
         "{answer}"
     );
     let brief = orders(&[(5, "link cut app 1 --for 10s")], "");
