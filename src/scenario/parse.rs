@@ -88,7 +88,7 @@ pub(crate) fn line_of(text: &str, span: Span) -> usize {
 }
 
 /// Flattens nested Kafka `config` tables to one entry per dotted name, such as `linger.ms`.
-fn flatten_in(spec: &'static TableSpec, table: &mut Table) {
+pub(super) fn flatten_in(spec: &'static TableSpec, table: &mut Table) {
     for entry in &mut table.entries {
         let Some(field) = spec.field(&entry.key) else {
             continue;

@@ -8,6 +8,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::fields::{Kind, Merge, ROOT, TableSpec};
+use super::parse::flatten_in;
 use super::problem::{Diagnostics, Problem};
 use super::read::table_spec;
 use super::sources::Sources;
@@ -86,9 +87,13 @@ fn apply_full(root: &mut Table, set: &str, sources: &mut Sources, diagnostics: &
     if let Some(problem) = is_stray.then(|| misplaced(root, &parts)).flatten() {
         return diagnostics.problem(problem);
     }
+
+    let has_tables = node.as_table().is_some() || node.is_array_of_tables();
     if let Err(problem) = put(&ROOT, root, &parts, node) {
         let specific = misplaced(root, &parts).or_else(|| without_client(path, source));
         diagnostics.problem(specific.unwrap_or(problem));
+    } else if has_tables {
+        flatten_in(&ROOT, root);
     }
 }
 

@@ -102,6 +102,17 @@ fn dotted_and_quoted_kafka_names_are_the_same() {
 }
 
 #[test]
+fn a_table_in_an_override_has_dotted_kafka_names_too() {
+    for set in [
+        "producer.trips.config={linger.ms=20}",
+        "producer.trips.config.linger={ms=20}",
+    ] {
+        let scenario = load_with(SMALL, &[set]).unwrap();
+        assert_eq!(java(&scenario, 0).linger_ms, 20, "{set}");
+    }
+}
+
+#[test]
 fn a_count_makes_numbered_producers_and_links_reach_them_all() {
     let text = small_and("\n[[link]]\nbetween = [\"trips\", 2]\nrtt = \"20ms\"\n")
         .replace("name = \"trips\"", "name = \"trips\"\ncount = 3");
