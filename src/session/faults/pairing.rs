@@ -187,6 +187,9 @@ mod tests {
             "deploy shop max.request.size=100; rollback shop",
             "deploy shop max.request.size=100; deploy shop max.request.size=",
             "topic config orders min.insync.replicas=3; topic config orders min.insync.replicas=2",
+            "topic config orders max.message.bytes=9; \
+             topic config orders max.message.bytes=1048588",
+            "deploy shop buffer.memory=99999; deploy shop buffer.memory=33554432",
         ] {
             assert_eq!(durations(commands), [Some(1)], "{commands}");
         }
@@ -202,6 +205,11 @@ mod tests {
             ("link cut shop *; link heal shop 1", &[None]),
             ("consumer pause mail/1; consumer resume mail/2", &[None]),
             ("rate shop 500; rate shop 400", &[None, None]),
+            (
+                "topic config orders min.insync.replicas=3; \
+                 topic config orders min.insync.replicas=1",
+                &[None, None],
+            ),
             ("broker kill *; broker start 1; broker start *", &[Some(2)]),
             (
                 "link cut shop 1; link cut shop 2; link heal shop *",

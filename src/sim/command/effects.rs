@@ -56,7 +56,11 @@ impl Assignment {
 
     /// Whether the value is the one that the scenario has at that time without any command.
     pub(crate) fn is_healthy(&self, scenario: &Config, at: SimTime) -> bool {
-        self.value == self.property.configured(scenario, at).unwrap_or_default()
+        match self.property.configured(scenario, at) {
+            Some(configured) => self.value == configured,
+            None if self.value == Value::Unset => true,
+            None => self.property.inherited(scenario).as_ref() == Some(&self.value),
+        }
     }
 }
 

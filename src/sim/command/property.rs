@@ -4,6 +4,8 @@ use std::mem::discriminant;
 
 use super::operation::{Address, Credential};
 use crate::kafka::acl::Acl;
+use crate::kafka::config::broker::dynamic::synonym;
+use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
 use crate::kafka::quota::QuotaEntity;
 use crate::sim::config::{Config, Peer, Rate};
@@ -161,5 +163,31 @@ impl Property {
         };
         let (_, value) = given.iter().find(|(name, _)| java_name(name) == key)?;
         Some(Value::of_setting(key, Some(value)))
+    }
+
+    /// The value of a setting without an override: its default, or the brokers' static value.
+    pub(super) fn inherited(&self, config: &Config) -> Option<Value> {
+        let Self::Setting(owner, key) = self else {
+            return None;
+        };
+        let of_broker = |index: usize, name: &str| {
+            let given = &config.brokers.get(index)?.given;
+            let value = Component::Broker.number_or_text(config.kafka, given, name);
+            Some(value)
+        };
+
+        let value = match *owner {
+            PropertyOwner::Host(Peer::Producer(producer)) => {
+                let client = &config.producers.get(producer.index())?.client;
+                let version = client.java().map_or(config.kafka, |it| it.version);
+                client.component().number_or_text(version, &[], key)
+            }
+            PropertyOwner::Host(Peer::Broker(broker)) => of_broker(broker.index(), key)?,
+            PropertyOwner::Cluster => of_broker(0, key)?,
+            PropertyOwner::Topic(_) => of_broker(0, synonym(key)?.name)?,
+            PropertyOwner::Host(_) => return None,
+        };
+        let text = value.map_or_else(|text| text, |number| number.to_string());
+        Some(Value::Text(text))
     }
 }
