@@ -8,7 +8,7 @@ use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
 use crate::insight::names;
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom};
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::why::Mechanism;
 use crate::session::Session;
@@ -174,7 +174,8 @@ pub(super) fn joined(items: &[String]) -> String {
 }
 
 /// Sentences on whom a problem harmed, how, and when. It is empty if the message of a
-/// warning or hazard describes the problem. The summary has the delays that come with worse harm.
+/// warning or hazard describes the problem. Delays beside worse harm are left to the summary,
+/// unless they have further victims.
 pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummary) -> String {
     let lead = problem.lead();
     let is_stated = |harm: &&ProblemHarm| match harm.symptom {
@@ -188,8 +189,15 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
     }
 
     let mut sentences: Vec<(String, Vec<String>)> = Vec::new();
-    let mut stated: Vec<_> = problem.harms.iter().filter(is_stated).collect();
-    stated[1..].stable_sort_by_key(|it| Reverse(it.amount));
+    let named = lead.whole().victims;
+    let delays_others = |harm: &ProblemHarm| {
+        harm.symptom == Symptom::Late && harm.whole().victims.iter().any(|it| !named.contains(it))
+    };
+    let harms = problem.harms.iter();
+    let mut stated: Vec<_> = harms
+        .filter(|it| is_stated(it) || delays_others(it))
+        .collect();
+    stated[1..].stable_sort_by_key(|it| (!is_stated(it), Reverse(it.amount)));
     for (subject, predicate) in stated.into_iter().filter_map(described).take(NAMED_MAX) {
         match sentences.iter_mut().find(|(known, _)| *known == subject) {
             Some((_, predicates)) => predicates.push(predicate),
@@ -197,7 +205,7 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         }
     }
 
-    let mut period = period(problem, &is_stated, session.now());
+    let mut period = period(problem, &is_stated, session);
     let mut text = String::new();
     for (subject, predicates) in sentences.into_iter().take(2) {
         let when = period.take().unwrap_or_default();
@@ -209,12 +217,24 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
     text.trim_end().to_owned()
 }
 
+/// The first and the last time of a harm. Records go unsent only during a part of their stall.
+fn times(symptom: Symptom, part: &SymptomPart, session: &Session) -> (SimTime, SimTime) {
+    let diagnoses = session.insight().diagnoses();
+    part.producers()
+        .flat_map(|it| diagnoses.delays(it))
+        .filter(|it| symptom == Symptom::Unsent && it.cause.has_root_of(&part.cause))
+        .filter_map(|it| it.growing)
+        .reduce(|(first, last), (start, end)| (first.min(start), last.max(end)))
+        .unwrap_or((part.first, part.last))
+}
+
 /// When a problem's main victims had its stated harms, as the end of a sentence.
 fn period(
     problem: &Problem,
     is_stated: &dyn Fn(&&ProblemHarm) -> bool,
-    now: SimTime,
+    session: &Session,
 ) -> Option<String> {
+    let now = session.now();
     let lead = problem.lead();
     let has_command = lead.main().cause.command().is_some();
     let mut starts = Vec::new();
@@ -228,19 +248,19 @@ fn period(
         }
 
         for part in harm.parts.iter().filter(|it| !it.is_minor()) {
+            let (first, last) = times(harm.symptom, part, session);
+
             // A warning about consumers is raised only after they have stalled for a while, and a
             // fault also harms the records that were sent just before it.
             starts.push(match part.cause.command() {
-                Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => {
-                    at.min(part.first)
-                }
-                Some((at, _)) => at.max(part.first),
+                Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => at.min(first),
+                Some((at, _)) => at.max(first),
                 // The application's usual waits are no part of a fault's period.
                 None if has_command && part.cause.has(Mechanism::Synchronous) => continue,
-                None => part.first,
+                None => first,
             });
             // A stall that no sample has explained has no known times.
-            ends.push((part.first < now).then_some(part.last));
+            ends.push((first < now).then_some(last));
         }
     }
 
@@ -255,7 +275,7 @@ fn period(
             format!(", from {from:.1} s until the end")
         }
         Some(end) if end.since(start) < now.since(end).times(PAUSE_PARTS) => {
-            format!(", from {from:.1} s to {:.1} s", end.as_seconds())
+            format!(" between {from:.1} s and {:.1} s", end.as_seconds())
         }
         _ => format!(", starting at {from:.1} s"),
     })

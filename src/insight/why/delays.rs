@@ -14,6 +14,8 @@ const REVIEW: SimSpan = SimSpan::from_seconds(1);
 const DELAYS_MAX: usize = 16;
 /// A buffer with this fill has only just had a response free some space.
 const FULL: f64 = 0.9;
+/// Records of up to this much traffic are unsent at times in a healthy application too.
+const JITTER: SimSpan = SimSpan::from_millis(50);
 
 /// The times at which one causal chain held a producer up.
 #[derive(Clone, Debug)]
@@ -25,6 +27,8 @@ pub(crate) struct Delay {
     pub(crate) late: SimSpan,
     /// The growth of its unsent records.
     pub(crate) unsent: u64,
+    /// The start and the end of that growth, to within one review.
+    pub(crate) growing: Option<(SimTime, SimTime)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -52,7 +56,8 @@ impl Delays {
     ) {
         let now = context.simulation.now();
         let unsent = context.simulation.records_unsent(producer).total();
-        let waited = context.simulation.producer_totals(producer).true_wait;
+        let totals = context.simulation.producer_totals(producer);
+        let waited = totals.true_wait;
 
         // A buffer that drains slowly blocks send() between two reviews too.
         let mut cause = context.holdup(producer, Some(evidence));
@@ -61,6 +66,8 @@ impl Delays {
             cause = context.with_full_buffer(cause, producer);
         }
 
+        let growth = unsent.saturating_sub(self.unsent);
+        let jitter = totals.records_sent as f64 * JITTER.as_seconds() / now.as_seconds();
         let delay = Delay {
             cause: cause.dated(now),
             first: now,
@@ -69,7 +76,9 @@ impl Delays {
                 .overdue(producer)
                 .unwrap_or_default()
                 .min(now.since(self.reviewed)),
-            unsent: unsent.saturating_sub(self.unsent),
+            unsent: growth,
+            growing: (jitter < growth as f64)
+                .then(|| (now - REVIEW.min(now.since(self.reviewed)), now)),
         };
         self.unsent = unsent;
         self.waited = waited;
@@ -84,6 +93,7 @@ impl Delays {
             last: now,
             late: REVIEW,
             unsent: 0,
+            growing: None,
         });
     }
 
@@ -107,6 +117,9 @@ impl Delays {
             known.last = now;
             known.late += delay.late;
             known.unsent += delay.unsent;
+            if let Some((start, end)) = delay.growing {
+                known.growing.get_or_insert((start, end)).1 = end;
+            }
             return;
         }
         if self.all.len() == DELAYS_MAX {
