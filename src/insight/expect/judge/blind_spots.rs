@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use super::{Judge, Outcome, State};
 use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
-use crate::insight::delivery::{FinalFigures, simulated};
+use crate::insight::delivery::{FinalFigures, OWN_WAITS_PARTS, simulated};
 use crate::insight::events::message::count;
 use crate::insight::expect::limit::{Limit, LimitKind};
 use crate::insight::names;
@@ -24,8 +24,9 @@ use crate::text::number;
 const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
 /// The default interval of both clients between two refreshes of their metadata.
 const METADATA_AGE: SimSpan = SimSpan::from_seconds(300);
-/// An application's usual waits for its results skip at most this share of its load.
-const USUAL_SKIPS_MAX: f64 = 0.05;
+/// An application's usual waits for its results skip at most this share of its load, which is half
+/// of the share that fails a limit. A synchronous one with random arrivals can skip a tenth.
+const USUAL_SKIPS_MAX: f64 = 0.5 / OWN_WAITS_PARTS as f64;
 
 /// What the caveats need of a run's commands.
 #[derive(Clone, Copy)]
