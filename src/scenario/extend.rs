@@ -93,7 +93,8 @@ fn merge_chain(
     for link in chain.into_iter().rev() {
         let is_lesson = link.table.get("lesson").is_some();
         let is_built_in = matches!(sources.location(link.source), Location::Library(_));
-        let is_base = is_lesson || is_built_in || is_own_scenario(&link.table);
+        let is_first = merged.entries.is_empty();
+        let is_base = is_first || is_lesson || is_built_in || is_own_scenario(&link.table);
         if is_base {
             // A lesson's suggestions are not meant for another scenario.
             merged.remove("lesson");

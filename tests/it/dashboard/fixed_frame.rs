@@ -304,6 +304,15 @@ fn a_healed_cut_is_blamed_until_tcp_retransmits() {
 }
 
 #[test]
+fn a_file_without_a_title_or_expectations_is_no_what_if() {
+    let text = "scenario.duration = '9s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 10 }] }]";
+    open(text, MEDIUM).at(1.0).lacks("what if");
+}
+
+#[test]
 fn a_partition_that_has_lost_records_stays_in_a_short_table() {
     let text = "scenario.duration = '60s'
         cluster.brokers = 3
