@@ -192,7 +192,7 @@ fn harm_that_no_spelling_counts_has_a_caveat_and_its_safe_twin_has_none() {
     const LATE_READER: &str = "--set producer.shop.config.metadata.max.age.ms=2000 \
                                --set consumer.1.config.metadata.max.age.ms=20000 \
                                --set auto.offset.reset=latest";
-    const COMMITS: &str = "--set transactional.id=shop --set transaction.every=10ms";
+    const COMMITS: &str = "--set transactional.id=shop --set transaction.every=20ms";
     #[rustfmt::skip]
     let cases = [
         ("offsets-skipped", GROW, "max-lag = 9000", LATE_READER, "auto.offset.reset=earliest"),
