@@ -74,6 +74,11 @@ impl ProblemHarm {
     pub(crate) fn shares_victim(&self, part: &SymptomPart) -> bool {
         self.parts.iter().any(|it| it.shares_victim(part))
     }
+
+    fn has_victims_of(&self, part: &SymptomPart) -> bool {
+        let is_own = |victim| self.parts.iter().any(|it| it.victims.contains(victim));
+        !part.victims.is_empty() && part.victims.iter().all(is_own)
+    }
 }
 
 impl Problem {
@@ -275,13 +280,13 @@ pub(super) fn group(findings: &[Finding], now: SimTime) -> Vec<Problem> {
     problems
 }
 
-/// Adds each negligible part to the first harm of the same victim, so that the amounts agree with
-/// the summary's.
+/// Adds each negligible part to the first harm that has all its victims, so that the amounts agree
+/// with the summary's.
 fn complete_amounts(problems: &mut [Problem], finding: &Finding, negligible: &[&SymptomPart]) {
     let all = problems.iter_mut().flat_map(|it| &mut it.harms);
     let mut harms: Vec<_> = all.filter(|it| it.symptom == finding.symptom).collect();
     for part in negligible {
-        if let Some(harm) = harms.iter_mut().find(|it| it.shares_victim(part)) {
+        if let Some(harm) = harms.iter_mut().find(|it| it.has_victims_of(part)) {
             harm.amount += part.amount;
         }
     }

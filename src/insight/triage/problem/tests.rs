@@ -160,6 +160,23 @@ fn a_small_third_cause_is_kept_if_it_has_its_own_command_or_victim() {
 }
 
 #[test]
+fn a_negligible_part_counts_only_for_a_harm_that_has_all_its_victims() {
+    for (victims, expected) in [(vec![SHOP], 1_010), (vec![SHOP, MAIL], 1_000)] {
+        let negligible = SymptomPart {
+            amount: 10,
+            victims,
+            size: Size::Minor,
+            ..part(SHOP, Root::Kill(1))
+        };
+        let parts = vec![part(SHOP, Root::Cut(2)), negligible];
+        let finding = Finding::new(Symptom::Late, 1_010, parts).expect("it has parts");
+
+        let problems = group(&[finding], SimTime::ZERO);
+        assert_eq!(problems[0].lead().amount, expected);
+    }
+}
+
+#[test]
 fn a_delay_joins_the_failures_of_its_fault_and_a_loss_cannot_explain_its_failed_limit() {
     let killed = part(SHOP, Root::Kill(1));
     let all = [LOST, FAILED, Symptom::Late].map(|it| (it, killed.clone()));
