@@ -12,7 +12,7 @@ use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::insight::why::Mechanism;
 use crate::session::Session;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::text::number::{self, plural};
 use crate::text::strings::{append, escaped, listed};
 
@@ -217,17 +217,6 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
     text.trim_end().to_owned()
 }
 
-/// The first and the last time of a harm. Records go unsent only during a part of their stall.
-fn times(symptom: Symptom, part: &SymptomPart, session: &Session) -> (SimTime, SimTime) {
-    let diagnoses = session.insight().diagnoses();
-    part.producers()
-        .flat_map(|it| diagnoses.delays(it))
-        .filter(|it| symptom == Symptom::Unsent && it.cause.has_root_of(&part.cause))
-        .filter_map(|it| it.growing)
-        .reduce(|(first, last), (start, end)| (first.min(start), last.max(end)))
-        .unwrap_or((part.first, part.last))
-}
-
 /// When a problem's main victims had its stated harms, as the end of a sentence.
 fn period(
     problem: &Problem,
@@ -248,7 +237,7 @@ fn period(
         }
 
         for part in harm.parts.iter().filter(|it| !it.is_minor()) {
-            let (first, last) = times(harm.symptom, part, session);
+            let SymptomPart { first, last, .. } = *part;
 
             // A warning about consumers is raised only after they have stalled for a while, and a
             // fault also harms the records that were sent just before it.

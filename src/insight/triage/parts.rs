@@ -340,11 +340,18 @@ fn of_stall(
         .zip(weights)
         .filter(|(_, weight)| *weight > 0.0)
     {
+        // Records go unsent only during a part of their stall.
+        let (first, last) = delays
+            .iter()
+            .filter(|it| symptom == Symptom::Unsent && it.cause.has_root_of(&delay.cause))
+            .filter_map(|it| it.growing)
+            .reduce(|(first, last), (start, end)| (first.min(start), last.max(end)))
+            .unwrap_or((delay.first, delay.last));
         all.push(SymptomPart {
             amount: (whole.amount as f64 * weight / total).round() as u64,
             cause: delay.cause.clone(),
-            first: delay.first,
-            last: delay.last,
+            first,
+            last,
             ..whole.clone()
         });
     }
