@@ -64,6 +64,8 @@ impl<'a> Header<'a> {
             name: scene.session.shown_name(),
             title: if scene.is_secret() || scene.session.shown_name() != scenario.name {
                 "rehearsal"
+            } else if scenario.title == scenario.name {
+                ""
             } else {
                 &scenario.title
             },

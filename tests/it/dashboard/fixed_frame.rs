@@ -309,7 +309,10 @@ fn a_file_without_a_title_or_expectations_is_no_what_if() {
         cluster.brokers = 1
         topic = [{ name = 't' }]
         producer = [{ name = 'p', load = [{ topic = 't', rate = 10 }] }]";
-    open(text, MEDIUM).at(1.0).lacks("what if");
+    let screen = open(text, MEDIUM).at(1.0).lacks("what if").text();
+
+    let header: Vec<_> = screen.split_whitespace().take(2).collect();
+    assert_ne!(header[0], header[1], "the name is repeated as a title");
 }
 
 #[test]
