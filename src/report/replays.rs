@@ -9,6 +9,7 @@ use crate::insight::triage::Symptom;
 use crate::session::faults::Fault;
 use crate::session::replay::causes::{Causes, Conclusion, Tested};
 use crate::session::replay::problem::TestedProblem;
+use crate::text::number;
 use crate::text::strings::{escaped, listed};
 
 /// The most commands that one sentence names.
@@ -81,11 +82,16 @@ impl Replays<'_> {
     }
 
     fn without(self, (fault, amount): Tested) -> String {
+        let command = command(&self.faults[fault]);
+        if let Some(wait) = self.causes.wait_of(fault) {
+            let wait = number::span(wait);
+            return format!("Without {command}, the wait of {wait} does not occur.");
+        }
+
         let instead = match amount {
             0 => String::new(),
             _ => format!(", instead of {}", harms::value(self.symptom, self.total)),
         };
-        let command = command(&self.faults[fault]);
         let clause = self.clause(amount);
         format!("Without {command}, {clause}{instead}.")
     }

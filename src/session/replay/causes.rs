@@ -2,14 +2,15 @@
 //! cause a symptom such as lost records.
 //!
 //! A fault is a cause of some records if a replay without it saves at least half of them, or if it
-//! harms that many on its own.
+//! harms that many on its own. It is also a cause of late records if their long wait needs it.
 
 use std::cmp::Reverse;
 
 use super::{Replayer, Symptom, Variation};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::comparison::Measure;
-use crate::sim::time::SimTime;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// The most alternative seeds that are replayed.
 pub(super) const SEEDS_MAX: u64 = 3;
@@ -26,6 +27,8 @@ pub(super) struct Claim {
     pub(super) since: SimTime,
     pub(super) until: SimTime,
     pub(super) fault: Option<usize>,
+    /// The producers that it has harmed; empty if the share is negligible.
+    pub(super) victims: Vec<ProducerIndex>,
 }
 
 /// The fault behind a [`Claim`] after the replays; `None` if it is a setting or the load.
@@ -43,6 +46,8 @@ pub(crate) struct Causes {
     pub(crate) conclusion: Conclusion,
     /// The faults without which there is less of the symptom, the largest effect first.
     pub(crate) effects: Vec<Tested>,
+    /// Those of the effects that show only in their victims' longest wait, with that wait.
+    pub(crate) waits: Vec<(usize, SimSpan)>,
     /// The other faults that were replayed.
     pub(crate) others: Vec<Tested>,
     /// Faults that made no difference when they were all left out.
@@ -51,6 +56,19 @@ pub(crate) struct Causes {
     pub(crate) alone: Vec<Tested>,
     /// Faults that the budget did not cover.
     pub(crate) untested: Vec<usize>,
+}
+
+impl Causes {
+    pub(crate) fn wait_of(&self, fault: usize) -> Option<SimSpan> {
+        let &(_, wait) = self.waits.iter().find(|&&(other, _)| other == fault)?;
+        Some(wait)
+    }
+
+    /// The effects that show in the symptom's amount.
+    pub(super) fn counted_effects(&self) -> impl Iterator<Item = Tested> {
+        let effects = self.effects.iter().copied();
+        effects.filter(|&(fault, _)| self.wait_of(fault).is_none())
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, strum::IntoStaticStr)]
@@ -246,9 +264,32 @@ impl Experiment<'_, '_> {
             .flatten();
         match amount.and_then(|amount| Some((amount, self.is_effect(fault, amount)?))) {
             Some((amount, true)) => self.causes.effects.push((fault, amount)),
-            Some((amount, false)) => self.causes.others.push((fault, amount)),
+            Some((amount, false)) => match self.spared_wait(fault) {
+                Some(wait) => {
+                    self.causes.effects.push((fault, amount));
+                    self.causes.waits.push((fault, wait));
+                }
+                None => self.causes.others.push((fault, amount)),
+            },
             None => self.causes.untested.push(fault),
         }
+    }
+
+    /// The longest wait of a fault's victims, if the replay without it has a negligible share of
+    /// that delay. One record that waits for long hardly changes the count of late records.
+    fn spared_wait(&self, fault: usize) -> Option<SimSpan> {
+        let own = self.claims.iter().filter(|it| it.fault == Some(fault));
+        let victims: Vec<_> = own.flat_map(|it| &it.victims).copied().collect();
+        let original = self.replayer.original();
+        let replay = self.replayer.known(&Variation::without(fault, 0))?;
+        let [with, without] =
+            [&original, &replay].map(|it| it.amounts.longest_delay(self.symptom, &victims));
+
+        let is_spared = self.symptom == Symptom::Late && without.times(PARTS) < with;
+        original
+            .amounts
+            .longest_wait(&victims)
+            .filter(|_| is_spared)
     }
 
     fn is_effect(&mut self, fault: usize, amount: u64) -> Option<bool> {
@@ -334,6 +375,11 @@ impl Experiment<'_, '_> {
         for (index, claim) in self.claims.iter().enumerate() {
             match claim.fault.map(|fault| (fault, self.saved(fault))) {
                 Some((_, None)) => {}
+                Some((fault, _))
+                    if !claim.victims.is_empty() && self.causes.wait_of(fault).is_some() =>
+                {
+                    self.attributions[index].is_confirmed = true;
+                }
                 Some((fault, Some(saved))) if 2 * saved >= claim.amount => {
                     self.attributions[index].is_confirmed = self.has_effect(fault);
                 }
@@ -429,9 +475,10 @@ impl Experiment<'_, '_> {
             return Some(Conclusion::Together(needed));
         }
         let effects = self.causes.effects.iter();
-        let saved: u64 = effects.map(|(_, amount)| total - amount).sum();
-        let partly = (saved > 0).then_some(Conclusion::Effects);
-        if 2 * saved >= total {
+        let saved: u64 = effects.map(|&(_, it)| total.saturating_sub(it)).sum();
+        let has_wait = !self.causes.waits.is_empty();
+        let partly = (saved > 0 || has_wait).then_some(Conclusion::Effects);
+        if 2 * saved >= total || has_wait {
             return partly;
         }
         let Some(left) = self.only(&[]) else {

@@ -250,6 +250,7 @@ impl Replayer<'_> {
             since: it.first,
             until: it.last,
             fault: self.fault_of(&it.cause),
+            victims: it.producers().filter(|_| !it.is_minor()).collect(),
         });
         let (causes, attributions) = self.causes(finding.symptom, &claims.collect::<Vec<_>>());
         Examined {

@@ -143,7 +143,7 @@ impl Replayer<'_> {
         let symptom = tested.lead().symptom;
         let total = self.triage.amounts.of(symptom);
         let mut restarts = Vec::new();
-        for &(fault, without) in &tested.causes.effects {
+        for (fault, without) in tested.causes.counted_effects() {
             let restart = Variation {
                 keeps_restarts: true,
                 ..Variation::without(fault, 0)
@@ -228,7 +228,7 @@ fn standing_cause(
     fault: Option<usize>,
 ) -> Option<Explanation> {
     let main = harm.main();
-    let &(_, without) = causes.effects.iter().find(|it| Some(it.0) == fault)?;
+    let (_, without) = causes.counted_effects().find(|it| Some(it.0) == fault)?;
     let unexplained = main
         .amount
         .saturating_sub(finding.amount.saturating_sub(without));
