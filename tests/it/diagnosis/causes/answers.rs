@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::library::demos::words;
 use crate::support::sandbox::Sandbox;
+use crate::support::tier::Tier;
 
 /// A row of `cases.toml`.
 #[derive(Deserialize)]
@@ -17,12 +18,20 @@ struct Case {
     is_large: bool,
 }
 
-fn check_cases(is_large: bool) {
+const STRIDE: usize = 4;
+
+fn cases(is_large: bool) -> Vec<Case> {
+    let text = Sandbox::of("answers").read("cases.toml");
+    let file: toml::Table = text.parse().expect("well-formed");
+    let mut cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
+    cases.retain(|it| it.is_large == is_large);
+    cases
+}
+
+fn check_cases(cases: &[Case]) {
     let sandbox = Sandbox::of("answers");
-    let file: toml::Table = sandbox.read("cases.toml").parse().expect("well-formed");
-    let cases: Vec<Case> = file["case"].clone().try_into().expect("well-formed");
     let mut misses = Vec::new();
-    for case in cases.iter().filter(|it| it.is_large == is_large) {
+    for case in cases {
         let mut command = sandbox.command(&format!("run --headless --brief {}", case.run));
         let report = String::from_utf8(command.output().expect("it runs").stdout).expect("text");
         let opening = words(&report);
@@ -36,8 +45,8 @@ fn check_cases(is_large: bool) {
 }
 
 #[test]
-fn an_opening_leads_with_the_worst_harm_or_says_that_there_is_none() {
-    check_cases(false);
+fn a_sampled_opening_leads_with_the_worst_harm_or_says_that_there_is_none() {
+    check_cases(&Tier::Sample.select(cases(false), STRIDE));
 }
 
 #[test]
@@ -78,9 +87,17 @@ fn a_brief_report_is_the_start_of_a_verbose_one_and_its_command_applies_the_fix(
 }
 
 mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "a run with its replays for each case"]
+    fn every_remaining_opening_leads_with_the_worst_harm_or_says_that_there_is_none() {
+        check_cases(&Tier::Rest.select(cases(false), STRIDE));
+    }
+
     #[test]
     #[ignore = "runs of millions of events with their replays"]
     fn the_opening_of_a_large_run_leads_with_its_worst_harm() {
-        super::check_cases(true);
+        check_cases(&cases(true));
     }
 }

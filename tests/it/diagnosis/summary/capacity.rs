@@ -201,7 +201,8 @@ fn check(case: Case) -> Result<(), String> {
 }
 
 fn check_all(tier: Tier) {
-    let seeds = tier.select(0..CASES, 13).into_iter();
+    // The seeds 0, 29, 58 and 87 include every limit, shape, rate and client.
+    let seeds = tier.select(0..CASES, 29).into_iter();
     let misses: Vec<_> = seeds.filter_map(|it| check(Case::new(it)).err()).collect();
     assert!(misses.is_empty(), "{}", misses.join("\n"));
 }
