@@ -1,10 +1,11 @@
 //! Backward compatibility tests: the files and interfaces of the released commits 0f09e35,
-//! 06968a0, b360fd26, 66cfac8c, 47ddd33a and 2319c6b9 keep working.
+//! 06968a0, b360fd26, 66cfac8c, 47ddd33a, 2319c6b9 and 93028dec keep working.
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
 mod demos;
 mod keys;
+mod limits;
 mod paced;
 mod released_paths;
 mod results;
@@ -36,6 +37,8 @@ const TWISTS: &str = "release-0.4";
 const DEMOS: &str = "release-0.5";
 /// The fixtures of 2319c6b9.
 const PACED: &str = "release-0.6";
+/// The fixtures of 93028dec.
+const LIMITS: &str = "release-0.7";
 
 /// Commands whose JSON fields, CSV columns and metric names are part of the interface.
 const FIRST_REPORTS: &[&str] = &[
@@ -109,6 +112,19 @@ const PACED_REPORTS: &[&str] = &[
     "rehearse slow-acks --variant 2 --script last-attempt.txt --mode operator --format json",
     "explain BufferExhaustedException --format json",
     "merge sweep.jsonl --format json",
+    "merge search.jsonl --format json",
+    "schema",
+    "config schema",
+];
+const LIMITS_REPORTS: &[&str] = &[
+    "run saved.toml --format json",
+    "run saved.toml --until 2s --metric * --format openmetrics",
+    "run zombie --format json",
+    "diff limits.toml saved.toml --format json",
+    "rehearse slow-acks --variant 3 --script last-attempt.txt --mode operator --format json",
+    "explain BufferExhaustedException --format json",
+    "merge sweep.jsonl --format json",
+    "merge summary.jsonl --format json",
     "merge search.jsonl --format json",
     "schema",
     "config schema",
@@ -204,8 +220,8 @@ fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String>
 #[test]
 fn released_flags_report_fields_and_metric_names_still_exist() {
     if let Some(released) = std::env::var_os("KDRILL_RELEASED_BINARY") {
-        let lines = Vec::from_iter(interface(&released, PACED, PACED_REPORTS));
-        let path = fixtures(PACED).join("interface.txt");
+        let lines = Vec::from_iter(interface(&released, LIMITS, LIMITS_REPORTS));
+        let path = fixtures(LIMITS).join("interface.txt");
         std::fs::write(path, lines.join("\n") + "\n").unwrap();
     }
     for (folder, reports) in [
@@ -215,6 +231,7 @@ fn released_flags_report_fields_and_metric_names_still_exist() {
         (TWISTS, TWISTS_REPORTS),
         (DEMOS, DEMOS_REPORTS),
         (PACED, PACED_REPORTS),
+        (LIMITS, LIMITS_REPORTS),
     ] {
         let released = std::fs::read_to_string(fixtures(folder).join("interface.txt")).unwrap();
         let current = interface(env!("CARGO_BIN_EXE_kdrill").as_ref(), folder, reports);
@@ -295,6 +312,7 @@ fn released_settings_attempts_and_history_files_load_without_loss() {
         (TWISTS, "Terminal"),
         (DEMOS, "Terminal"),
         (PACED, "Terminal"),
+        (LIMITS, "Terminal"),
     ] {
         let sandbox = Sandbox::of(folder);
         let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
