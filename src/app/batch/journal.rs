@@ -24,7 +24,7 @@ use crate::text::strings::{escaped, listed};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The versions whose files are accepted, newest first. Three releases all reported 0.1.0.
-const VERSIONS: [&str; 5] = [VERSION, "0.6.0", "0.5.0", "0.4.0", "0.1.0"];
+const VERSIONS: [&str; 6] = [VERSION, "0.7.0", "0.6.0", "0.5.0", "0.4.0", "0.1.0"];
 const LINE_BYTES_MAX: u64 = 8 << 20;
 /// The maximum number of characters of a plan's value in an error message.
 const SHOWN_CHARS_MAX: usize = 200;
