@@ -7,7 +7,7 @@ use super::details::{Described, Details};
 use super::fixes::{self, Tried};
 use super::model::rounded;
 use super::replays::{command, sentence_case};
-use super::text::COLUMNS;
+use super::text::{COLUMNS, Verbosity};
 use super::{Report, harms, result};
 use crate::compact::{Sort, push_new};
 use crate::insight::events::message::count;
@@ -135,7 +135,7 @@ impl<'a> Answer<'a> {
         Some(format!("{headline} {}", main.why()).trim().to_owned())
     }
 
-    pub(super) fn write(&self, text: &mut String) {
+    pub(super) fn write(&self, text: &mut String, verbosity: Verbosity) {
         let details = self.details;
         let is_shown = |it: &&Section<'_>| it.problem.is_none_or(|it| !it.is_side_effect);
         let shown: Vec<_> = self
@@ -167,6 +167,9 @@ impl<'a> Answer<'a> {
 
         if let [main, others @ ..] = &shown[..] {
             row(text, "Why", &why);
+            if verbosity == Verbosity::Verbose {
+                row(text, "Replay", main.replay.as_deref().unwrap_or_default());
+            }
             main.write_fix(text, details);
             for (index, section) in others.iter().enumerate() {
                 section.write_briefly(text, &shown[..=index]);

@@ -112,7 +112,7 @@ fn one(text: &mut String, report: &Report, details: &Details, verbosity: Verbosi
     heading(text, report);
     if details.is_known {
         text.extend(["\n", &details.summary.text(details.style), "\n"]);
-        answer.write(text);
+        answer.write(text, verbosity);
     }
     if let Some(focus) = &details.focus {
         line(text, "  ", &focus.text());
