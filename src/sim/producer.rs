@@ -47,6 +47,7 @@ use crate::sim::runtime::network::Network;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
+use crate::sim::view::unsent::Unsent;
 use crate::sim::workload::LoadKeys;
 use crate::sim::workload::replay::{INBOX_RECORDS_MAX, ReplayPosition, Replayed};
 
@@ -118,7 +119,7 @@ struct EarlierTotals {
     client: Counts,
     application: AppCounts,
     abandoned: u64,
-    unsent: u64,
+    unsent: Unsent,
 }
 
 impl Producer {
@@ -497,8 +498,10 @@ impl Producer {
         self.kill_at = SimTime::NEVER;
         self.stop_source(ctx);
         self.time_unsent(ctx);
-        if let Some(application) = self.application.take() {
+        if let Some(mut application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));
+            let stall = &mut self.earlier.unsent.longest_stall;
+            *stall = application.end_waits(ctx.now).max(*stall);
             self.ended = Some(Box::new(application));
         }
         self.state = state;
@@ -518,9 +521,8 @@ impl Producer {
 
     /// Stops the ended process's loads from accruing unsent records.
     fn end_demand(&mut self, now: SimTime) {
-        if let Some(application) = self.ended.take() {
-            self.earlier.unsent += application.unsent(now).total();
-        }
+        self.earlier.unsent = self.earlier_unsent(now);
+        self.ended = None;
     }
 
     /// Drops the client's pending records and closes its sockets. Returns the number lost.
@@ -565,5 +567,6 @@ impl AppCounts {
     fn add(&mut self, other: Self) {
         self.refused += other.refused;
         self.memory_wait += other.memory_wait;
+        self.metadata_wait += other.metadata_wait;
     }
 }

@@ -8,6 +8,7 @@ mod call;
 mod demand;
 mod events;
 mod load_transaction;
+mod long_waits;
 mod note;
 mod plain;
 mod polling;
@@ -27,6 +28,7 @@ use crate::kafka::size::payload_bytes;
 use crate::sim::config::environment::FailedSend;
 use crate::sim::config::{Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig};
 use crate::sim::fact::Fact;
+use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Route;
 use crate::sim::producer::application::load_transaction::TransactionLoop;
@@ -62,6 +64,8 @@ pub struct Application {
     /// The transaction loop, if any load is transactional.
     pub(super) transactions: Option<TransactionLoop>,
     pub(super) source: Option<Box<source::Source>>,
+    /// That of its current client.
+    pub(super) limit: LatencyLimit,
 }
 
 /// A thread that calls `rd_kafka_poll()` at a fixed interval.
@@ -111,6 +115,8 @@ pub struct AppCounts {
     pub refused: u64,
     /// Finished waits for memory, over all threads.
     pub memory_wait: SimSpan,
+    /// Finished waits for metadata that exceeded the limit for late records, without start-up.
+    pub(crate) metadata_wait: SimSpan,
 }
 
 /// An application's request to end its process or replace its client.
@@ -140,6 +146,7 @@ pub struct Load {
     pub(in crate::sim::producer) config: LoadConfig,
     pub(in crate::sim::producer) pace: Pace,
     demand: demand::Demand,
+    long_waits: long_waits::LongWaits,
     churn: Option<work::Churn>,
     on_failed: Option<FailedSend>,
     /// The cached interval between records.
@@ -200,6 +207,7 @@ impl Application {
             memory_wait_ended: SimTime::ZERO,
             transactions: TransactionLoop::of(&producer.loads),
             source: None,
+            limit: LatencyLimit::default(),
         };
         application.begin(producer, start);
         application
@@ -305,7 +313,8 @@ impl Application {
     /// Checks each throttle's metric. The factor applies at once, and does not compound.
     fn check_throttles<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &C) {
         self.throttle_at = ctx.now + THROTTLE_PERIOD;
-        for (load_index, load) in self.loads.iter_mut().enumerate() {
+        for load_index in 0..self.loads.len() {
+            let load = &self.loads[load_index];
             let Some(throttle) = load.config.throttle else {
                 continue;
             };
@@ -318,9 +327,7 @@ impl Application {
             };
             let mut pace = load.pace.clone();
             if pace.throttle(factor_ppm) {
-                load.close_demand(ctx.now);
-                load.pace = pace;
-                load.step = None;
+                self.change_pace(load_index, ctx.now, |own| *own = pace);
                 let producer = self.me;
                 let load = load_index as u32;
                 ctx.fact(
@@ -338,10 +345,8 @@ impl Application {
     /// Sets the combined rate, split equally among the loads.
     pub fn set_rate(&mut self, micro_records_per_second: u64, now: SimTime) {
         let share = micro_records_per_second / (self.loads.len() as u64).max(1);
-        for load in &mut self.loads {
-            load.close_demand(now);
-            load.pace.set(share, now);
-            load.step = None;
+        for index in 0..self.loads.len() {
+            self.change_pace(index, now, |pace| pace.set(share, now));
         }
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };
@@ -353,6 +358,16 @@ impl Application {
                 thread.arrives_at = thread.next_at;
             }
         }
+    }
+
+    /// Counts what was due at the old pace, and then changes it.
+    fn change_pace(&mut self, index: usize, now: SimTime, change: impl FnOnce(&mut Pace)) {
+        self.loads[index].long_waits = self.long_waits(index, now);
+
+        let load = &mut self.loads[index];
+        load.close_demand(now);
+        change(&mut load.pace);
+        load.step = None;
     }
 
     /// The combined target rate at `now`, in records per second.
@@ -380,6 +395,7 @@ impl Load {
             compression_time: SimSpan::ZERO,
             record_bytes: None,
             demand: demand::Demand::since(start),
+            long_waits: long_waits::LongWaits::default(),
             churn: None,
             on_failed: None,
             config: config.clone(),

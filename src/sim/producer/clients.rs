@@ -147,6 +147,7 @@ impl Producer {
         self.incarnation = self.incarnation.checked_add(1).unwrap_or(1);
         self.clients_created += 1;
         if let Some(application) = &mut self.application {
+            application.limit = with_client!(&client, client => client.thread_time().limit);
             application.compress_with(with_client!(&client, client => client.send_codec()));
         }
         ctx.fact(

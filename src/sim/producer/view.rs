@@ -81,11 +81,26 @@ impl Producer {
     }
 
     pub(crate) fn records_unsent(&self, now: SimTime) -> Unsent {
-        let of = |application: &Application| application.unsent(now);
-        let mut unsent = self.application.as_ref().map(of).unwrap_or_default();
-        unsent.skipped +=
-            self.earlier.unsent + self.ended.as_deref().map_or(0, |it| of(it).total());
-        unsent
+        let present = self.application.as_ref().map(|it| it.unsent(now));
+        present.unwrap_or_default() + self.earlier_unsent(now)
+    }
+
+    /// The unsent records of the processes that have ended. Being down is no stall.
+    pub(super) fn earlier_unsent(&self, now: SimTime) -> Unsent {
+        let Some(ended) = &self.ended else {
+            return self.earlier.unsent;
+        };
+        Unsent {
+            longest_stall: self.earlier.unsent.longest_stall,
+            ..self.earlier.unsent + ended.unsent(now).given_up()
+        }
+    }
+
+    /// The thread time that `send()` has been blocked for metadata, apart from brief waits and
+    /// start-up.
+    pub(crate) fn metadata_wait(&self, now: SimTime) -> SimSpan {
+        let present = self.application.as_ref().map(|it| it.counts_at(now));
+        self.earlier.application.metadata_wait + present.unwrap_or_default().metadata_wait
     }
 
     /// The client, while its process exists.

@@ -8,6 +8,7 @@ use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
+use crate::sim::time::SimSpan;
 use crate::sim::view::batches::BatchTotals;
 use crate::sim::view::unsent::Unsent;
 use crate::sim::view::{EntryKind, ProcessState};
@@ -64,6 +65,12 @@ impl Simulation {
 
     pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {
         self.producers[producer.index()].records_unsent(self.now)
+    }
+
+    /// The thread time that `send()` has been blocked for metadata, apart from brief waits and
+    /// start-up.
+    pub(crate) fn metadata_wait(&self, producer: ProducerIndex) -> SimSpan {
+        self.producers[producer.index()].metadata_wait(self.now)
     }
 
     /// The sum over all simulated applications.

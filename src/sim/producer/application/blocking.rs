@@ -1,14 +1,35 @@
 //! Application threads that block in a call: the start of a wait, its timeout and its end.
 
+use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::fact::{BlockedOn, Fact};
-use crate::sim::producer::application::Application;
-use crate::sim::producer::application::thread::{BlockReported, Waiting};
+use crate::sim::producer::application::thread::{BlockReported, Thread, Waiting};
+use crate::sim::producer::application::{AppCounts, Application};
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Waits shorter than this are not worth a fact.
 pub(super) const WORTH_SAYING: SimSpan = SimSpan::from_seconds(1);
+
+impl AppCounts {
+    /// Adds the time for which a thread has been blocked in `send()`, if it is.
+    #[inline]
+    pub(in crate::sim::producer) fn add_wait(
+        &mut self,
+        thread: &Thread,
+        limit: LatencyLimit,
+        now: SimTime,
+    ) {
+        let Waiting::Blocked { on, since, .. } = thread.waiting else {
+            return;
+        };
+        if thread.waits_for_space(on) {
+            self.memory_wait += now.since(since);
+        } else if matches!(on, BlockedOn::Metadata { .. }) && limit.is_exceeded(since, now) {
+            self.metadata_wait += now.since(since.max(limit.from));
+        }
+    }
+}
 
 impl Application {
     pub(super) fn block(
@@ -116,11 +137,11 @@ impl Application {
         else {
             return;
         };
+        self.counts.add_wait(thread, self.limit, ctx.now);
         thread.waiting = Waiting::Working;
         thread.next_at = ctx.now;
         let waited = ctx.now.since(since);
         if thread.waits_for_space(on) {
-            self.counts.memory_wait += waited;
             self.memory_wait_ended = ctx.now;
         }
         if reported == BlockReported::Yes {

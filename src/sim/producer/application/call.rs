@@ -398,15 +398,21 @@ impl Application {
 
     /// A load's thread goes on to its next record, by its pacing.
     fn pace_on(&mut self, ctx: &Context<'_>, thread_index: usize) {
-        let thread = &mut self.threads[thread_index];
-        let Some(load) = thread.load.map(|at| &self.loads[at]) else {
+        let Some(index) = self.threads[thread_index].load else {
             return;
         };
+        let skips = self.skips_while_waiting(&self.loads[index]);
+        let thread = &mut self.threads[thread_index];
+        let load = &mut self.loads[index];
         if thread.backlog_open && !thread.backlog.is_empty() {
             // The backlog is sent as fast as the client takes it.
             thread.next_at = ctx.now + load.compression_time;
             return;
         }
+        if skips {
+            load.long_waits = load.with_wait(load.long_waits, thread, self.limit, ctx.now);
+        }
+
         let pace = &load.pace;
         let arrival = load.config.arrival;
         match load.config.pacing {

@@ -20,7 +20,7 @@ const START_UP: SimSpan = SimSpan::from_seconds(1);
 pub(super) struct Demand {
     /// The records that were due by `at`.
     records: f64,
-    at: SimTime,
+    pub(super) at: SimTime,
     /// When the rate next changes.
     step_until: SimTime,
 }
@@ -105,6 +105,7 @@ impl Load {
         if self.is_starting(now) && self.config.pacing == Pacing::Closed {
             self.demand.records = self.due(now).min(self.begun as f64);
             self.demand.at = now;
+            self.long_waits.in_start_up = 0.0;
         }
     }
 }
@@ -179,6 +180,15 @@ impl Application {
                     unsent.postponed += behind;
                 }
                 (Pacing::Open, _) => unsent.backlog += behind,
+            }
+
+            if self.skips_while_waiting(load) {
+                let waits = self.long_waits(index, now);
+                let excusable = behind.saturating_sub(waits.in_stalls as u64);
+                let in_start_up = excusable.min(waits.in_start_up as u64);
+                unsent.in_start_up += in_start_up;
+                unsent.in_ordinary_waits += excusable - in_start_up;
+                unsent.longest_stall = unsent.longest_stall.max(waits.longest);
             }
         }
         unsent

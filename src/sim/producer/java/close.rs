@@ -69,11 +69,7 @@ impl Application {
     pub fn counts_at(&self, now: SimTime) -> AppCounts {
         let mut counts = self.counts;
         for thread in &self.threads {
-            if let Waiting::Blocked { on, since, .. } = thread.waiting
-                && thread.waits_for_space(on)
-            {
-                counts.memory_wait += now.since(since);
-            }
+            counts.add_wait(thread, self.limit, now);
         }
         counts
     }
@@ -84,11 +80,7 @@ impl Application {
             if thread.waiting == Waiting::Done {
                 continue;
             }
-            if let Waiting::Blocked { on, since, .. } = thread.waiting
-                && thread.waits_for_space(on)
-            {
-                self.counts.memory_wait += ctx.now.since(since);
-            }
+            self.counts.add_wait(thread, self.limit, ctx.now);
             thread.waiting = Waiting::NewClient;
             thread.next_at = SimTime::NEVER;
         }
