@@ -24,16 +24,18 @@
 //!
 //! Only the last three rows use the whole [`Insight`].
 
+pub(crate) mod accounts;
 pub(crate) mod caveat;
 pub(crate) mod comparison;
 mod compat;
 pub(crate) mod condition;
+pub(crate) mod curve;
 pub(crate) mod delay;
-pub(crate) mod delivery;
 pub(crate) mod ending;
 pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
+mod finish;
 pub(crate) mod hazard;
 pub mod interval;
 pub mod ledger;
@@ -49,6 +51,7 @@ pub(crate) mod overview;
 pub(crate) mod pipeline;
 pub mod placing;
 mod queries;
+mod readings;
 pub(crate) mod real_clients;
 pub(crate) mod record_trace;
 pub(crate) mod repeats;
@@ -99,10 +102,13 @@ const FLOWS_AT_ONCE: usize = 128;
 
 pub use expect::judge::{Judgement, Outcome};
 
+use accounts::GroupAccount;
 use events::log::{EventLog, exception_of, producer_of};
 use expect::judge::gauge::{Gauge, GaugeSpec};
 use expect::judge::{Judge, Records};
 use expect::spec::Spec;
+pub(crate) use finish::Conclusion;
+use finish::Settled;
 use ledger::{Aborted, Audit, Ledger};
 use metrics::MetricId;
 use metrics::latency::Latency;
@@ -115,7 +121,7 @@ use real_clients::Contents;
 use record_trace::batch_history::Diary;
 use transaction_history::TransactionHistory;
 use trend::recorder::Curves;
-use warning::{Checkup, Evidence, Warnings};
+use warning::{Checkup, Evidence, WarningKind, Warnings};
 
 /// The state of all analyses of a run.
 #[derive(Clone, Debug)]
@@ -144,6 +150,11 @@ pub struct Insight {
     evidence: Evidence,
     judge: Judge,
     pub(crate) curves: Curves,
+    group_accounts: Vec<GroupAccount>,
+    /// When the accounts are next read.
+    next_reading: SimTime,
+    /// `None` until the run has ended.
+    settled: Option<Arc<Settled>>,
     pub(crate) commands: caveat::CommandEvidence,
     /// The measures of the scenario's lesson.
     pub(crate) gauges: Vec<Gauge>,
@@ -194,6 +205,9 @@ impl Insight {
             evidence: Evidence::new(producers),
             judge,
             curves: Curves::new(config),
+            group_accounts: Vec::new(),
+            next_reading: SimTime::ZERO,
+            settled: None,
             commands: caveat::CommandEvidence::default(),
             gauges: Vec::new(),
             errors: vec![BTreeMap::new(); producers],
@@ -307,13 +321,10 @@ impl Insight {
             self.sampler.sample_watched(&reading);
         } else {
             self.sampler.sample(&reading);
-            let last_command = self.history.last_time();
-            let latencies = &self.latency.by_record;
             self.curves
-                .sample_producers(&reading, &self.ledger, latencies, last_command);
-            self.curves.sample_groups(&reading, &self.views);
+                .sample_producers(simulation, &self.views, &self.latency.by_record);
             self.curves
-                .sample_cluster(simulation, &self.views, last_command);
+                .sample_cluster(simulation, &self.views, self.history.last_time());
             self.transaction_history.sample(
                 now,
                 simulation
@@ -324,8 +335,19 @@ impl Insight {
             );
             self.evidence.sample(simulation, &self.views.producers);
         }
+        self.read_accounts_at_sample(simulation);
         if self.warnings.is_due(now) {
             self.check_up(simulation);
+        } else if !self.is_trial
+            && self
+                .group_accounts
+                .iter()
+                .any(GroupAccount::has_just_stalled)
+        {
+            // The stall and its cause can be over by the next whole second.
+            self.with_checkup(simulation, |warnings, checkup| {
+                warnings.check_kind(WarningKind::LagGrows, checkup);
+            });
         }
         self.diagnose(simulation);
         self.sample_monitoring(simulation);
@@ -333,9 +355,6 @@ impl Insight {
         self.judge.find_gaps(simulation);
         self.judge
             .sample_latency_limits(&self.latency.by_record, simulation);
-        self.with_judge(simulation, None, |judge, records, insight| {
-            judge.sample_limits(records, &insight.views.groups);
-        });
         for gauge in &mut self.gauges {
             gauge.sample(&self.sampler, now);
         }
@@ -368,9 +387,7 @@ impl Insight {
             simulation,
             ledger: &self.ledger,
             audit: &self.audit,
-            aborted: &self.aborted,
-            latencies: &self.latency.by_record,
-            curves: &self.curves,
+            accounts: self.accounts(simulation),
             contents,
         }
     }
@@ -453,6 +470,11 @@ impl Insight {
             + self.ledger.bytes_copied()
             + self.latency.bytes()
             + self.curves.bytes()
+            + self
+                .group_accounts
+                .iter()
+                .map(GroupAccount::bytes)
+                .sum::<usize>()
             + self.transaction_history.bytes_copied()
             + self.log.entries().len() * size_of::<events::log::Entry>()
     }
@@ -464,16 +486,21 @@ impl Insight {
             return self.warnings.postpone(simulation.now());
         }
         self.evidence.moves.note(&self.views.partitions, simulation);
+        self.with_checkup(simulation, Warnings::check);
+    }
+
+    fn with_checkup(&mut self, simulation: &Simulation, check: fn(&mut Warnings, &Checkup<'_>)) {
         let checkup = Checkup {
             simulation,
             producers: &self.views.producers,
             partitions: &self.views.partitions,
             groups: &self.views.groups,
+            accounts: &self.group_accounts,
             ledger: &self.ledger,
             evidence: &self.evidence,
             traffic: self.sampler.traffic(),
         };
-        self.warnings.check(&checkup);
+        check(&mut self.warnings, &checkup);
     }
 
     /// Turns diagnoses off, to speed up a run of which only the totals matter.

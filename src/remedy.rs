@@ -535,6 +535,10 @@ remedies! {
         advice: "Notice a dead consumer sooner with `session.timeout.ms`.",
         price: "A consumer that merely pauses for the shorter timeout then causes a rebalance too.",
     }
+    FindNewPartitions: Setting {
+        advice: "Let consumers find new partitions sooner, and read them from the start.",
+        set: ["metadata.max.age.ms<=5000", "auto.offset.reset=earliest"],
+    }
     ResetEarliest: Setting {
         advice: "Start a partition without a valid offset at its earliest record.",
         set: ["auto.offset.reset=earliest"],

@@ -21,6 +21,7 @@ pub(crate) mod junit;
 mod latency;
 mod model;
 mod openmetrics;
+mod outlook;
 mod replays;
 mod result;
 #[cfg_attr(docsrs, doc(hidden))]

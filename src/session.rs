@@ -52,6 +52,7 @@ use std::sync::Arc;
 use crate::command::tools::{ToolOutput, output};
 use crate::command::{self, CommandProblem, Names, Problem, Reply, completed};
 use crate::insight::Insight;
+use crate::insight::accounts::Accounts;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
 use crate::insight::exposition::Naming;
@@ -228,6 +229,10 @@ impl Session {
         &self.insight
     }
 
+    pub(crate) fn accounts(&self) -> Accounts<'_> {
+        self.insight.accounts(&self.simulation)
+    }
+
     /// The current simulated time. All events up to and including it have been handled.
     pub fn now(&self) -> SimTime {
         self.simulation.now()
@@ -309,6 +314,9 @@ impl Session {
             let emitted = self.observe();
             listener(self, &self.output);
             self.known.reach(self.now());
+            if self.insight.next_reading() <= self.now() && self.now() < self.next_sample {
+                self.insight.read_accounts(&self.simulation);
+            }
             if self.samples_after_commands() && self.submit_due() {
                 continue;
             }
@@ -360,13 +368,13 @@ impl Session {
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
-            let settled = self.settled_judge();
+            let conclusion = self.settled_conclusion();
             let contents = self
                 .real_clients
                 .as_ref()
                 .and_then(|it| it.contents.as_ref());
             self.insight
-                .finish_with(&self.simulation, contents, settled);
+                .finish_with(&self.simulation, contents, conclusion);
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.conclude(self.spec.attempt.log.entries(), self.simulation.now());
@@ -546,7 +554,8 @@ impl Session {
         }
     }
 
-    /// Where the engine must stop next: a sample, a command, a routine log line, or the target.
+    /// Where the engine must stop next: a sample, a reading of the accounts, a command, a routine
+    /// log line, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self.pending().map_or(SimTime::NEVER, |entry| entry.at);
         // A fleet's output for a whole sample interval would not fit in the CPU cache.
@@ -569,6 +578,7 @@ impl Session {
         target
             .min(routine)
             .min(self.next_sample)
+            .min(self.insight.next_reading())
             .min(command)
             .min(drain)
             .max(self.now())

@@ -13,7 +13,7 @@ use clap::Args;
 
 use super::rehearse::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
-use crate::insight::comparison::changes;
+use crate::insight::comparison::{Summary, changes};
 use crate::os::interrupt;
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
@@ -99,12 +99,13 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     interrupt::check()?;
     let comparison = compare(&pair, request);
     // JSON has the p99 of each producer, and text that of each service, as in the summaries.
-    let [before, after] = runs.map(|(run, summary)| match request.format {
-        Format::Text => run.summary().with_services(&summary.services),
-        Format::Json => run.summary(),
+    let [before, after] = [&pair.a, &pair.b].map(|run| match request.format {
+        Format::Text => run.summary(),
+        Format::Json => Summary::of(run.simulation(), run.insight())
+            .with_instances(run.simulation(), run.insight()),
     });
     let changes = changes(&before, &after);
-    let caveats = [&pair.a, &pair.b].map(Session::caveats);
+    let caveats = runs.map(|(run, it)| run.untested_caveats(&it.triage));
     let [a, b] = [&pair.a, &pair.b];
     let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));

@@ -32,6 +32,7 @@ use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
 use crate::scenario::{Overrides, Problems};
 use crate::session::replay::Budget;
+use crate::session::replay::outlook::Outlook;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
@@ -241,8 +242,12 @@ fn one(
     interrupt::check()?;
     drop(progress);
 
-    // Only a problem is replayed, so the rest of any other report follows at once.
-    let has_replays = budget != Budget::NONE && !summary.triage.problems.is_empty();
+    // Without a problem or a remaining fault, the rest of the report follows at once.
+    let has_replays = budget != Budget::NONE
+        && !(summary.triage.problems.is_empty()
+            && Outlook::untested(&session, &summary.triage, &[])
+                .faults
+                .is_empty());
     if has_replays && let (Some(preview), Outcome::Ran(report)) = (preview, &outcome) {
         preview(
             report,

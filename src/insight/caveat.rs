@@ -43,6 +43,8 @@ pub(crate) enum CaveatKind {
     SplitKeys,
     OffsetsSkipped,
     WeakAcks,
+    FailsLater,
+    StillInForce,
 }
 
 /// A caveat about an expectation, before that is named.

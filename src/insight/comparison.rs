@@ -140,8 +140,12 @@ impl Change {
 
 /// The differences that matter. Expectations follow the measures that can explain them.
 pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
+    changes_in(|_| true, before, after)
+}
+
+fn changes_in(is_compared: fn(Measure) -> bool, before: &Summary, after: &Summary) -> Vec<Change> {
     let mut changes: Vec<Change> = Vec::new();
-    for &measure in Measure::ALL {
+    for &measure in Measure::ALL.iter().filter(|&&it| is_compared(it)) {
         if measure == Measure::FIRST_VOLUME {
             changes.extend(expectations(before, after));
         }
@@ -161,8 +165,17 @@ pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
 /// [`changes`] for one line: expectations with the same two results are counted. A single one is
 /// named only if no measure precedes it.
 pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
+    brief(changes(before, after))
+}
+
+/// [`brief_changes`] between the measures of two finished runs, without and with a fix.
+pub(crate) fn fix_changes(before: &Summary, after: &Summary) -> Vec<Change> {
+    brief(changes_in(Measure::shows_fix, before, after))
+}
+
+fn brief(changes: Vec<Change>) -> Vec<Change> {
     let mut brief: Vec<Change> = Vec::new();
-    for mut change in changes(before, after) {
+    for mut change in changes {
         if let Values::Expected {
             before: old,
             after: new,
@@ -208,14 +221,21 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     if let ([only], true) = (&changed[..], before.has_subjects_of(after, measure)) {
         return vec![named(only)];
     }
+
+    // The highest values before and after can be those of different subjects, so one is named.
+    let is_mixed = matches!(measure, Measure::Latency | Measure::PeakLag) && !changed.is_empty();
     let mut changes = Vec::new();
     for sign in [1.0, -1.0] {
         let size = |pair| sign * measure.increase(pair);
-        if measure.is_significant(total) && size(total) > 0.0 {
+        if !is_mixed && measure.is_significant(total) && size(total) > 0.0 {
             changes.insert(0, change(None, total));
         } else {
             let all = changed.iter().rev().filter(|(_, pair)| size(*pair) > 0.0);
-            let largest = all.max_by(|(_, one), (_, other)| size(*one).total_cmp(&size(*other)));
+            let weight = |pair: &Pair| match pair {
+                [Some(old), Some(new)] if is_mixed => old.max(*new),
+                _ => size(*pair),
+            };
+            let largest = all.max_by(|(_, one), (_, other)| weight(one).total_cmp(&weight(other)));
             changes.extend(largest.map(named));
         }
     }

@@ -2,13 +2,16 @@
 //! run goes on. `docs/reference/rules.md` states the rules for users.
 
 pub(crate) mod disks;
+mod settlement;
 
+use super::accounts::{Accounts, GroupAccount};
+use super::curve::{Bucket, Curve};
 use super::hazard::{Hazard, Threat};
 use super::metrics::reading::of_topic;
-use super::trend::curve::{Bucket, Curve};
+use super::trend::recorder::Curves;
 use super::trend::{Calm, Rise, Trend};
 use super::warning::Subject;
-use super::{Insight, names, skew};
+use super::{names, skew};
 use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::sim::Simulation;
@@ -17,7 +20,7 @@ use crate::sim::command::operation::Step;
 use crate::sim::config::{LoadConfig, Rate, RateStep};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{GroupPartitionView, GroupView, LoopState, ProcessState};
+use crate::sim::view::{GroupPartitionView, GroupView, LoopState, PartitionView, ProcessState};
 use crate::text::number;
 use disks::DiskForecast;
 
@@ -45,17 +48,18 @@ pub(crate) struct Ending {
 }
 
 impl Ending {
-    pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
+    pub(crate) fn of(accounts: Accounts<'_>, curves: &Curves, calm: Calm) -> Self {
+        let Accounts {
+            simulation, views, ..
+        } = accounts;
         let config = simulation.config();
-        let curves = &insight.curves;
-        let calm = calm(simulation, insight);
         let mut ending = Self {
-            disks: disks::forecasts(simulation, insight, calm.unchanged),
+            disks: disks::forecasts(simulation, &views.partitions, curves, calm.unchanged),
             ..Self::default()
         };
 
         for (&producer, own) in &curves.producers {
-            if insight.producers()[producer.index()].state == ProcessState::Running
+            if views.producers[producer.index()].state == ProcessState::Running
                 && !simulation.is_unpaced(producer)
                 && simulation.external_producer() != Some(producer)
             {
@@ -68,19 +72,14 @@ impl Ending {
                 );
             }
         }
-        for (view, own) in insight.groups().iter().zip(&curves.groups) {
+        for (view, own) in views.groups.iter().zip(accounts.groups) {
             let Some(joined_at) = own.joined_at else {
                 continue;
             };
             let unchanged = calm.unchanged.min(simulation.now().since(joined_at));
-            let trend = of_group(
-                view,
-                &own.backlog,
-                Calm { unchanged, ..calm },
-                simulation,
-                insight,
-            );
-            let lag = view.lag().unwrap_or(0).max(own.backlog.last() as u64);
+            let calm = Calm { unchanged, ..calm };
+            let trend = of_group(view, own, calm, simulation, &views.partitions);
+            let lag = accounts.lag(view).unwrap_or(0);
             ending.add(Subject::Group(view.index), lag, trend, simulation);
         }
         for (broker, own) in config.broker_indices().zip(&curves.brokers) {
@@ -164,12 +163,16 @@ impl Ending {
     }
 }
 
-pub(crate) fn calm(simulation: &Simulation, insight: &Insight) -> Calm {
-    let steps = insight.applied_steps();
+/// `steps` are those that have been applied.
+pub(crate) fn calm<'a>(
+    simulation: &Simulation,
+    steps: impl Iterator<Item = (SimTime, &'a Step)> + Clone,
+) -> Calm {
+    let changed = last_change(simulation, steps.clone().map(|(at, _)| at));
     let commands =
         steps.filter(|(_, step)| !matches!(step, Step::Command(Command::SetRate { .. })));
     Calm {
-        unchanged: simulation.now().since(last_change(simulation, insight)),
+        unchanged: simulation.now().since(changed),
         undisturbed: simulation
             .now()
             .since(commands.map(|(at, _)| at).max().unwrap_or_default()),
@@ -177,7 +180,7 @@ pub(crate) fn calm(simulation: &Simulation, insight: &Insight) -> Calm {
 }
 
 /// When a command, a rate schedule or the start of a client last changed the run.
-fn last_change(simulation: &Simulation, insight: &Insight) -> SimTime {
+fn last_change(simulation: &Simulation, commands: impl Iterator<Item = SimTime>) -> SimTime {
     let config = simulation.config();
     let loads = config.producers.iter().flat_map(|it| &it.loads);
     loads
@@ -185,7 +188,7 @@ fn last_change(simulation: &Simulation, insight: &Insight) -> SimTime {
         .flat_map(|it| [it.from, it.from + it.ramp])
         .chain(config.producers.iter().map(|it| it.start))
         .chain(config.consumers.iter().map(|it| it.start))
-        .chain(insight.applied_steps().map(|(at, _)| at))
+        .chain(commands)
         .filter(|&at| at < simulation.now())
         .max()
         .unwrap_or_default()
@@ -232,11 +235,12 @@ fn scheduled_steps(load: &LoadConfig) -> &[RateStep] {
 
 fn of_group(
     view: &GroupView,
-    curve: &Curve,
+    account: &GroupAccount,
     calm: Calm,
     simulation: &Simulation,
-    insight: &Insight,
+    partitions: &[PartitionView],
 ) -> Trend {
+    let curve = &account.backlog;
     let is_early = calm.unchanged < REACTION && curve.last() > view.partitions.len() as f32;
     // A constant backlog is steady only if records pass through it. A marker is never read.
     let recent = Bucket::of(curve.recent(calm.unchanged.as_seconds() / 4.0));
@@ -244,7 +248,7 @@ fn of_group(
 
     let trend = match curve.trend(calm) {
         Trend::Creeping => curve
-            .rise(calm, lagging_share(view))
+            .rise(calm, lagging_share(view, account, simulation))
             .map_or(Trend::Creeping, Trend::Rising),
         trend => trend,
     };
@@ -256,18 +260,19 @@ fn of_group(
                 Trend::Saturated
             }
         }
-        Trend::Rising(rise) if may_even_out(view, rise, simulation, insight) => Trend::Undecided,
+        Trend::Rising(rise) if may_even_out(view, rise, simulation, partitions) => Trend::Undecided,
         Trend::Steady if is_stuck || is_early => Trend::Undecided,
         trend => trend,
     }
 }
 
 /// An estimate of the share of a group's traffic that goes to its lagging partitions.
-fn lagging_share(view: &GroupView) -> f32 {
+fn lagging_share(view: &GroupView, account: &GroupAccount, simulation: &Simulation) -> f32 {
+    let lag = |it| account.partition_lag(view.index, it, simulation);
     let partitions = view
         .partitions
         .iter()
-        .map(|it| (it.unread().or(it.lag()).unwrap_or(0), it.high_watermark));
+        .map(|it| (it.unread().or(lag(it)).unwrap_or(0), it.high_watermark));
     let unread: u64 = partitions.clone().map(|(unread, _)| unread).sum();
     let written: u64 = partitions.clone().map(|(_, written)| written).sum();
     let (worst_unread, worst_written) = partitions.max().unwrap_or_default();
@@ -298,7 +303,12 @@ fn is_saturated(view: &GroupView, curve: &Curve, simulation: &Simulation) -> boo
 
 /// Whether a group lags only because a sticky partitioner happens to have chosen the partitions of
 /// one member. Every member is then at work, and can process an even share of the traffic.
-fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation, insight: &Insight) -> bool {
+fn may_even_out(
+    view: &GroupView,
+    rise: Rise,
+    simulation: &Simulation,
+    partitions: &[PartitionView],
+) -> bool {
     let share = f64::from(rise.traffic) / view.partitions.len() as f64;
     let keeps_up = |member| {
         let owned = view.partitions.iter().filter(|it| it.owner == Some(member));
@@ -312,7 +322,7 @@ fn may_even_out(view: &GroupView, rise: Rise, simulation: &Simulation, insight: 
     let Some(topic) = view.partitions.first().map(|it| it.partition.name().topic) else {
         return false;
     };
-    let partitions = of_topic(insight.partitions(), topic);
+    let partitions = of_topic(partitions, topic);
     view.members > 1
         && partitions.len() == view.partitions.len()
         && view.partitions.iter().all(|it| it.owner.is_some())

@@ -104,14 +104,20 @@ measures! {
     Blocked "blocked_seconds" "blocked" Seconds LESS 0.001;
     /// Records of a topic's fullest partition over the mean.
     Skew "max_over_mean" "max/mean" Ratio LESS 0.05;
+    /// The lag in a group's account.
     Lag "lag" "lag" Count LESS 100.0;
+    /// It stands for lag between runs that end at different times. It counts from the consumers'
+    /// positions, so it does not depend on the time since their last commit.
+    Unread "lag" "lag" Count LESS 100.0;
     /// The largest lag so far.
     PeakLag "lag_peak" "peak lag" Count LESS 100.0;
     /// The longest time that a transaction was open, or has been so far.
     OpenTime "transaction_longest_seconds" "longest transaction" Seconds LESS 1.0;
     Acked "records_acked" "acked" Count MORE 1.0;
-    /// The p99 of the time from `send()` to a record's result, or to now if it has none.
+    /// A service's p99 of the time from `send()` to a record's result, or to now if it has none.
     Latency "latency_p99_seconds" "p99" Seconds LESS 0.002;
+    /// The same for each of its instances, which the lists of changes in JSON have.
+    InstanceLatency "latency_p99_seconds" "p99" Seconds LESS 0.002;
     /// Records that were acknowledged late, or are pending and already late.
     Late "records_late" "late" Count LESS 1.0;
     /// Records without a delivery result.
@@ -178,6 +184,26 @@ impl Measure {
             )
     }
 
+    /// Whether the table of a fix can show it. The summary of a finished run has better forms of
+    /// some earlier measures.
+    pub(crate) fn shows_fix(self) -> bool {
+        match self {
+            Self::Unsent
+            | Self::Blocked
+            | Self::OpenTime
+            | Self::Pending
+            | Self::InstanceLatency => false,
+            Self::Delivered
+            | Self::NeverSent
+            | Self::Unsettled
+            | Self::SendBlocked
+            | Self::MovedKeys
+            | Self::ReadersBlocked
+            | Self::OffsetsSkipped => true,
+            _ => self < Self::Offered,
+        }
+    }
+
     /// What a sentence calls it.
     pub(crate) fn noun(self) -> String {
         let noun = match self {
@@ -241,6 +267,7 @@ impl Measure {
             | Self::OpenTime
             | Self::BacklogWait
             | Self::Latency
+            | Self::InstanceLatency
             | Self::PeakFill
             | Self::MovedKeys
             | Self::DiskUsed => one.max(other),
@@ -262,7 +289,11 @@ impl Measure {
         let larger = pair.into_iter().flatten().fold(0.0, f64::max);
         let noise = match self {
             Self::Skew if larger <= EVEN => return false,
-            Self::Latency | Self::Late | Self::Backlogged | Self::BacklogWait => LATENCY_NOISE,
+            Self::Latency
+            | Self::InstanceLatency
+            | Self::Late
+            | Self::Backlogged
+            | Self::BacklogWait => LATENCY_NOISE,
             Self::Acked => ACKED_NOISE,
             _ => NOISE,
         };

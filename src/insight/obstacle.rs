@@ -10,6 +10,7 @@ use std::mem::discriminant;
 
 use super::condition;
 use crate::compact::Sort;
+use crate::insight::accounts::Health;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::quota::{Quota, quota_of};
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
@@ -465,7 +466,9 @@ fn link(peer: Peer, broker: BrokerIndex, simulation: &Simulation) -> Option<Obst
 }
 
 fn under_min_isr(partitions: &[PartitionView]) -> Option<Obstacle> {
-    let partition = partitions.iter().find(|it| it.isr.len() < it.min_isr)?;
+    let partition = partitions
+        .iter()
+        .find(|it| Health::of(it) == Health::UnderMinIsr)?;
     Some(Obstacle::MinIsr(partition.index))
 }
 

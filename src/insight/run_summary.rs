@@ -1,31 +1,26 @@
 //! The measures of a finished run, which `run`, `diff` and `sweep` all show. They need no replay.
 
 mod delivery;
-mod finish;
 mod rows;
 
+use super::accounts::{PartitionAccount, simulated};
 use super::comparison::summary::Subject;
 use super::comparison::{Measure, Summary};
 use super::delay::{self, ServiceLatency};
-use super::delivery::{Delivery, simulated};
 use super::trend::Trend;
-use super::trend::recorder::{in_sync, replication_factor};
 use super::triage::Triage;
 use super::{Insight, warning};
-use crate::compact::SortedMap;
 use crate::sim::Simulation;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::batches::BatchTotals;
 pub(crate) use rows::RowKind;
 
 pub(crate) struct RunSummary {
-    /// The triage's summary with the measures of a finished run. Latency is by service.
+    /// The measures of a run so far, and those of a finished run. The triage changes none.
     pub(crate) measures: Summary,
     pub(crate) triage: Triage,
     pub(crate) services: Vec<ServiceLatency>,
-    /// By service.
-    pub(crate) deliveries: SortedMap<String, Delivery>,
-    /// The group whose lag the measures give.
+    /// The group whose lag the summary shows.
     pub(crate) worst_group: Option<GroupIndex>,
 }
 
@@ -44,7 +39,6 @@ impl RunSummary {
             measures: triage.amounts.summary.clone().with_services(&services),
             services,
             triage,
-            deliveries: SortedMap::new(),
             worst_group: None,
         };
         summary.add_cluster(simulation, insight);
@@ -55,34 +49,16 @@ impl RunSummary {
         summary
     }
 
-    /// The measures by which a fix is shown and judged. Each has the summary's value, apart from
-    /// lag, which is by group.
-    pub(crate) fn comparable(&self) -> Summary {
-        use Measure as M;
-        let mut summary = self.triage.amounts.summary.clone();
-        for replaced in [M::Unsent, M::Blocked, M::OpenTime, M::Pending] {
-            summary.clear(replaced);
-        }
-        for measure in [
-            M::Latency,
-            M::Delivered,
-            M::NeverSent,
-            M::Unsettled,
-            M::SendBlocked,
-            M::MovedKeys,
-            M::ReadersBlocked,
-            M::OffsetsSkipped,
-        ] {
-            summary.adopt(&self.measures, measure);
-        }
-        summary
-    }
-
     /// `None` if it was not measured.
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
-        self.measures
-            .has(measure)
-            .then(|| self.measures.value(measure))?
+        match measure {
+            Measure::Lag | Measure::PeakLag => {
+                let group = warning::Subject::Group(self.worst_group?);
+                self.measures.value_of(measure, group)
+            }
+            _ if self.measures.has(measure) => self.measures.value(measure),
+            _ => None,
+        }
     }
 
     pub(crate) fn count(&self, measure: Measure) -> u64 {
@@ -123,7 +99,7 @@ impl RunSummary {
                 } else {
                     curves.fill.whole().max.into()
                 };
-                let blocked = totals.true_wait + curves.metadata_wait;
+                let blocked = insight.accounts(simulation).producer(producer).blocked();
                 let subject = &Subject::Producer(producer);
                 self.measures.add(subject, Measure::PeakFill, Some(fill));
                 self.measures
@@ -155,7 +131,7 @@ impl RunSummary {
         }
 
         let partitions = insight.partitions().iter();
-        let lacking = partitions.filter(|it| in_sync(it, simulation) < replication_factor(it));
+        let lacking = partitions.filter(|it| PartitionAccount::of(it, simulation).lacks_replicas());
 
         self.set(Measure::UnderReplicated, Some(lacking.count() as f64));
         self.set(
@@ -185,9 +161,9 @@ impl RunSummary {
         }
     }
 
-    /// Lag is that of the worst group: one whose lag rises or has not settled, or else the one that
-    /// was behind by the most seconds of its own traffic. A group outside the focus is chosen
-    /// before one in it only if its lag rises.
+    /// Lag is that of the worst group: one whose lag rises, has stalled or has not settled, or else
+    /// the one that was behind by the most seconds of its own traffic. A group outside the focus is
+    /// chosen before one in it only if its lag rises.
     fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
         for group in insight.groups() {
             let skipped = (Measure::OffsetsSkipped, simulation.offsets_skipped(group));
@@ -201,37 +177,33 @@ impl RunSummary {
                 .ending
                 .trend(warning::Subject::Group(group))
         };
-        let groups = insight.groups().iter().zip(&insight.curves.groups);
+        let groups = insight
+            .groups()
+            .iter()
+            .zip(insight.accounts(simulation).groups);
 
-        let worst = groups.rev().max_by_key(|(view, curves)| {
+        let worst = groups.rev().max_by_key(|(view, account)| {
             let trend = trend(view.index);
-            let seconds = curves.backlog.whole().max / curves.backlog.notable_level();
+            let seconds = account.backlog.whole().max / account.backlog.notable_level();
             (
                 matches!(trend, Trend::Rising(_)),
                 simulation.focus().has_group(view.index),
+                account.stall.is_some(),
                 trend != Trend::Steady,
                 seconds as u64,
-                curves.peak_lag,
-                view.lag(),
+                account.peak_lag,
+                account.lag,
             )
         });
-        let growth = worst.map(|(view, _)| match trend(view.index) {
+        let Some((view, account)) = worst else {
+            return;
+        };
+
+        let growth = match trend(view.index) {
             Trend::Rising(rise) => rise.growth.into(),
             _ => 0.0,
-        });
-
-        self.measures.clear(Measure::Lag);
-        self.measures.clear(Measure::PeakLag);
-        if let Some((view, curves)) = worst {
-            self.worst_group = Some(view.index);
-            self.set(Measure::Lag, view.lag().map(|it| it as f64));
-            self.set(
-                Measure::PeakLag,
-                curves
-                    .peak_lag
-                    .map(|it| it.max(view.lag().unwrap_or(0)) as f64),
-            );
-            self.set(Measure::LagGrowth, curves.joined_at.and(growth));
-        }
+        };
+        self.worst_group = Some(view.index);
+        self.set(Measure::LagGrowth, account.joined_at.map(|_| growth));
     }
 }

@@ -3,14 +3,13 @@
 //!
 //! Sizes count in seconds of the backlog's own traffic, so the rule does not depend on the rate.
 
-pub(crate) mod curve;
 mod keys;
 pub(crate) mod recorder;
 #[cfg(test)]
 mod tests;
 
+use super::curve::{Bucket, Curve, parts};
 use crate::sim::time::SimSpan;
-use curve::{Bucket, Curve, parts};
 
 /// The shortest window in which a backlog can be found to rise.
 const WINDOW_SECONDS_MIN: f32 = 10.0;

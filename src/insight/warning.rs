@@ -38,6 +38,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
+use super::accounts::GroupAccount;
 use super::ledger::Ledger;
 use super::metrics::reading::of_topic;
 use super::metrics::sampler::traffic::Traffic;
@@ -171,6 +172,7 @@ pub struct Checkup<'a> {
     pub(super) producers: &'a [ProducerView],
     pub(super) partitions: &'a [PartitionView],
     pub(super) groups: &'a [GroupView],
+    pub(super) accounts: &'a [GroupAccount],
     pub(super) ledger: &'a Ledger,
     pub(super) evidence: &'a Evidence,
     pub(super) traffic: &'a Traffic,
@@ -277,14 +279,18 @@ impl Warnings {
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.postpone(checkup.now());
         for &kind in WarningKind::VARIANTS {
-            let raised = self.raised.iter().enumerate();
-            let raised = raised.filter(|(_, it)| it.name == kind.name());
-            let known: SortedMap<_, _> = raised.map(|(index, it)| (it.subject, index)).collect();
-            for subject in subjects(kind.scope(), checkup.simulation) {
-                let checked = kind.check(subject, checkup);
-                let index = known.get(&subject).copied();
-                self.take(kind, (subject, index), checked, checkup.now());
-            }
+            self.check_kind(kind, checkup);
+        }
+    }
+
+    pub(super) fn check_kind(&mut self, kind: WarningKind, checkup: &Checkup<'_>) {
+        let raised = self.raised.iter().enumerate();
+        let raised = raised.filter(|(_, it)| it.name == kind.name());
+        let known: SortedMap<_, _> = raised.map(|(index, it)| (it.subject, index)).collect();
+        for subject in subjects(kind.scope(), checkup.simulation) {
+            let checked = kind.check(subject, checkup);
+            let index = known.get(&subject).copied();
+            self.take(kind, (subject, index), checked, checkup.now());
         }
     }
 

@@ -224,7 +224,7 @@ const FURTHER: [Measure; 11] = [
     Measure::Aborts,
     Measure::Unsent,
     Measure::Blocked,
-    Measure::Lag,
+    Measure::Unread,
 ];
 
 impl Outcome {

@@ -10,12 +10,13 @@ use super::replays::{Replays, fault_json, sentence_case};
 use super::served::RealClients;
 use super::summary::{Style, SummaryTable};
 use super::warnings::{self, WarningDetails};
-use super::{harms, latency};
+use super::{harms, latency, outlook};
+use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::caveat::Caveat;
 use crate::insight::delay::ServiceLatency;
 use crate::insight::run_summary::RunSummary;
 use crate::insight::triage::{Class, Symptom};
-use crate::insight::why::{self, Mechanism};
+use crate::insight::why;
 use crate::insight::{Judgement, names};
 use crate::session::Session;
 use crate::session::assumptions::Assumptions;
@@ -48,6 +49,8 @@ pub(crate) struct Details {
     descriptions: Vec<(String, bool)>,
     /// How an application falls short of its rate by waiting for its own results.
     pub(super) own_waiting: Option<String>,
+    /// Sentences on what is still in force at the end, escaped and without full stops.
+    pub(super) outlook: Vec<String>,
     pub(super) caveats: Vec<Caveat>,
     pub(super) assumptions: Assumptions,
     /// In the order in which the harm began.
@@ -128,14 +131,9 @@ fn measured(session: &Session) -> Option<String> {
 fn own_waiting(session: &Session) -> Option<String> {
     let simulation = session.simulation();
     let is_limited = |&producer: &_| {
-        let delays = session.insight().diagnoses().delays(producer).iter();
-        let own = delays.filter(|it| it.cause.has(Mechanism::Synchronous));
-        let unsent = own
-            .map(|it| it.unsent)
-            .sum::<u64>()
-            .min(simulation.records_unsent(producer).total());
+        let skipped = simulation.records_unsent(producer).in_ordinary_waits;
         simulation.is_unpaced(producer)
-            || simulation.producer_totals(producer).records_sent < 100 * unsent
+            || is_remarkable(skipped, simulation.producer_totals(producer).records_sent)
     };
     let mut limited = simulation.exact_producers().filter(is_limited);
     limited.find_map(|it| why::own_waiting(it, simulation))
@@ -207,9 +205,11 @@ impl Details {
             caveats: session
                 .caveats()
                 .into_iter()
+                .chain(findings.outlook.caveats.iter().cloned())
                 .chain(session.lesson_caveat())
                 .collect(),
             own_waiting: own_waiting(session),
+            outlook: outlook::sentences(&findings.outlook, session),
             is_known: true,
             is_skipped: false,
             conclusion: session
@@ -352,6 +352,9 @@ impl Details {
         }
         if !self.caveats.is_empty() {
             report["caveats"] = json!(self.caveats);
+        }
+        if let Some(outlook) = outlook::json(&self.findings.outlook) {
+            report["outlook"] = outlook;
         }
         if let Some(focus) = &self.focus {
             report["focus"] = json!(focus);

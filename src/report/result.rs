@@ -3,6 +3,7 @@
 use super::details::Details;
 use super::replays::capitalized;
 use super::{Report, harms, latency};
+use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
@@ -25,7 +26,7 @@ pub(super) fn text(
     main: Option<&TestedProblem>,
 ) -> String {
     let mut harms = main.iter().flat_map(|it| &it.problem.harms);
-    let error = harms.find_map(|it| error_of(it.symptom, it.main(), &details.findings));
+    let error = harms.find_map(|it| error_of(it.symptom, &it.whole(), &details.findings));
 
     let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
@@ -107,6 +108,7 @@ fn conclusions(report: &Report, details: &Details) -> Vec<String> {
         sentences.extend(details.own_waiting.as_deref().map(escaped));
     }
     sentences.extend(details.summary.conclusions());
+    sentences.extend_from_slice(&details.outlook);
     sentences.extend(untested(details));
     if !is_troubled && harm_counts(details).is_empty() && is_conclusive(report, details) {
         sentences.push("No change is needed".to_owned());
@@ -137,7 +139,7 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
     }
     for measure in [Measure::NeverSent, Measure::Skipped] {
         let unsent = details.summary.count(measure);
-        if unsent > 0 && (is_troubled || unsent * 100 > report.totals.records_sent) {
+        if unsent > 0 && (is_troubled || is_remarkable(unsent, report.totals.records_sent)) {
             records.push(format!("{} {}", number::count(unsent), measure.label()));
         }
     }
@@ -159,6 +161,7 @@ fn is_conclusive(report: &Report, details: &Details) -> bool {
         && !details.caveats.iter().any(Caveat::is_about_verdict)
         && details.real_clients.is_none()
         && details.summary.is_clear()
+        && details.outlook.is_empty()
         && details.findings.intended().is_none()
         && details.conclusion.is_none()
 }
@@ -216,8 +219,11 @@ fn circumstances(details: &Details) -> impl Iterator<Item = String> {
 }
 
 fn main_error(findings: &Findings) -> Option<String> {
-    let mut all = findings.symptoms.iter().map(|it| &it.finding);
-    let (name, first) = all.find_map(|it| error_of(it.symptom, it.main(), findings))?;
+    let mut harms = findings.problems.iter().flat_map(|it| &it.problem.harms);
+    let mut others = findings.symptoms.iter().map(|it| &it.finding);
+    let (name, first) = harms
+        .find_map(|it| error_of(it.symptom, &it.whole(), findings))
+        .or_else(|| others.find_map(|it| error_of(it.symptom, it.main(), findings)))?;
     Some(format!(
         "The main error was {name}, from {:.1} s",
         first.as_seconds()

@@ -2,6 +2,7 @@
 
 use super::Session;
 use super::faults::Fault;
+use super::replay::outlook::Outlook;
 use crate::command::render_action;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::triage::Triage;
@@ -25,6 +26,13 @@ impl Session {
         caveats.extend(self.idle_commands());
         caveats.extend(self.insight.judge().caveats(self.simulation.config()));
         caveats.extend_from_slice(&self.spec.scenario.caveats);
+        caveats
+    }
+
+    /// [`Session::caveats`] for a run that is neither replayed nor continued, as in a sweep.
+    pub(crate) fn untested_caveats(&self, triage: &Triage) -> Vec<Caveat> {
+        let mut caveats = self.caveats();
+        caveats.extend(Outlook::untested(self, triage, &[]).caveats);
         caveats
     }
 
@@ -197,6 +205,6 @@ impl Session {
                 .insight
                 .groups()
                 .iter()
-                .all(|it| it.lag().unwrap_or(0) == 0)
+                .all(|it| self.accounts().lag(it).unwrap_or(0) == 0)
     }
 }

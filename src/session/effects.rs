@@ -6,7 +6,7 @@ use std::cell::LazyCell;
 
 use super::Session;
 use crate::compact::Sort;
-use crate::insight::comparison::{Change, Measure, Summary, brief_changes};
+use crate::insight::comparison::{Change, Measure, Summary, brief_changes, fix_changes};
 use crate::insight::hazard::Hazard;
 use crate::insight::judge::gauge::Gauge;
 use crate::insight::triage::{Amounts, Symptom};
@@ -150,8 +150,8 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> 
 
 /// [`between`] for two finished runs, by the measures of their summaries.
 pub(crate) fn at_end(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
-    let [before, after] = runs.map(|it| it.run_summary().comparable());
-    as_in_summary(of_changes(brief_changes(&before, &after), runs, aim))
+    let [before, after] = runs.map(|it| it.run_summary().measures);
+    as_in_summary(of_changes(fix_changes(&before, &after), runs, aim))
 }
 
 /// [`between`] for a caller that has the [`brief_changes`] of the runs.
@@ -174,7 +174,7 @@ pub(super) fn of_replay(
     symptoms: &[Symptom],
 ) -> Vec<MeasuredChange> {
     let of_both = |symptom| amounts.map(|it| it.of(symptom));
-    let changes = brief_changes(before, after);
+    let changes = fix_changes(before, after);
     as_in_summary(ordered(&changes, None, symptoms, &of_both, true))
 }
 

@@ -35,6 +35,18 @@ pub(crate) struct Fault {
     pub(super) end: Option<SimTime>,
     /// When a later command gave all that it changed other values, though not the scenario's own.
     replaced: Option<SimTime>,
+    /// What no command restores of it.
+    pub(crate) remainder: Remainder,
+}
+
+/// From the least to the most that a fault can leave behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Remainder {
+    /// Nothing, or only a rate, whose effect the trend of a backlog shows.
+    None,
+    Change,
+    /// An address or a credential is broken, which only a new connection finds out.
+    FailsConnections,
 }
 
 impl Fault {
@@ -90,6 +102,14 @@ impl Fault {
 
     pub(super) fn is_over(&self, now: SimTime) -> bool {
         self.end.is_some_and(|end| end < now) || matches!(self.steps(), [Step::Restart(_), ..])
+    }
+
+    /// Whether something that it has changed is not yet restored or replaced.
+    pub(super) fn is_in_force(&self, now: SimTime) -> bool {
+        match self.end.or(self.replaced) {
+            Some(end) => now < end && self.repair != Remedy::LowerRate,
+            None => self.remainder != Remainder::None,
+        }
     }
 
     /// When a later command undid it, if that was before `now`.
@@ -213,6 +233,7 @@ impl Session {
                 summary,
                 end: command.operation.duration.map(|span| command.at + span),
                 replaced: None,
+                remainder: Remainder::None,
                 commands: vec![command],
             };
             pairing.add(fault, steps);
@@ -275,7 +296,7 @@ impl Session {
 }
 
 /// The faults at which the chains of a harm end, that of the main part first.
-pub(super) fn behind<'a>(faults: &'a [Fault], harm: &ProblemHarm) -> Vec<&'a Fault> {
+pub(crate) fn behind<'a>(faults: &'a [Fault], harm: &ProblemHarm) -> Vec<&'a Fault> {
     let mut found = Vec::new();
     for command in harm.parts.iter().filter_map(|it| it.cause.command()) {
         if let Some(index) = find(faults, command) {

@@ -287,7 +287,13 @@ impl Session {
         if class == Class::Delay {
             fixes.retain(|it| !matches!(it.approach(), Approach::Wait | Approach::Weaken));
         }
-        let repairs = operations::repairs(self, causes);
+        let mut repairs = operations::repairs(self, causes);
+        // A topic may grow as long as no key moves.
+        if mechanisms.contains(&Mechanism::StaleMetadata)
+            && self.insight.curves.keys.shares.is_empty()
+        {
+            repairs.retain(|it| it.remedies != [Remedy::KeepPartitions]);
+        }
 
         fixes.retain(|it| {
             it.can_be_replayed() || repairs.iter().all(|repair| repair.remedies != it.remedies)
@@ -393,6 +399,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::SmallerPolls => consumers::smaller_polls,
         Remedy::StaticMembership => consumers::static_membership,
         Remedy::ShorterSession => consumers::shorter_session,
+        Remedy::FindNewPartitions => consumers::find_new_partitions,
         Remedy::ResetEarliest => consumers::reset_earliest,
         Remedy::LongerRetention => consumers::longer_retention,
         Remedy::FetchBuffers => consumers::fetch_buffers,

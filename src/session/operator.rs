@@ -73,6 +73,7 @@ impl Session {
                     self.insight.ledger(),
                     &self.insight.latency().by_record,
                     &self.simulation,
+                    &|it| self.accounts().producer(it).is_behind(),
                 )
             },
             |board| board.worst_first(Table::Fill).first().copied().unwrap_or(0),

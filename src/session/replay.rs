@@ -11,6 +11,7 @@ pub(crate) mod fixes;
 pub(super) mod lookahead;
 pub(crate) mod offers;
 mod outcome;
+pub(crate) mod outlook;
 pub(crate) mod problem;
 mod suggestions;
 #[cfg(test)]
@@ -156,7 +157,7 @@ impl<'a> Replayer<'a> {
                 Rc::new(ReplayOutcome::of(
                     run,
                     &summary.triage,
-                    summary.comparable(),
+                    summary.measures.clone(),
                 )),
             )],
             invalid: Vec::new(),

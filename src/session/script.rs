@@ -4,6 +4,7 @@
 use crate::command::prompt;
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::insight::comparison::Summary;
+use crate::insight::delay;
 use crate::insight::run_summary::RunSummary;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
@@ -188,7 +189,8 @@ impl Session {
 
     /// The values by which this run is compared with another.
     pub(crate) fn summary(&self) -> Summary {
-        Summary::of(&self.simulation, &self.insight)
+        let services = delay::by_service(&self.simulation, &self.insight.latency().by_record);
+        Summary::of(&self.simulation, &self.insight).with_services(&services)
     }
 
     pub(crate) fn run_summary(&self) -> RunSummary {

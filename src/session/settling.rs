@@ -5,16 +5,24 @@
 
 use super::Session;
 use super::background::{Job, Slot};
-use crate::insight::expect::judge::Judge;
+use crate::insight::Conclusion;
 use crate::os::interrupt::Status;
 use crate::os::task::Task;
 
-pub(super) type Settling = Slot<Task<Judge>>;
+pub(super) type Settling = Slot<Task<Conclusion>>;
 
 impl Session {
     /// Has a copy finish the run. Returns whether that is still in progress when it `is_late`.
     pub(super) fn is_settling(&self, is_late: &dyn Fn() -> bool) -> bool {
-        if self.is_finished || self.is_live() || self.insight.judge().judgements().is_empty() {
+        let latencies = &self.insight.latency().by_record;
+        let is_late_record = |it| {
+            latencies
+                .producer(it)
+                .is_some_and(|it| it.overdue.is_some())
+        };
+        let may_take_time = !self.insight.judgements().is_empty()
+            || self.simulation.exact_producers().any(is_late_record);
+        if self.is_finished || self.is_live() || !may_take_time {
             return false;
         }
         let start = || {
@@ -23,7 +31,7 @@ impl Session {
                 spec: self.spec.clone(),
                 work: Task::start(move || {
                     let _ended = copy.advance_to(copy.end(), u64::MAX);
-                    copy.insight.judge().clone()
+                    copy.insight.conclusion()
                 }),
             }
         };
@@ -39,8 +47,8 @@ impl Session {
         self.settling.of(&self.spec).as_ref()?.work.status
     }
 
-    /// The verdicts of the copy, if this run has reached the same end.
-    pub(super) fn settled_judge(&self) -> Option<Judge> {
+    /// What the copy has found, if this run has reached the same end.
+    pub(super) fn settled_conclusion(&self) -> Option<Conclusion> {
         let is_at_end = self.end() <= self.now();
         let job = self.settling.of(&self.spec).take();
         job.filter(|_| is_at_end)?.work.wait().ok()

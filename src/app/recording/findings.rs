@@ -250,7 +250,13 @@ fn harm(session: &Session, symptom: Symptom, victim: Subject) -> String {
             )
         }
         (_, Subject::Group(group)) => {
-            let lag = count(insight.groups()[group.index()].lag().unwrap_or(0), "record");
+            let lag = count(
+                insight
+                    .accounts(simulation)
+                    .lag(&insight.groups()[group.index()])
+                    .unwrap_or(0),
+                "record",
+            );
             format!(
                 "group `{}` is {lag} behind",
                 names::group(simulation.config(), group)

@@ -8,8 +8,7 @@ use super::report::{Checked, Effects};
 use super::waiting::SETTLING;
 use crate::app::{refuse, rendered};
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::delivery::simulated;
-use crate::insight::ending::Ending;
+use crate::insight::accounts::simulated;
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::Check;
 use crate::insight::expect::judge::Outcome;
@@ -83,18 +82,13 @@ impl Run {
         self.failures.get(service).is_some_and(|&it| it > 0)
     }
 
-    /// The unsent records of a service, if they exceed 1% of those that it sent.
+    /// The unsent records of a service, if they are worth a remark.
     fn never_sent(&self, service: &str) -> Option<u64> {
         let simulation = self.session.simulation();
         let instances =
-            || applications(simulation).filter(|&it| names::service_of(simulation, it) == service);
-        let unsent: u64 = instances()
-            .map(|it| simulation.records_unsent(it).total())
-            .sum();
-        let sent: u64 = instances()
-            .map(|it| simulation.producer_totals(it).records_sent)
-            .sum();
-        (sent < 100 * unsent).then_some(unsent)
+            applications(simulation).filter(|&it| names::service_of(simulation, it) == service);
+        let account = self.session.accounts().sum(instances);
+        account.is_behind().then_some(account.never_sent)
     }
 
     fn outcome(&self, expectation: usize) -> Outcome {
@@ -111,9 +105,9 @@ fn failures(session: &Session) -> SortedMap<String, u64> {
     let simulation = session.simulation();
     let mut failures = SortedMap::new();
     for producer in applications(simulation) {
-        let tally = session.insight().ledger().of(producer);
+        let account = session.accounts().producer(producer);
         let service = names::service_of(simulation, producer).to_owned();
-        *failures.entry(service).or_default() += tally.failed() + tally.refused;
+        *failures.entry(service).or_default() += account.failed + account.dropped;
     }
     failures
 }
@@ -155,7 +149,11 @@ fn owner(host: Peer, session: &Session) -> String {
 
 /// The backlogs that rise, and the disks that fill.
 fn threats(session: &Session) -> Troubles {
-    let threats = Ending::of(session.simulation(), session.insight()).threats;
+    let threats = session
+        .insight()
+        .ending(session.simulation())
+        .into_owned()
+        .threats;
     let troubles = threats.into_iter().filter_map(|threat| {
         let host = match threat.subject {
             Subject::Producer(it) => Peer::Producer(it),

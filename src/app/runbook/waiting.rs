@@ -1,6 +1,6 @@
 //! What the player of a runbook waits for. It checks no more than the runbook does.
 
-use crate::insight::delivery::simulated;
+use crate::insight::accounts::simulated;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::session::Session;
 use crate::sim::Simulation;

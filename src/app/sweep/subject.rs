@@ -12,6 +12,7 @@ use super::results::{MEASURES, Outcome, Record, Verdict};
 use crate::app::rendered;
 use crate::insight::judge;
 use crate::insight::metrics::{MetricId, path, pattern};
+use crate::insight::run_summary::RunSummary;
 use crate::os::interrupt;
 use crate::os::{input, print_error};
 use crate::report::Measured;
@@ -302,11 +303,11 @@ impl Subject {
         let values = metrics.chain(measures).collect();
         interrupt::check().ok()?;
         let table = SummaryTable::of(&session, &summary);
-        Some((verdict(&session, &self.plan, &table), values))
+        Some((verdict(&session, &self.plan, &summary, &table), values))
     }
 }
 
-fn verdict(session: &Session, plan: &Plan, table: &SummaryTable) -> Verdict {
+fn verdict(session: &Session, plan: &Plan, summary: &RunSummary, table: &SummaryTable) -> Verdict {
     let judgements = session.insight().judgements();
     let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
     let deciding = judgements.iter().filter(|it| it.outcome == overall);
@@ -322,7 +323,8 @@ fn verdict(session: &Session, plan: &Plan, table: &SummaryTable) -> Verdict {
         }
     };
     why.dedup();
-    let caveats = session.caveats().into_iter().map(|it| it.summary).collect();
+    let caveats = session.untested_caveats(&summary.triage).into_iter();
+    let caveats = caveats.map(|it| it.summary).collect();
     Verdict {
         outcome,
         why,

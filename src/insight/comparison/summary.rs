@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::compact::SortedMap;
+use crate::compact::{Sort, SortedMap};
 use crate::insight::delay::ServiceLatency;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::expect::spec::Spec;
@@ -43,6 +43,7 @@ pub(crate) struct Summary {
 }
 
 impl Summary {
+    /// Without latency, which a comparison adds by service or by instance.
     pub(crate) fn of(simulation: &Simulation, insight: &Insight) -> Self {
         let judgements = insight.judgements().iter();
         let mut summary = Self {
@@ -59,23 +60,37 @@ impl Summary {
         summary
     }
 
-    /// [`Summary::of`] for runs that end at different times. Lag counts from the consumers'
-    /// positions, so that it does not depend on the time since their last commit.
+    /// [`Summary::of`] for runs that end at different times.
     pub(crate) fn of_attempt(simulation: &Simulation, insight: &Insight) -> Self {
         let mut summary = Self::of(simulation, insight);
         let reading = insight.reading(simulation);
-        summary.clear(Measure::Lag);
         for group in insight.groups() {
-            let lag = (Measure::Lag, total_unread(&reading, group));
+            let lag = (Measure::Unread, total_unread(&reading, group));
             summary.count(&Subject::Group(group.index), &[lag]);
         }
         summary
     }
 
-    /// Replaces the p99 of each producer with that of each service.
+    /// Adds the p99 of each producer.
+    pub(crate) fn with_instances(mut self, simulation: &Simulation, insight: &Insight) -> Self {
+        for producer in simulation.exact_producers() {
+            let p99 = insight
+                .record_latency(simulation, [producer])
+                .quantile(0.99);
+            self.add(
+                &Subject::Producer(producer),
+                Measure::InstanceLatency,
+                p99.map(SimSpan::as_seconds),
+            );
+        }
+        self
+    }
+
+    /// Adds the p99 of each service, in an order that every run of a scenario shares.
     pub(crate) fn with_services(mut self, services: &[ServiceLatency]) -> Self {
-        self.clear(Measure::Latency);
-        for service in services.iter().filter(|it| it.records > 0) {
+        let mut measured: Vec<_> = services.iter().filter(|it| it.records > 0).collect();
+        measured.stable_sort_by_cached_key(|it| it.producers.iter().min().copied());
+        for service in measured {
             let subject = Subject::Named(service.name.as_str().into());
             let p99 = service.quantiles[2].as_seconds();
             self.add(&subject, Measure::Latency, Some(p99));
@@ -179,15 +194,6 @@ impl Summary {
         })
     }
 
-    /// Takes over the values of a measure.
-    pub(in crate::insight) fn adopt(&mut self, other: &Self, measure: Measure) {
-        self.values[measure as usize].clone_from(&other.values[measure as usize]);
-    }
-
-    pub(in crate::insight) fn clear(&mut self, measure: Measure) {
-        self.values[measure as usize].clear();
-    }
-
     pub(in crate::insight) fn add(
         &mut self,
         subject: &Subject,
@@ -212,29 +218,28 @@ impl Summary {
             }
         }
 
+        let accounts = insight.accounts(simulation);
         for producer in simulation.exact_producers() {
             let subject = &Subject::Producer(producer);
-            let totals = simulation.producer_totals(producer);
-            let account = insight.ledger().account_of(producer, totals.records_sent);
-            let tally = account.tally;
+            let account = accounts.producer(producer);
             let counts = [
-                (Measure::Lost, tally.acknowledged_lost),
-                (Measure::Failed, tally.failed()),
-                (Measure::Refused, totals.records_refused),
-                (Measure::Dropped, tally.refused),
-                (Measure::Abandoned, tally.abandoned()),
-                (Measure::Aborted, insight.aborted().of(producer)),
-                (Measure::Duplicated, tally.duplicated),
-                (Measure::Reordered, tally.reordered),
+                (Measure::Lost, account.lost),
+                (Measure::Failed, account.failed),
+                (Measure::Refused, account.refusals),
+                (Measure::Dropped, account.dropped),
+                (Measure::Abandoned, account.abandoned),
+                (Measure::Aborted, account.aborted),
+                (Measure::Duplicated, account.duplicated),
+                (Measure::Reordered, account.reordered),
                 (Measure::Unsent, simulation.records_unsent(producer).total()),
-                (Measure::Pending, account.under_way),
-                (Measure::Acked, tally.acknowledged()),
+                (Measure::Pending, account.pending),
+                (Measure::Acked, account.acknowledged),
             ];
             self.count(subject, &counts);
             self.add(
                 subject,
                 Measure::Blocked,
-                Some(totals.true_wait.as_seconds()),
+                Some(account.memory_wait.as_seconds()),
             );
             let load = insight.sampler().pressure().loads.get(producer.index());
             let sampled = load.and_then(|load| load.first_full);
@@ -245,11 +250,6 @@ impl Summary {
                 subject,
                 Measure::BacklogWait,
                 Some(latency.backlog.max.as_seconds()),
-            );
-            self.add(
-                subject,
-                Measure::Latency,
-                latency.quantile(0.99).map(SimSpan::as_seconds),
             );
             self.count(
                 subject,
@@ -286,6 +286,7 @@ impl Summary {
 
     fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
         let reading = insight.reading(simulation);
+        let accounts = insight.accounts(simulation);
         for group in insight.groups() {
             let out_of_order = simulation.reads_out_of_order(group.index);
             let source = simulation.source_totals(group.index);
@@ -297,9 +298,13 @@ impl Summary {
             ];
             let subject = &Subject::Group(group.index);
             self.count(subject, &counts);
-            self.add(subject, Measure::Lag, group.lag().map(|lag| lag as f64));
-            let curves = insight.curves.groups.get(group.index.index());
-            let peak = curves.and_then(|it| it.peak_lag);
+
+            let lag = accounts.lag(group);
+            let peak = accounts
+                .group(group.index)
+                .and_then(|it| it.peak_lag)
+                .max(lag);
+            self.add(subject, Measure::Lag, lag.map(|lag| lag as f64));
             self.add(subject, Measure::PeakLag, peak.map(|lag| lag as f64));
         }
     }

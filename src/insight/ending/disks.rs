@@ -2,14 +2,16 @@
 
 use super::{Hazard, Threat};
 use crate::compact::{Sort, SortedMap};
+use crate::insight::curve::{Bucket, parts};
 use crate::insight::metrics::reading::of_topic;
+use crate::insight::names;
 use crate::insight::placing::placers;
-use crate::insight::trend::curve::{Bucket, parts};
+use crate::insight::trend::recorder::Curves;
 use crate::insight::warning::Subject;
-use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimSpan;
+use crate::sim::view::PartitionView;
 use crate::text::number;
 
 /// A disk that is full within this many seconds, which are 30 days, is a problem.
@@ -53,11 +55,12 @@ impl DiskForecast {
 /// The disk that fills first comes first, and otherwise the fullest.
 pub(super) fn forecasts(
     simulation: &Simulation,
-    insight: &Insight,
+    partitions: &[PartitionView],
+    curves: &Curves,
     unchanged: SimSpan,
 ) -> Vec<DiskForecast> {
     let mut growths = SortedMap::new();
-    for (&topic, curve) in &insight.curves.topics {
+    for (&topic, curve) in &curves.topics {
         // A burst that is over is not in both of the last quarters. The time since the last change
         // shows a late surge.
         let half = simulation.now().as_seconds() / 2.0;
@@ -66,7 +69,7 @@ pub(super) fn forecasts(
         let rate = curve
             .periodic_rate(unchanged)
             .unwrap_or(third.min(fourth).max(present));
-        add_growths(&mut growths, topic, rate.into(), simulation, insight);
+        add_growths(&mut growths, topic, rate.into(), simulation, partitions);
     }
 
     let brokers = simulation.config().broker_indices();
@@ -88,10 +91,10 @@ fn add_growths(
     topic: TopicIndex,
     topic_rate: f64,
     simulation: &Simulation,
-    insight: &Insight,
+    partitions: &[PartitionView],
 ) {
     let config = simulation.config();
-    let partitions = of_topic(insight.partitions(), topic);
+    let partitions = of_topic(partitions, topic);
     let Some(settings) = simulation.topic_settings(topic) else {
         return;
     };

@@ -18,12 +18,9 @@ mod liveness;
 mod log;
 mod metric;
 mod proof;
-mod settlement;
 mod track;
 mod wording;
 
-use std::borrow::Cow;
-use std::cell::LazyCell;
 use std::sync::Arc;
 
 use super::expectation::Check;
@@ -31,10 +28,8 @@ use super::limit::LimitKind;
 use super::spec::Spec;
 use crate::compact::SortedMap;
 use crate::insight::caveat::Caveat;
-use crate::insight::delivery::FinalFigures;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::message::limit_name;
-use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
 use crate::insight::metrics::sampler::Sampler;
 use crate::insight::monitor::Monitor;
@@ -45,8 +40,8 @@ use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{Fact, Limit};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
-use crate::sim::view::GroupView;
 
+use blind_spots::Circumstances;
 pub use compat::is_event;
 use event::EventState;
 pub(crate) use event::matches;
@@ -55,8 +50,6 @@ use limit::{End, LimitState};
 use liveness::Liveness;
 use metric::MetricState;
 use proof::Proof;
-pub(crate) use settlement::STUCK;
-use settlement::Unfinished;
 pub(crate) use wording::quantity;
 
 /// The result of an expectation.
@@ -130,8 +123,6 @@ pub struct Judge {
     /// The first limit of the engine that changed the run's course.
     limit: Option<(SimTime, Limit)>,
     liveness: Liveness,
-    /// What became of the work that was unfinished at the end, if a verdict depended on it.
-    unfinished: Option<Vec<Unfinished>>,
     /// The caveats that only the end of the run shows, by index.
     blind_spots: SortedMap<usize, Caveat>,
 }
@@ -285,12 +276,7 @@ impl Judge {
     pub(crate) fn needs_stalls_of(&self, producer: ProducerIndex) -> bool {
         self.states.iter().any(|state| match state {
             State::Metric(state) => state.latency_limited().any(|it| it == producer),
-            State::Limit(state) => {
-                matches!(
-                    state.limit.kind,
-                    LimitKind::MinDelivered | LimitKind::MaxP99
-                )
-            }
+            State::Limit(state) => state.limit.kind == LimitKind::MaxP99,
             _ => false,
         })
     }
@@ -303,10 +289,10 @@ impl Judge {
         }
     }
 
-    pub(crate) fn sample_limits(&mut self, records: Records<'_>, groups: &[GroupView]) {
+    pub(crate) fn read_limits(&mut self, records: Records<'_>) {
         for ((_, state), judgement) in self.each() {
             if let State::Limit(state) = state
-                && let Some(decision) = state.sample(records, groups)
+                && let Some(decision) = state.read(records)
             {
                 judgement.update(decision, records.simulation.now());
             }
@@ -412,9 +398,13 @@ impl Judge {
         }
     }
 
-    /// Decides what is still pending and records the final observed values. [`Self::conclude`]
-    /// must follow.
-    pub(crate) fn finish(&mut self, records: Records<'_>, groups: &[GroupView], monitor: &Monitor) {
+    /// Decides what is still pending, records the final observed values, and finds the last caveats.
+    pub(crate) fn finish(
+        &mut self,
+        records: Records<'_>,
+        monitor: &Monitor,
+        circumstances: Circumstances<'_>,
+    ) {
         let simulation = records.simulation;
         let now = simulation.now();
 
@@ -424,7 +414,7 @@ impl Judge {
             let is_over = simulation.end().max(spec.end) <= now;
             let (decision, is_certain) = match (&mut *state, &spec.expectation.check) {
                 (State::Limit(state), _) => {
-                    state.read_end(records, groups);
+                    state.read_end(records);
                     continue;
                 }
                 // A window that has closed is already decided.
@@ -459,57 +449,23 @@ impl Judge {
         self.diffs = diffs;
         self.plain = plain;
 
-        let proof = Proof::new(records, None);
+        let proof = Proof::new(records);
         self.withdraw_unfounded(&proof, monitor);
-        let end = End {
+        self.decide_limits(End {
             proof: &proof,
-            summary: None,
-        };
-        self.decide_limits(end, |kind| kind != LimitKind::MinDelivered);
-        // The summary then follows no record a second time.
-        if self.limits().any(|it| it == LimitKind::MinDelivered) {
-            proof.unfinished();
-        }
-        self.unfinished = proof.into_unfinished();
-    }
-
-    /// Decides the delivered shares, and finds the last caveats. Both need the summary of a run
-    /// that has all other verdicts.
-    pub(crate) fn conclude(
-        &mut self,
-        records: Records<'_>,
-        commands: blind_spots::Applied,
-        summary: Option<impl FnOnce() -> FinalFigures>,
-    ) {
-        let simulation = records.simulation;
-        let summary = summary.map(LazyCell::new);
-        if self.limits().any(|it| it == LimitKind::MinDelivered) {
-            let end = End {
-                proof: &Proof::new(records, self.unfinished.clone()),
-                summary: summary.as_deref(),
-            };
-            self.decide_limits(end, |kind| kind == LimitKind::MinDelivered);
-        }
-
-        if let Some(summary) = &summary
-            && simulation.external_producer().is_none()
-        {
+            ending: circumstances.ending,
+        });
+        if simulation.external_producer().is_none() {
             let run = blind_spots::Run {
                 simulation,
-                curves: records.curves,
-                commands,
-                summary,
+                accounts: records.accounts,
+                circumstances,
             };
             self.blind_spots = run.caveats(self).into_iter().collect();
         }
     }
 
-    fn limits(&self) -> impl Iterator<Item = LimitKind> {
-        let specs = self.expectations.iter();
-        specs.filter_map(|it| Some(it.limit.as_ref()?.kind))
-    }
-
-    fn decide_limits(&mut self, end: End<'_>, is_due: fn(LimitKind) -> bool) {
+    fn decide_limits(&mut self, end: End<'_>) {
         let records = end.proof.records;
         let now = records.simulation.now();
         let engine_limit = self.limit;
@@ -517,9 +473,6 @@ impl Judge {
             let State::Limit(state) = state else {
                 continue;
             };
-            if !is_due(state.limit.kind) {
-                continue;
-            }
 
             let is_over = records.simulation.end().max(spec.end) <= now;
             let is_certain = is_over || state.is_closed;
@@ -574,22 +527,6 @@ impl Judge {
             }
         }
         self.plain = plain;
-    }
-
-    /// How many pending records of each of these ascending producers are not seen to be delivered.
-    /// A copy of the run is continued, unless the verdicts have already done that.
-    pub(crate) fn undelivered(
-        &self,
-        producers: &[ProducerIndex],
-        simulation: &Simulation,
-        ledger: &Ledger,
-    ) -> Vec<(ProducerIndex, u64)> {
-        let follow = || Cow::Owned(settlement::follow(producers, simulation, ledger));
-        let all = self.unfinished.as_ref().map_or_else(follow, Cow::Borrowed);
-        all.iter()
-            .filter(|it| producers.binary_search(&it.producer).is_ok())
-            .map(|it| (it.producer, it.undelivered()))
-            .collect()
     }
 
     fn each(&mut self) -> impl Iterator<Item = ((&Spec, &mut State), &mut Judgement)> {

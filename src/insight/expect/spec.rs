@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use strum::VariantArray;
 
-use super::expectation::{Check, Expectation, Harm};
+use super::expectation::{Bound, Check, Expectation, Harm};
 use super::limit::Limit;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
@@ -87,6 +87,16 @@ pub(crate) enum Across {
 }
 
 impl Spec {
+    /// Whether it forbids or bounds something. Any other expectation may describe a fault's harm.
+    pub(crate) const fn is_upper_limit(&self) -> bool {
+        match &self.expectation.check {
+            Check::No(_) => true,
+            Check::Event(it) => it.at_least == 0,
+            Check::Metric(it) => matches!(it.bound, Bound::Below(_)),
+            Check::Log { .. } => false,
+        }
+    }
+
     pub(crate) fn new(expectation: Expectation) -> Self {
         let item = |harm: &Harm| Some(RELEASED.iter().find(|(_, it)| it == harm)?.0);
         Self {

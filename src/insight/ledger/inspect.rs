@@ -29,35 +29,34 @@ impl Ledger {
         }
     }
 
-    /// The acknowledged records of a partition that are not lost yet, but may be: those that a
-    /// failing leader has not replicated, and those with `acks=0` that are overdue.
-    pub(crate) fn at_risk(
+    /// Visits each producer's acknowledged records of a partition that are not lost yet, but may be:
+    /// those that a failing leader has not replicated, and those with `acks=0` that are overdue.
+    pub(crate) fn for_each_at_risk(
         &self,
         simulation: &Simulation,
         partition: PartitionIndex,
-        counts: impl Fn(ProducerIndex) -> bool,
-    ) -> u64 {
+        mut visit: impl FnMut(ProducerIndex, u64),
+    ) {
         let first = simulation.first_offset_at_risk(partition);
         let last_append = self.last_appends.get(partition.index()).copied();
         let is_overdue = last_append.unwrap_or_default() + IN_FLIGHT_MAX < simulation.now();
         if first.is_none() && (!is_overdue || self.total.unconfirmed == 0) {
-            return 0;
+            return;
         }
         let log = &simulation.partition_log(partition).log;
         let batches: Vec<_> = first
             .into_iter()
             .flat_map(|it| log.batches_from(it))
             .collect();
-        let mut records = 0;
-        for (producer, _) in self.records_of(partition).filter(|(it, _)| counts(*it)) {
+        for (producer, _) in self.records_of(partition) {
             let entry = self.entry_of(producer, partition);
-            records += entry.tally().unconfirmed;
+            let mut records = entry.tally().unconfirmed;
             for batch in batches.iter().filter(|it| it.producer == producer) {
                 let end = batch.first_ordinal + u64::from(batch.records);
                 records += entry.acknowledged_within(batch.first_ordinal..end);
             }
+            visit(producer, records);
         }
-        records
     }
 
     /// The copies of a producer's records that were appended to a partition and not truncated, and

@@ -1,19 +1,20 @@
 //! Records the curves from which a run's summary is drawn and its end is judged.
 
-use super::curve::Curve;
+use std::sync::Arc;
+
 use super::keys::KeyMoves;
 use crate::compact::SortedMap;
+use crate::insight::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
+use crate::insight::curve::Curve;
 use crate::insight::ledger::Ledger;
 use crate::insight::metrics::latency::by_record::RecordLatencies;
-use crate::insight::metrics::reading::Reading;
-use crate::insight::metrics::registry::consumer::total_unread;
+use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::fact::BlockedOn;
-use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{ConsumerView, LoopState, PartitionView, ProcessState, ThreadState};
+use crate::sim::view::PartitionView;
 
 /// The buckets of all clients' backlogs, and the limits for one of them.
 const BUCKETS_TOTAL: usize = 16_384;
@@ -21,32 +22,21 @@ const BUCKETS_MIN: usize = 32;
 const BUCKETS_MAX: usize = 512;
 /// The buckets of a curve that is only drawn.
 const BUCKETS_DRAWN: usize = 160;
-/// A first rebalance takes 3 s, or 6 s with several members.
-const JOIN_TIME: SimSpan = SimSpan::from_seconds(10);
 /// The time between two visits to all partitions, unless the metadata changes.
 const CLUSTER_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ProducerCurves {
-    /// Pending and unsent records. Its traffic is the records that were due.
+    /// Pending and unsent records at each reading. Its traffic is the records that were due.
     pub(crate) backlog: Curve,
     /// The used share of the buffer. Its traffic is the acknowledged records.
     pub(crate) fill: Curve,
-    /// The thread time that `send()` has waited for metadata, in whole samples.
-    pub(crate) metadata_wait: SimSpan,
     /// The last sample before which a record was acknowledged.
     pub(crate) last_ack: SimTime,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct GroupCurves {
-    /// Records that are written but not processed. Unlike lag, it does not depend on commits.
-    pub(crate) backlog: Curve,
-    pub(crate) peak_lag: Option<u64>,
-    /// When a simulated member or a background flow first had its positions, or time to get them.
-    pub(crate) joined_at: Option<SimTime>,
+    /// The index of its service in [`Curves::latencies`].
+    service: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -70,12 +60,11 @@ struct ClusterLevels {
 pub(crate) struct Curves {
     /// Those in focus.
     pub(crate) producers: SortedMap<ProducerIndex, ProducerCurves>,
-    pub(crate) groups: Vec<GroupCurves>,
     pub(crate) brokers: Vec<BrokerCurves>,
     /// With `disk-size`: each topic's appended bytes per second, once in [`CLUSTER_INTERVAL`].
     pub(crate) topics: SortedMap<TopicIndex, Curve>,
-    /// The seconds of the slowest record.
-    pub(crate) latency: Curve,
+    /// For each service in focus: its name, and the seconds of its slowest record.
+    latencies: Vec<(Arc<str>, Curve)>,
     /// The seconds for which an open transaction has held a last stable offset.
     pub(crate) readers_blocked: Curve,
     /// The least share of a partition's replicas that is in sync.
@@ -91,31 +80,11 @@ pub(crate) struct Curves {
     /// By configured topic: whether a client writes or reads it.
     is_used: Vec<bool>,
     capacity: usize,
+    /// The time of the last command at the last sample, and at the last reading.
     last_command: SimTime,
+    backlogs_since: SimTime,
     metadata_version: u64,
     next_visit: SimTime,
-}
-
-/// The replicas that are in the ISR, and whose broker runs.
-pub(crate) fn in_sync(view: &PartitionView, simulation: &Simulation) -> usize {
-    view.isr
-        .iter()
-        .filter(|&&it| !simulation.is_broker_down(it))
-        .count()
-}
-
-/// The replicas that a partition should have in sync, which leaves out those still being added.
-pub(crate) const fn replication_factor(view: &PartitionView) -> usize {
-    view.replicas.len() - view.adding.len()
-}
-
-/// Whether a member's start-up is over. Until then, it is not known where it will begin to read.
-fn has_joined(member: &ConsumerView, simulation: &Simulation) -> bool {
-    let is_overdue = |start| JOIN_TIME <= simulation.now().since(start);
-    let has_positions =
-        !member.assigned.is_empty() && member.assigned.iter().all(|it| it.position.is_some());
-    member.state != ProcessState::NotStarted
-        && (has_positions || simulation.deployed_at(member.index).is_some_and(is_overdue))
 }
 
 impl Curves {
@@ -140,7 +109,6 @@ impl Curves {
 
         Self {
             brokers: vec![broker; config.brokers.len()],
-            latency: drawn(),
             readers_blocked: drawn(),
             in_sync: drawn(),
             disk: drawn(),
@@ -150,41 +118,82 @@ impl Curves {
         }
     }
 
-    pub(crate) fn sample_producers(
+    /// The seconds of a service's slowest record.
+    pub(crate) fn latency(&self, producer: ProducerIndex) -> Option<&Curve> {
+        let (_, curve) = &self.latencies[self.producers.get(&producer)?.service];
+        Some(curve)
+    }
+
+    /// An empty account. A group outside the focus is read only at samples.
+    pub(crate) fn new_account(&self, group: GroupIndex, simulation: &Simulation) -> GroupAccount {
+        let interval = if simulation.focus().has_group(group) {
+            READING_INTERVAL
+        } else {
+            simulation.config().sample
+        };
+        GroupAccount::new(Curve::new(interval, self.capacity))
+    }
+
+    fn of_producer(
         &mut self,
-        reading: &Reading<'_>,
+        producer: ProducerIndex,
+        simulation: &Simulation,
+    ) -> &mut ProducerCurves {
+        self.producers.entry(producer).or_insert_with(|| {
+            let drawn = Curve::new(simulation.config().sample, self.capacity.min(BUCKETS_DRAWN));
+            let name = names::service_of(simulation, producer);
+            let known = self.latencies.iter().rposition(|(it, _)| **it == *name);
+            let service = known.unwrap_or_else(|| {
+                // A service that a command adds was idle before.
+                let first = self.latencies.first().map(|(_, it)| it.zeroed());
+                let curve = first.unwrap_or_else(|| drawn.clone());
+                self.latencies.push((name.into(), curve));
+                self.latencies.len() - 1
+            });
+
+            ProducerCurves {
+                backlog: Curve::new(READING_INTERVAL, self.capacity),
+                fill: drawn,
+                service,
+                ..ProducerCurves::default()
+            }
+        })
+    }
+
+    /// Takes a reading of each producer's backlog.
+    pub(crate) fn read_backlogs(
+        &mut self,
+        simulation: &Simulation,
         ledger: &Ledger,
-        latencies: &RecordLatencies,
         last_command: SimTime,
     ) {
-        let simulation = reading.simulation;
-        let config = simulation.config();
-        let mut slowest = 0.0_f64;
+        let has_changed = std::mem::replace(&mut self.backlogs_since, last_command) < last_command;
         for producer in simulation.exact_producers() {
-            let view = &reading.producers[producer.index()];
-            let curves = self
-                .producers
-                .entry(producer)
-                .or_insert_with(|| ProducerCurves {
-                    backlog: Curve::new(config.sample, self.capacity),
-                    fill: Curve::new(config.sample, self.capacity.min(BUCKETS_DRAWN)),
-                    ..ProducerCurves::default()
-                });
+            let curves = self.of_producer(producer, simulation);
 
             // What an application skips for its own waits is judged by its share instead.
             let unsent = simulation.records_unsent(producer);
-            let skipped = unsent.skipped + unsent.postponed;
-            if self.last_command < last_command
-                || config.producers[producer.index()].waits_for_results()
-            {
-                curves.skipped_before = skipped;
+            if has_changed || simulation.config().producers[producer.index()].waits_for_results() {
+                curves.skipped_before = unsent.missed();
             }
-            let account = ledger.account_of(producer, view.totals.records_sent);
+            let sent = simulation.producer_totals(producer).records_sent;
+            let account = ledger.account_of(producer, sent);
             let backlog = account.under_way + account.tally.unconfirmed + unsent.total()
-                - curves.skipped_before.min(skipped);
-            curves
-                .backlog
-                .push(backlog as f32, account.sent + unsent.total());
+                - curves.skipped_before.min(unsent.missed());
+            curves.backlog.push(backlog as f32, sent + unsent.total());
+        }
+    }
+
+    pub(crate) fn sample_producers(
+        &mut self,
+        simulation: &Simulation,
+        views: &Views,
+        latencies: &RecordLatencies,
+    ) {
+        let mut slowest = vec![0.0_f64; self.latencies.len()];
+        for producer in simulation.exact_producers() {
+            let view = &views.producers[producer.index()];
+            let curves = self.of_producer(producer, simulation);
             if curves.fill.total < view.totals.records_acked {
                 curves.last_ack = simulation.now();
             }
@@ -192,61 +201,15 @@ impl Curves {
                 .fill
                 .push(view.fill().0 as f32, view.totals.records_acked);
 
-            for thread in &view.threads {
-                if let ThreadState::Blocked {
-                    on: BlockedOn::Metadata { .. },
-                    since,
-                } = thread.state
-                    && simulation
-                        .latency_limit(producer)
-                        .is_exceeded(since, simulation.now())
-                {
-                    curves.metadata_wait += config.sample;
-                }
-            }
             let millis = latencies
                 .producer(producer)
                 .and_then(|it| it.slowest.as_ref()?.last());
-            slowest = slowest.max(millis.unwrap_or(0.0));
+            slowest.resize(slowest.len().max(curves.service + 1), 0.0);
+            slowest[curves.service] = slowest[curves.service].max(millis.unwrap_or(0.0));
         }
-        self.latency.push(slowest as f32 / 1e3, 0);
-    }
 
-    pub(crate) fn sample_groups(&mut self, reading: &Reading<'_>, views: &Views) {
-        let simulation = reading.simulation;
-        self.groups.resize_with(views.groups.len(), || GroupCurves {
-            backlog: Curve::new(simulation.config().sample, self.capacity),
-            ..GroupCurves::default()
-        });
-
-        for (view, curves) in views.groups.iter().zip(&mut self.groups) {
-            if let Some(coordinator) = view.coordinator {
-                self.brokers[coordinator.index()].has_served = true;
-            }
-
-            let mut backlog = 0.0;
-            for member in simulation.members_of(view.index) {
-                let member = &views.consumers[member.index()];
-                if curves.joined_at.is_none() && has_joined(member, simulation) {
-                    curves.joined_at = Some(simulation.now());
-                }
-                if let (LoopState::Processing { until }, Some(rate)) =
-                    (member.application, member.rate)
-                    && until < SimTime::NEVER
-                {
-                    backlog += until.since(simulation.now()).as_seconds() * rate;
-                }
-            }
-
-            if let Some(unread) = simulation.unread_in_background(view.index) {
-                curves.joined_at.get_or_insert(simulation.now());
-                backlog = unread as f64;
-            } else if curves.joined_at.is_some() {
-                backlog += total_unread(reading, view) as f64;
-            }
-            let written = view.partitions.iter().map(|it| it.high_watermark).sum();
-            curves.peak_lag = curves.peak_lag.max(view.lag());
-            curves.backlog.push(backlog as f32, written);
+        for ((_, curve), millis) in self.latencies.iter_mut().zip(slowest) {
+            curve.push(millis as f32 / 1e3, 0);
         }
     }
 
@@ -262,6 +225,10 @@ impl Curves {
         let has_changed = self.metadata_version != version || self.last_command != last_command;
         self.metadata_version = version;
         self.last_command = last_command;
+
+        for coordinator in views.groups.iter().filter_map(|it| it.coordinator) {
+            self.brokers[coordinator.index()].has_served = true;
+        }
 
         let is_due = self.next_visit <= now;
         if is_due || has_changed {
@@ -322,8 +289,10 @@ impl Curves {
     }
 
     fn visit_partition(&mut self, simulation: &Simulation, view: &PartitionView, is_used: bool) {
-        let in_sync = in_sync(view, simulation);
-        let share = in_sync as f32 / replication_factor(view) as f32;
+        let PartitionAccount {
+            in_sync, replicas, ..
+        } = PartitionAccount::of(view, simulation);
+        let share = in_sync as f32 / replicas as f32;
         self.levels.in_sync = self.levels.in_sync.min(share);
         if self.smallest_isr.is_none_or(|(least, _)| in_sync < least) {
             self.smallest_isr = Some((in_sync, view.topic));
@@ -373,10 +342,10 @@ impl Curves {
             .producers
             .values()
             .flat_map(|it| [&it.backlog, &it.fill]);
-        let groups = self.groups.iter().map(|it| &it.backlog);
+        let latencies = self.latencies.iter().map(|(_, it)| it);
         let brokers = self.brokers.iter().map(|it| &it.backlog);
         let all = producers
-            .chain(groups)
+            .chain(latencies)
             .chain(brokers)
             .chain(self.topics.values());
         all.map(Curve::bytes).sum()

@@ -1,5 +1,6 @@
 //! The findings about one partition, as the log pane heads it.
 
+use crate::insight::accounts::Health;
 use crate::insight::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::view::PartitionView;
@@ -48,10 +49,10 @@ impl PartitionFinding {
         add(Self::Reordered, tally.reordered);
         add(Self::FailedButWritten, tally.failed_present);
         add(Self::AbandonedButWritten, tally.abandoned_present);
-        if view.leader.is_none() {
-            all.push(Self::Offline);
-        } else if view.isr.len() < view.min_isr {
-            all.push(Self::UnderMinIsr);
+        match Health::of(view) {
+            Health::Offline => all.push(Self::Offline),
+            Health::UnderMinIsr => all.push(Self::UnderMinIsr),
+            _ => {}
         }
         if all.is_empty() && tally.acknowledged_present > 0 {
             let total = ledger.total();

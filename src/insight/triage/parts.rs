@@ -3,10 +3,11 @@
 use std::cmp::Reverse;
 
 use super::expectations::Breaches;
-use super::size::{self, Size, Traffic};
+use super::size::{self, Size};
 use super::symptom::Stalls;
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
+use crate::insight::accounts::{Accounts, GroupAccount};
 use crate::insight::hazard::Threat;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
@@ -294,9 +295,14 @@ fn is_minor_warning(
                 || growth_of(topic, simulation) > 1.0
                 || !read.any(|it| it.partition.name().topic == topic)
         }
-        // The lag of a surge is judged by how it ends.
         Subject::Group(group) if kind == Some(WarningKind::LagGrows) => {
-            is_surge(group, warning.first, cause, simulation, insight)
+            let account = insight.accounts(simulation).group(group);
+            // The account leaves out the wait for a transaction, which may be routine.
+            let is_brief = account.and_then(GroupAccount::has_waited_long) == Some(false)
+                && !cause.has_condition(WarningKind::ReadersWaitForTransaction);
+            // Brief lag and that of a surge are judged by how they end.
+            account.is_none_or(|it| it.stall.is_none())
+                && (is_brief || is_surge(group, warning.first, cause, simulation, insight))
         }
         // Regular commits are the application's choice.
         _ if kind == Some(WarningKind::ReadersWaitForTransaction) => {
@@ -329,9 +335,18 @@ fn of_stall(
         ..SymptomPart::default()
     };
     let delays = insight.diagnoses().delays(producer);
+    let accounts = insight.accounts(simulation);
+    let is_slow_loop =
+        accounts.producer(producer).skipped < simulation.records_unsent(producer).excusable();
+    let has_other_cause = delays
+        .iter()
+        .any(|it| it.unsent > 0 && !is_own_waiting(&it.cause));
     let weights = delays.iter().map(|it| match symptom {
         Symptom::Late => it.late.as_seconds(),
         Symptom::Stuck => 0.0,
+        _ if is_slow_loop => (it.unsent + it.excusable) as f64,
+        // The review after a stall finds its last records, but only the application's own waits.
+        Symptom::Unsent if is_own_waiting(&it.cause) && has_other_cause => 0.0,
         _ => it.unsent as f64,
     });
     let total: f64 = weights.clone().sum();
@@ -362,11 +377,15 @@ fn of_stall(
         };
         all.push(SymptomPart { cause, ..whole });
     }
-    mark_minor(&mut all, symptom, stalls, simulation);
+    mark_minor(&mut all, symptom, stalls, accounts);
     if symptom == Symptom::Late {
         mark_short_queues(&mut all, stalls, insight);
     }
     all
+}
+
+fn is_own_waiting(cause: &Explanation) -> bool {
+    cause.command().is_none() && cause.mechanisms().next_back() == Some(Mechanism::Synchronous)
 }
 
 /// The cause of a producer's delay at the end. If that moment shows none, as during the pause of a
@@ -419,54 +438,38 @@ fn mark_short_queues(parts: &mut [SymptomPart], stalls: &Stalls, insight: &Insig
     }
 }
 
-/// Judges a producer's own waiting apart from the sum of its other stalls.
+/// Judges the sum of a producer's stalls, apart from those that it causes by having no rate limit.
 fn mark_minor(
     parts: &mut [SymptomPart],
     symptom: Symptom,
     stalls: &Stalls,
-    simulation: &Simulation,
+    accounts: Accounts<'_>,
 ) {
-    let traffic = Traffic {
-        records: simulation.producer_totals(stalls.producer).records_sent
-            + stalls.of(Symptom::Unsent),
-        duration: simulation.now().since(SimTime::ZERO),
+    let producer = stalls.producer;
+    let is_unpaced = symptom == Symptom::Late && accounts.simulation.is_unpaced(producer);
+    let is_own = |part: &SymptomPart| {
+        let root = part.cause.mechanisms().next_back();
+        is_unpaced
+            && part.cause.command().is_none()
+            && matches!(root, None | Some(Mechanism::Overload(_)))
     };
-    let is_unpaced = symptom == Symptom::Late && simulation.is_unpaced(stalls.producer);
-    // A fault that makes hardly a record late only lengthens an application's usual waits.
-    let only_waits = symptom == Symptom::Unsent
-        && traffic.is_minor(stalls.late, stalls.excess(Symptom::Late))
-        && why::own_waiting(stalls.producer, simulation).is_some();
-    let is_own = |part: &SymptomPart| match part.cause.mechanisms().next_back() {
-        Some(Mechanism::RoundTrips | Mechanism::SlowBroker(_)) if only_waits => true,
-        _ if part.cause.command().is_some() => false,
-        // A load without a rate limit queues behind itself.
-        None | Some(Mechanism::Overload(_)) => is_unpaced,
-        Some(root) => symptom == Symptom::Unsent && root == Mechanism::Synchronous,
+    let amounts = |own| {
+        parts
+            .iter()
+            .filter(move |it| is_own(it) == own)
+            .map(|it| it.amount)
     };
-    let own: u64 = parts
-        .iter()
-        .filter(|it| is_own(it))
-        .map(|it| it.amount)
-        .sum();
-    let others = stalls.of(symptom).saturating_sub(own);
-    let largest = parts
-        .iter()
-        .filter(|it| !is_own(it))
-        .map(|it| it.amount)
-        .max();
-    // A stall that has made records late has also held up the calls that were due meanwhile.
-    let held_up = match symptom {
-        Symptom::Unsent => stalls.excess(Symptom::Late).min(traffic.time_of(others)),
-        _ => SimSpan::ZERO,
-    };
+    let others = stalls.of(symptom).saturating_sub(amounts(true).sum());
+    let largest = amounts(false).max().unwrap_or(0);
 
+    let traffic = accounts.traffic(producer);
+    let is_minor = match symptom {
+        Symptom::Unsent => !accounts.has_notable_unsent(producer),
+        _ => traffic.is_minor(others, stalls.excess(symptom)),
+    };
     for part in parts {
-        part.size = Size::minor_if(if is_own(part) {
-            is_unpaced || traffic.is_minor_wait(own)
-        } else {
-            traffic.is_minor(others, stalls.excess(symptom).max(held_up))
-                || traffic.is_minor_share(part.amount, largest.unwrap_or(0))
-        });
+        let is_negligible = traffic.is_minor_share(part.amount, largest);
+        part.size = Size::minor_if(is_minor || is_negligible || is_own(part));
     }
 }
 

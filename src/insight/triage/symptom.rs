@@ -1,10 +1,10 @@
 //! The measurable problems of a run, their amounts, and how serious each kind is.
 
+use crate::insight::accounts::unfinished::STUCK;
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
-use crate::insight::judge::STUCK;
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::warning::{History, Subject, Warning, WarningKind};
 use crate::insight::{Insight, Outcome};
@@ -17,7 +17,7 @@ use crate::sim::time::SimSpan;
 pub(crate) enum Symptom {
     /// The number of records with one kind of harm.
     Records(Measure),
-    /// The number of records that were due, but that `send()` never accepted.
+    /// The number of records that the accounts count as never sent.
     Unsent,
     /// The number of records that have been pending for [`STUCK`] at the end.
     Stuck,
@@ -264,7 +264,7 @@ impl Amounts {
                 |wait: SimSpan| SimSpan::from_nanos(wait.as_nanos().saturating_sub(timely));
             Stalls {
                 producer,
-                unsent: simulation.records_unsent(producer).total(),
+                unsent: insight.accounts(simulation).producer(producer).never_sent,
                 stuck: if latency.late.pending > 0 {
                     simulation.records_waiting(producer, limit)
                 } else {
@@ -278,8 +278,8 @@ impl Amounts {
             }
         });
         Self {
-            summary: Summary::of(simulation, insight),
-            ending: Ending::of(simulation, insight),
+            summary: Summary::of(simulation, insight).with_instances(simulation, insight),
+            ending: insight.ending(simulation).into_owned(),
             stalls: stalls.collect(),
             warnings: insight
                 .warnings()

@@ -3,6 +3,7 @@
 use super::group_evidence::GroupEvidence;
 use super::{Checked, Checkup, records_per_second};
 use crate::compact::SortedMap;
+use crate::insight::accounts::READING_INTERVAL;
 use crate::insight::condition::Observed;
 use crate::insight::events::message::count;
 use crate::insight::message::Message;
@@ -35,9 +36,39 @@ fn view_of<'a>(
     Some((view, evidence, names::group(checkup.config(), index)))
 }
 
-/// The group consumes more slowly than records are produced.
+/// The group consumes more slowly than records are produced, or leaves a partition unread.
 pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
+    match total_grows(group, checkup) {
+        raised @ Some(Checked::Raised(_)) => raised,
+        other => unread_partitions(group, checkup).or(other),
+    }
+}
+
+fn unread_partitions(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
+    let (_, _, name) = view_of(group, checkup)?;
+    let account = checkup.accounts.get(group.index())?;
+    let stall = account.stall?;
+    if READING_INTERVAL.max(checkup.config().sample) <= checkup.now().since(stall.until) {
+        return None;
+    }
+
+    let partition = names::partition(checkup.config(), stall.partition);
+    let others = match stall.partitions - 1 {
+        0 => String::new(),
+        more => format!(" and {}", count(more, "other partition")),
+    };
+    let headline = format!("group `{name}` has growing lag");
+    let detail = format!(
+        ": it has not read {partition}{others} for {:.0} s, lag {}",
+        stall.until.since(stall.since).as_seconds(),
+        number::count(account.lag.unwrap_or(0))
+    );
+    Some(Checked::Raised(Message::new(headline).and(detail)))
+}
+
+fn total_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (view, evidence, name) = view_of(group, checkup)?;
+    let account = checkup.accounts.get(group.index())?;
     let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
         return Some(Checked::Unsure);
     };
@@ -73,7 +104,7 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Chec
     let detail = format!(
         ": {} produced, {consumed}, lag {}{hot}",
         rate(arrived),
-        number::count(view.lag().unwrap_or(last.unread))
+        number::count(account.lag.unwrap_or(last.unread))
     );
     Some(Checked::Raised(Message::new(headline).and(detail)))
 }

@@ -2,6 +2,7 @@
 
 use super::{Checked, Checkup};
 use crate::compact::SortedMap;
+use crate::insight::accounts::Health;
 use crate::insight::events::message::count;
 use crate::insight::message::Message;
 use crate::insight::names;
@@ -31,7 +32,7 @@ pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Op
 
 /// The ISR is smaller than `acks=all` requires (Kafka's `UnderMinIsrPartitionCount`).
 pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
-    let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
+    let is_under = |p: &PartitionView| Health::of(p) == Health::UnderMinIsr;
     let (first, more) = first_matching(topic, checkup, is_under)?;
     let in_sync = first.isr.len();
     let needed = first.min_isr;

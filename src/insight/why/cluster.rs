@@ -4,6 +4,7 @@
 use super::actions::{attribute_to, ended};
 use super::{CHAINS_MAX, Cause, Context, Effect, Link};
 use crate::compact::{Sort, SortedMap};
+use crate::insight::accounts::Health;
 use crate::insight::events::message::{count, state_words};
 use crate::insight::warning::Subject;
 use crate::insight::warning::replication::leader_candidates;
@@ -82,7 +83,7 @@ impl Context<'_> {
         let mut effects: Vec<_> = offline.map(|view| Effect::Leaderless(view.index)).collect();
         let mut missing = SortedMap::new();
         for view in views.iter().filter(|view| view.leader.is_some()) {
-            if view.isr.len() < view.min_isr {
+            if Health::of(view) == Health::UnderMinIsr {
                 effects.push(Effect::TooFewInSync(view.index));
             }
             for &broker in view.replicas.iter().filter(|it| !view.isr.contains(it)) {

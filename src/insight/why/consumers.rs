@@ -16,8 +16,7 @@ use crate::sim::extension::SkippedMarker;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{
-    GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, PartitionView, ProcessState,
-    TransactionView,
+    GroupState, GroupView, LoopState, MemberStage, PartitionView, ProcessState, TransactionView,
 };
 use crate::text::number;
 
@@ -88,11 +87,11 @@ impl<'a> Context<'a> {
                 Cause::Unknown,
             );
         };
-        let lag: u64 = view
-            .partitions
-            .iter()
-            .filter_map(GroupPartitionView::lag)
-            .sum();
+        let lag = self
+            .insight
+            .accounts(self.simulation)
+            .lag(view)
+            .unwrap_or(0);
         let text = format!("group `{name}` has a lag of {}", count(lag, "record"));
         (Link::now(text), self.lag_cause(view, lag))
     }
@@ -147,6 +146,8 @@ impl<'a> Context<'a> {
         {
             Cause::Effect(unavailable)
         } else if let Some(cause) = self.cut_link(group) {
+            cause
+        } else if let Some(cause) = self.unnoticed_partitions(view) {
             cause
         } else if let Some(partition) = self.lagging_hot_partition(view, lag) {
             Cause::Effect(Effect::Skewed(partition))

@@ -25,8 +25,9 @@ pub(crate) struct Delay {
     pub(crate) last: SimTime,
     /// For how long its records were late.
     pub(crate) late: SimSpan,
-    /// The growth of its unsent records.
+    /// The growth of its unsent records, in two parts.
     pub(crate) unsent: u64,
+    pub(crate) excusable: u64,
     /// The start and the end of that growth, to within one review.
     pub(crate) growing: Option<(SimTime, SimTime)>,
 }
@@ -36,8 +37,9 @@ pub(super) struct Delays {
     pub(super) all: Vec<Delay>,
     /// The last review that found the producer behind.
     pub(super) reviewed: SimTime,
-    /// Its unsent records at that time.
+    /// Its unsent records at that time, and the excusable part of them.
     pub(super) unsent: u64,
+    excusable: u64,
     /// The time that its threads had waited for buffer space by then.
     waited: SimSpan,
 }
@@ -55,7 +57,8 @@ impl Delays {
         evidence: &Evidence,
     ) {
         let now = context.simulation.now();
-        let unsent = context.simulation.records_unsent(producer).total();
+        let all = context.simulation.records_unsent(producer);
+        let unsent = all.total();
         let totals = context.simulation.producer_totals(producer);
         let waited = totals.true_wait;
 
@@ -67,6 +70,7 @@ impl Delays {
         }
 
         let growth = unsent.saturating_sub(self.unsent);
+        let excusable = all.excusable().saturating_sub(self.excusable).min(growth);
         let jitter = totals.records_sent as f64 * JITTER.as_seconds() / now.as_seconds();
         let delay = Delay {
             cause: cause.dated(now),
@@ -76,11 +80,13 @@ impl Delays {
                 .overdue(producer)
                 .unwrap_or_default()
                 .min(now.since(self.reviewed)),
-            unsent: growth,
+            unsent: growth - excusable,
+            excusable,
             growing: (jitter < growth as f64)
                 .then(|| (now - REVIEW.min(now.since(self.reviewed)), now)),
         };
         self.unsent = unsent;
+        self.excusable = all.excusable();
         self.waited = waited;
         self.add(delay);
     }
@@ -93,6 +99,7 @@ impl Delays {
             last: now,
             late: REVIEW,
             unsent: 0,
+            excusable: 0,
             growing: None,
         });
     }
@@ -117,13 +124,15 @@ impl Delays {
             known.last = now;
             known.late += delay.late;
             known.unsent += delay.unsent;
+            known.excusable += delay.excusable;
             if let Some((start, end)) = delay.growing {
                 known.growing.get_or_insert((start, end)).1 = end;
             }
             return;
         }
         if self.all.len() == DELAYS_MAX {
-            self.all.stable_sort_by_key(|it| (it.unsent, it.late));
+            self.all
+                .stable_sort_by_key(|it| (it.unsent + it.excusable, it.late));
             let smallest = self.all.remove(0);
             // Otherwise one slight, lasting cause would outweigh many short faults.
             let alike = self
@@ -133,6 +142,7 @@ impl Delays {
             if let Some(next) = alike {
                 next.late += smallest.late;
                 next.unsent += smallest.unsent;
+                next.excusable += smallest.excusable;
             }
         }
         delay.first = now - delay.late;

@@ -72,6 +72,35 @@ impl Context<'_> {
         )
     }
 
+    /// Partitions with records that a stable group has assigned to no member, because they were
+    /// added after its last metadata refresh.
+    pub(super) fn unnoticed_partitions(self, view: &GroupView) -> Option<Cause> {
+        let config = self.config();
+        let unassigned = view.partitions.iter().filter(|it| {
+            let name = it.partition.name();
+            it.owner.is_none()
+                && it.high_watermark > 0
+                && config.has_grown(name.topic, name.number + 1)
+        });
+        let topic = unassigned.clone().next()?.partition.name().topic;
+        let member = self.simulation.members_of(view.index).next()?;
+
+        let text = format!(
+            "its consumers have not noticed {} of `{}` (metadata.max.age.ms={})",
+            count(unassigned.count() as u64, "new partition"),
+            names::topic(config, topic),
+            config.consumers[member.index()]
+                .settings
+                .metadata_max_age_ms
+        );
+        let growth = self.caused_by(|it| it.growth().is_some_and(|(grown, _)| grown == topic));
+        Some(Cause::Via(
+            Mechanism::StaleMetadata,
+            Link::now(text),
+            Box::new(growth),
+        ))
+    }
+
     /// A link to a broker that carries none of a group's fetches, or has yet to resend them.
     pub(super) fn cut_link(self, group: GroupIndex) -> Option<Cause> {
         let group = Peer::Group(group);

@@ -47,7 +47,7 @@ pub(super) struct Applied {
 
 impl Insight {
     /// The latest applied steps with their times, oldest first.
-    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Step)> {
+    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Step)> + Clone {
         self.history.steps().map(|it| (it.at, &it.step))
     }
 
@@ -171,7 +171,7 @@ impl History {
         });
     }
 
-    pub(super) fn steps(&self) -> impl DoubleEndedIterator<Item = &Applied> {
+    pub(super) fn steps(&self) -> impl DoubleEndedIterator<Item = &Applied> + Clone {
         self.steps.iter()
     }
 

@@ -68,6 +68,8 @@ pub(crate) enum Mechanism {
     Partitioner,
     /// A consumer has stopped, but keeps its partitions.
     AbsentMember,
+    /// Consumers have not yet seen the partitions that were added.
+    StaleMetadata,
 }
 
 impl Mechanism {
@@ -133,6 +135,7 @@ impl Mechanism {
             Self::CommitInterval => &[Remedy::CommitOffsetsSooner],
             Self::Partitioner => &[Remedy::AdaptivePartitioner],
             Self::AbsentMember => &[Remedy::ShorterSession],
+            Self::StaleMetadata => &[Remedy::FindNewPartitions],
         }
     }
 

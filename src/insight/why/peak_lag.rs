@@ -4,7 +4,6 @@ use super::{Cause, Context, Effect, Explanation, Link, Mechanism};
 use crate::compact::SortedMap;
 use crate::insight::names;
 use crate::sim::ids::GroupIndex;
-use crate::sim::view::GroupPartitionView;
 
 /// A lag is explained again once it has grown by 1/N.
 const GROWTH_PARTS: u64 = 4;
@@ -28,17 +27,13 @@ impl PeakLags {
         if context.insight.judgements().is_empty() {
             return;
         }
-        for view in context.insight.groups() {
-            let lag = view.lag().unwrap_or(0);
+        let accounts = context.insight.accounts(context.simulation);
+        for (view, account) in context.insight.groups().iter().zip(accounts.groups) {
+            let lag = account.lag.unwrap_or(0);
             let peak = self.0.entry(view.index).or_default();
             if peak.lag + peak.lag / GROWTH_PARTS < lag {
-                let unread: u64 = view
-                    .partitions
-                    .iter()
-                    .filter_map(GroupPartitionView::unread)
-                    .sum();
                 peak.lag = lag;
-                peak.cause = Some(if lag <= 2 * unread {
+                peak.cause = Some(if 2 * account.uncommitted <= lag {
                     context.follow(Cause::Effect(Effect::GroupBehind(view.index)))
                 } else {
                     let text = format!(

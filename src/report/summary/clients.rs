@@ -2,8 +2,8 @@
 
 use super::sparkline::Sparkline;
 use super::{Mark, Row, Source};
+use crate::insight::accounts::simulated;
 use crate::insight::comparison::Measure;
-use crate::insight::delivery::simulated;
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::insight::run_summary::RowKind;
@@ -97,20 +97,32 @@ impl Source<'_> {
             return;
         }
 
-        row.sparkline = Some(Sparkline::of_peaks(
-            &self.insight.curves.latency,
-            LATENCY_SCALE,
-        ));
-        if self.summary.value(Measure::Latency).is_some() {
-            row.subject = self
-                .summary
-                .measures
-                .worst(Measure::Latency)
-                .map(str::to_owned);
-            let [median, high] = [Measure::Median, Measure::Latency].map(|it| self.text(it));
+        // The row is about the slowest of the services whose records were held up, or else of all.
+        let services = &self.summary.services;
+        let accounts = self.insight.accounts(self.simulation);
+        let measured = services.iter().filter(|it| it.records > 0).rev();
+        let slowest = measured.clone().max_by_key(|it| it.quantiles[2]);
+        let shown = measured.max_by_key(|it| {
+            let delivery = accounts.sum(it.producers.iter().copied()).delivery();
+            let has_timeouts = it.limit < it.quantiles[2] && delivery.share() < Some(1.0);
+            let is_harmed = it.late.records + it.backlog.records > 0 || has_timeouts;
+            (is_harmed, it.quantiles[2])
+        });
+        let drawn = shown.map(|it| it.producers[0]);
+        let drawn = drawn.or_else(|| simulated(self.simulation).next());
+        let curve = drawn.and_then(|it| self.insight.curves.latency(it));
+        row.sparkline = curve.map(|it| Sparkline::of_peaks(it, LATENCY_SCALE));
+
+        let text = |span: SimSpan| Measure::Latency.text(Some(span.as_seconds()));
+        let name = self.summary.measures.worst(Measure::Latency);
+        row.subject = name.map(str::to_owned);
+        if let Some(shown) = shown {
+            let place = name.map(|_| format!(" in `{}`", shown.name));
             row.add(format!(
-                "p50 {median}, p99 {high}{}",
-                self.worst(Measure::Latency)
+                "p50 {}, p99 {}{}",
+                text(shown.quantiles[0]),
+                text(shown.quantiles[2]),
+                place.unwrap_or_default()
             ));
             if self.summary.count(Measure::Acked) == 0 {
                 row.add_marked(Mark::Unknown, "none acknowledged");
@@ -120,7 +132,6 @@ impl Source<'_> {
         }
 
         row.add_counts();
-        let services = &self.summary.services;
         // Failed records and unpolled reports are slow without being late.
         if services
             .iter()
@@ -140,6 +151,21 @@ impl Source<'_> {
             };
             row.add(format!("longest wait {}{place}", number::span(wait)));
         }
+
+        // No record of that service was late, so only the wait for `poll()` exceeds its limit.
+        if let Some((slowest, shown)) = slowest.zip(shown)
+            && slowest.name != shown.name
+        {
+            let p99 = slowest.quantiles[2];
+            let client = self.simulation.client_settings(slowest.producers[0]);
+            let is_polled_late = client.rdkafka().is_some() && slowest.limit < p99;
+            let reason = if is_polled_late {
+                ", which waits for its next poll()"
+            } else {
+                ""
+            };
+            row.add(format!("p99 {} in `{}`{reason}", text(p99), slowest.name));
+        }
     }
 
     pub(super) fn buffer(self, row: &mut Row) {
@@ -147,21 +173,19 @@ impl Source<'_> {
             return;
         }
 
-        let fills = self
-            .insight
-            .curves
-            .producers
-            .values()
-            .map(|it| (it.fill.whole().max, &it.fill));
-        let fullest = fills.max_by(|(one, _), (other, _)| one.total_cmp(other));
-        row.sparkline = fullest.map(|(_, it)| Sparkline::of_peaks(it, 1.0));
-
         let was_full = self.summary.value(Measure::BufferFull).is_some();
         let (word, measure) = if was_full {
             ("full at", Measure::BufferFull)
         } else {
             ("peak", Measure::PeakFill)
         };
+        let name = self.summary.measures.worst(measure);
+        let mut producers = self.insight.curves.producers.iter();
+        let named = producers.find(|&(&it, _)| {
+            name.is_none_or(|name| name == names::producer(self.simulation.config(), it))
+        });
+        row.sparkline = named.map(|(_, it)| Sparkline::of_peaks(&it.fill, 1.0));
+
         row.add(format!(
             "{word} {}{}",
             self.text(measure),
@@ -223,7 +247,7 @@ impl Source<'_> {
     }
 
     pub(super) fn consumers(self, row: &mut Row) {
-        let groups = &self.insight.curves.groups;
+        let groups = self.insight.accounts(self.simulation).groups;
         if let Some(group) = self.summary.worst_group {
             let curve = &groups[group.index()].backlog;
             if groups[group.index()].joined_at.is_some() {
@@ -232,7 +256,9 @@ impl Source<'_> {
                     WAIT_SCALE * curve.notable_level(),
                 ));
             }
-            if curve.whole().max >= WAIT_COST * curve.notable_level() {
+            if curve.whole().max >= WAIT_COST * curve.notable_level()
+                || groups[group.index()].stall.is_some()
+            {
                 row.raise(Mark::Cost);
             }
 

@@ -1,16 +1,38 @@
 //! The summary's rows about partitions, replicas and disks.
 
+use std::cmp::Reverse;
+
 use super::sparkline::Sparkline;
 use super::{Mark, Row, Source};
+use crate::insight::accounts::{Health, PartitionAccount};
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
 use crate::insight::events::message::count;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
-use crate::insight::trend::recorder::{in_sync, replication_factor};
 use crate::insight::warning::Subject;
+use crate::sim::Simulation;
 use crate::sim::view::PartitionView;
 use crate::text::number::{self, plural};
+
+/// The clause on partitions that are being moved. It describes the first that is furthest behind.
+pub(super) fn moving_text<'a>(
+    moving: impl Iterator<Item = &'a PartitionView> + Clone,
+    simulation: &Simulation,
+) -> Option<String> {
+    let missing = |it: &&PartitionView| Reverse(it.replicas.len().saturating_sub(it.isr.len()));
+    let view = moving.clone().min_by_key(missing)?;
+    let subject = match moving.count() - 1 {
+        0 => "is".to_owned(),
+        more => format!("and {more} more are"),
+    };
+    Some(format!(
+        "`{}` {subject} being moved, with {} of {} in sync",
+        names::partition(simulation.config(), view.index),
+        view.isr.len(),
+        view.replicas.len()
+    ))
+}
 
 impl Source<'_> {
     pub(super) fn partitions(self, row: &mut Row) {
@@ -42,12 +64,20 @@ impl Source<'_> {
         };
         row.sparkline = Some(Sparkline::of_lows(&curves.in_sync));
 
-        let lacking = partitions
+        let account = |view| PartitionAccount::of(view, self.simulation);
+        let lacking = partitions.iter().filter(|it| account(it).lacks_replicas());
+        let weakest = lacking.min_by_key(|it| account(it).in_sync);
+        let moving = partitions
             .iter()
-            .filter(|it| in_sync(it, self.simulation) < replication_factor(it));
-        let weakest = lacking.min_by_key(|it| in_sync(it, self.simulation));
+            .filter(|it| account(it).health == Health::Moving);
+        if let Some(text) = moving_text(moving.clone(), self.simulation) {
+            row.add_marked(Mark::Cost, text);
+        }
+
         if weakest.is_none() && curves.in_sync.whole().min >= 1.0 {
-            row.add(format!("{smallest} of {smallest} in sync throughout"));
+            if moving.count() == 0 {
+                row.add(format!("{smallest} of {smallest} in sync throughout"));
+            }
         } else {
             let has_others = of_topic(partitions, topic).len() < partitions.len();
             let place = if has_others {
@@ -58,7 +88,8 @@ impl Source<'_> {
             row.add_marked(Mark::Cost, format!("smallest ISR {smallest}{place}"));
             match weakest {
                 Some(view) => self.under_replicated(row, view),
-                None => row.add("all in sync at the end"),
+                None if moving.count() == 0 => row.add("all in sync at the end"),
+                None => {}
             }
         }
         let noun = |it: Subject| format!("the lag of {}", it.label(config));
@@ -97,7 +128,11 @@ impl Source<'_> {
             .under_replicated_since
             .unwrap_or(simulation.now());
         let partitions = count(self.summary.count(Measure::UnderReplicated), "partition");
-        let left = in_sync(weakest, simulation);
+        let PartitionAccount {
+            in_sync: left,
+            replicas,
+            ..
+        } = PartitionAccount::of(weakest, simulation);
         row.add_marked(
             Mark::Unknown,
             format!(
@@ -106,9 +141,8 @@ impl Source<'_> {
             ),
         );
         row.add(format!(
-            "`{}` ends with {left} of {} in sync",
+            "`{}` ends with {left} of {replicas} in sync",
             names::partition(config, weakest.index),
-            replication_factor(weakest)
         ));
         row.extension = Some(simulation.now().as_seconds());
 

@@ -9,23 +9,21 @@ use strum::VariantArray;
 
 use super::Mark;
 use super::clients::{FILL_COST, LATENCY_SCALE, UNMARKED_DELAY, WAIT_COST, WAIT_SCALE};
+use super::cluster::moving_text;
 use crate::compact::Sort;
+use crate::insight::accounts::{Accounts, Health, PartitionAccount, ProducerAccount, simulated};
 use crate::insight::comparison::Measure;
 use crate::insight::condition::SATURATED;
-use crate::insight::delivery::OWN_WAITS_PARTS;
-use crate::insight::delivery::{Delivery, simulated};
-use crate::insight::ending::calm;
+use crate::insight::curve::{Bucket, Curve};
 use crate::insight::load_scale::scheduled_rate;
 use crate::insight::run_summary::RowKind;
 use crate::insight::transaction_history::routine_wait;
-use crate::insight::trend::curve::{Bucket, Curve};
-use crate::insight::trend::recorder::{in_sync, replication_factor};
+use crate::insight::trend::Trend;
 use crate::insight::warning::WarningKind;
-use crate::insight::why::Mechanism;
 use crate::insight::{Insight, names};
 use crate::session::Session;
 use crate::sim::Simulation;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::text::number;
 
@@ -82,6 +80,7 @@ pub(crate) fn row(session: &Session, kind: RowKind) -> LiveRow<'_> {
     let run = Run {
         simulation: session.simulation(),
         insight: session.insight(),
+        accounts: session.accounts(),
     };
     let (row, name) = match kind {
         RowKind::Delivery => (run.delivery(), "delivered"),
@@ -121,6 +120,7 @@ impl Mark {
 struct Run<'a> {
     simulation: &'a Simulation,
     insight: &'a Insight,
+    accounts: Accounts<'a>,
 }
 
 impl<'a> Run<'a> {
@@ -132,21 +132,6 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The records without a result once the oldest of them is far overdue, and those that have
-    /// long waited in front of `send()`.
-    fn stuck(self, producer: ProducerIndex) -> u64 {
-        let latency = self.insight.latency().by_record.producer(producer);
-        let mut pending = 0;
-        if latency.and_then(|it| it.overdue) > Some(UNMARKED_DELAY) {
-            let sent = self.simulation.producer_totals(producer).records_sent;
-            pending = self.insight.ledger().account_of(producer, sent).under_way;
-        }
-
-        let backlog = self.simulation.backlogged_records(producer);
-        let overdue = backlog.filter(|it| UNMARKED_DELAY < it.latency);
-        pending + overdue.map(|it| u64::from(it.records)).sum::<u64>()
-    }
-
     /// The records per second that a producer's schedule has at most.
     fn scheduled(self, producer: ProducerIndex) -> f64 {
         let loads = self.simulation.config().producers[producer.index()]
@@ -155,74 +140,42 @@ impl<'a> Run<'a> {
         loads.filter_map(|it| scheduled_rate(it, false)).sum()
     }
 
-    /// What an application skips for its own waits counts once it has stalled, or once that is a
-    /// large share and more than a start-up explains.
-    fn never_sent(self, producer: ProducerIndex) -> u64 {
-        let unsent = self.simulation.records_unsent(producer);
-        let missed = unsent.skipped + unsent.postponed;
-        if !self.simulation.config().producers[producer.index()].waits_for_results() {
-            return missed;
-        }
-
-        let latency = self.insight.latency().by_record.producer(producer);
-        let mut delays = self.insight.diagnoses().delays(producer).iter();
-        let has_stalled = latency.is_some_and(|it| UNMARKED_DELAY < it.peak)
-            || delays.any(|it| it.cause.has(Mechanism::Stopped));
-        let due = self.simulation.producer_totals(producer).records_sent + missed;
-        let is_large = due <= missed * OWN_WAITS_PARTS && self.scheduled(producer) < missed as f64;
-        if has_stalled || is_large { missed } else { 0 }
-    }
-
     /// The count of each kind of harm.
-    fn harms(self, never_sent: u64, stuck: u64) -> [(Measure, u64); 10] {
-        let tally = self.insight.ledger().total();
-        let aborted = simulated(self.simulation).map(|it| self.insight.aborted().of(it));
+    fn harms(self, total: ProducerAccount) -> [(Measure, u64); 11] {
         [
-            (Measure::Lost, tally.acknowledged_lost),
-            (Measure::Failed, tally.failed()),
-            (Measure::NeverSent, never_sent),
-            (Measure::Refused, tally.refused),
-            (Measure::Abandoned, tally.abandoned()),
-            (Measure::Duplicated, tally.duplicated),
-            (Measure::Reordered, tally.reordered),
+            (Measure::Lost, total.lost),
+            (Measure::Failed, total.failed),
+            (Measure::NeverSent, total.never_sent),
+            (Measure::Refused, total.refusals),
+            (Measure::Abandoned, total.abandoned),
+            (Measure::Duplicated, total.duplicated),
+            (Measure::Reordered, total.reordered),
             (Measure::Deleted, self.simulation.records_deleted()),
-            (Measure::Aborted, aborted.sum()),
-            (Measure::Unsettled, stuck),
+            (Measure::Aborted, total.aborted),
+            (Measure::AtRisk, total.at_risk),
+            (Measure::Unsettled, total.unsettled),
         ]
     }
 
     fn delivery(self) -> Option<LiveRow<'a>> {
-        let mut total = Delivery::default();
-        let mut services: Vec<(ProducerIndex, Delivery)> = Vec::new();
-        let mut previous = None;
-        let mut never_sent = 0;
-        let mut stuck = 0;
-        for producer in simulated(self.simulation) {
-            let [unsent, pending] = [self.never_sent(producer), self.stuck(producer)];
-            let missing = unsent + pending;
-            // The instances of a service are adjacent.
-            let name = Some(names::service_of(self.simulation, producer));
-            if std::mem::replace(&mut previous, name) != name {
-                services.push((producer, Delivery::default()));
-            }
-            let (_, service) = services.last_mut()?;
-            service.add(producer, missing, self.insight);
-            total.add(producer, missing, self.insight);
-            never_sent += unsent;
-            stuck += pending;
+        let services = self.accounts.services();
+        let mut total = ProducerAccount::default();
+        for &(_, account) in services.values() {
+            total += account;
         }
-        let share = total.share()?;
+        let share = total.delivery().share()?;
         let shares = services
-            .iter()
-            .filter_map(|&(first, it)| Some((first, it.share()?)));
+            .values()
+            .filter_map(|&(first, it)| Some((first, it.delivery().share()?)));
         let (worst, least) = shares.min_by(|one, other| one.1.total_cmp(&other.1))?;
 
-        let mut counts = self.harms(never_sent, stuck);
+        total += self.accounts.sum(self.simulation.external_producer());
+        let mut counts = self.harms(total);
         counts.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
         let harms = counts.iter().filter(|(_, count)| *count > 0);
         let is_problem = harms.clone().any(|(measure, _)| match measure {
             Measure::NeverSent | Measure::Abandoned => least < DELIVERED_MIN,
-            Measure::Aborted | Measure::Unsettled => least < 0.5,
+            Measure::Aborted | Measure::Unsettled | Measure::AtRisk => least < 0.5,
             _ => true,
         });
         let mut clauses: Vec<_> = harms
@@ -230,9 +183,8 @@ impl<'a> Run<'a> {
             .collect();
 
         let delivered = Measure::Delivered.text(Some(share));
-        let has_lost = self.insight.ledger().total().acknowledged_lost > 0;
         let brief = match clauses.first() {
-            Some(harm) if share >= 1.0 || has_lost => harm.clone(),
+            Some(harm) if share >= 1.0 || total.lost > 0 => harm.clone(),
             _ => format!("delivered {delivered}"),
         };
         let mark = Mark::Problem
@@ -292,8 +244,9 @@ impl<'a> Run<'a> {
                 format!("now up to {value}{place}"),
             )
         };
-        let trace = Trace::of_peaks(&self.insight.curves.latency, LATENCY_SCALE);
-        Some((Status { mark, brief, text }, Some(trace)))
+        let curve = self.insight.curves.latency(producer);
+        let trace = curve.map(|it| Trace::of_peaks(it, LATENCY_SCALE));
+        Some((Status { mark, brief, text }, trace))
     }
 
     /// The buffer that has been fullest.
@@ -310,7 +263,7 @@ impl<'a> Run<'a> {
             .loads
             .get(producer.index())?;
 
-        let blocked = self.simulation.producer_totals(producer).true_wait + curves.metadata_wait;
+        let blocked = self.accounts.sum(simulated(self.simulation)).blocked();
         let text = if blocked > SimSpan::ZERO {
             format!("blocked for {} so far", number::span(blocked))
         } else {
@@ -349,16 +302,14 @@ impl<'a> Run<'a> {
 
     /// The group with the worst mark, or else the one with the most lag.
     fn consumers(self) -> Option<LiveRow<'a>> {
-        let groups = self
-            .insight
-            .groups()
-            .iter()
-            .zip(&self.insight.curves.groups);
+        let groups = self.insight.groups().iter().zip(self.accounts.groups);
         let mut warnings = self.insight.warnings().all().iter();
         let has_skips = warnings.any(|it| it.kind() == Some(WarningKind::OffsetsSkipped));
-        let calm = LazyCell::new(|| calm(self.simulation, self.insight));
-        let judged = groups.filter_map(|(view, curves)| {
-            let curve = &curves.backlog;
+        let calm = LazyCell::new(|| self.insight.calm(self.simulation));
+        let now = self.simulation.now();
+        let judged = groups.filter_map(|(view, account)| {
+            let curve = &account.backlog;
+            let is_stalled = account.stall.is_some_and(|it| now.since(it.until) < RECENT);
             let seconds = curve.last() / curve.notable_level();
             let is_rising = seconds > 1.0 && curve.rise(*calm, 1.0).is_some();
             let skipped = if has_skips {
@@ -366,8 +317,14 @@ impl<'a> Run<'a> {
             } else {
                 0
             };
-            let mark = Mark::of_wait(seconds).max(Mark::Problem.when(is_rising || skipped > 0));
-            Some(((mark, skipped, view.lag()?), is_rising, view.index, curve))
+            let is_problem = is_rising || is_stalled || skipped > 0;
+            let mark = Mark::of_wait(seconds).max(Mark::Problem.when(is_problem));
+            Some((
+                (mark, skipped, self.accounts.lag(view)?),
+                is_rising,
+                view.index,
+                curve,
+            ))
         });
         let ((mark, skipped, lag), is_rising, group, curve) = judged.max_by_key(|it| it.0)?;
 
@@ -401,41 +358,77 @@ impl<'a> Run<'a> {
         };
         let partitions = self.insight.partitions().iter();
         let stalled = partitions.filter(|it| {
-            it.isr.len() < it.min_isr && it.high_watermark < it.log_end_offset && is_read(it.topic)
+            Health::of(it) == Health::UnderMinIsr
+                && it.high_watermark < it.log_end_offset
+                && is_read(it.topic)
         });
         stalled
             .map(|it| it.log_end_offset - it.high_watermark)
             .sum()
     }
 
-    /// The partition that lacks the most replicas, or else the one that has the fewest.
+    /// The partition that lacks the most replicas, or else those that are being moved, or else the
+    /// one that has the fewest replicas.
     fn replicas(self) -> Option<LiveRow<'a>> {
         let curve = &self.insight.curves.in_sync;
         let partitions = self.insight.partitions().iter();
+        let account = |view| PartitionAccount::of(view, self.simulation);
         let weakest = if curve.last() < 1.0 {
-            partitions.min_by_key(|it| {
-                let left = in_sync(it, self.simulation);
-                (replication_factor(it) <= left, it.min_isr <= left, left)
-            })
+            let accounts = partitions.clone().map(account);
+            accounts.min_by_key(|it| (Reverse(it.health), it.in_sync))
         } else {
-            partitions.min_by_key(|it| replication_factor(it))
+            partitions
+                .clone()
+                .min_by_key(|it| it.isr.len())
+                .map(account)
         }?;
 
-        let left = in_sync(weakest, self.simulation);
-        let all = replication_factor(weakest);
-        let status = Status {
+        let PartitionAccount {
+            in_sync, replicas, ..
+        } = weakest;
+        let mut status = Status {
             mark: Mark::Problem
-                .when(left < weakest.min_isr.max(1))
-                .max(Mark::Cost.when(left < all)),
-            brief: format!("replicas {left}/{all}"),
-            text: format!("{left} of {all} in sync"),
+                .when(!weakest.health.is_writable())
+                .max(Mark::Cost.when(weakest.lacks_replicas())),
+            brief: format!("replicas {in_sync}/{replicas}"),
+            text: format!("{in_sync} of {replicas} in sync"),
         };
+        let moving = partitions.filter(|it| Health::of(it) == Health::Moving);
+        if status.mark == Mark::Ok
+            && let Some(text) = moving_text(moving, self.simulation)
+        {
+            status = Status {
+                mark: Mark::Cost,
+                brief: "replicas moving".to_owned(),
+                text,
+            };
+        }
+        if status.mark != Mark::Ok
+            && let Some(broker) = self.broker_behind()
+        {
+            let name = names::broker(self.simulation.config(), broker);
+            status.mark = Mark::Problem;
+            status.text = format!("broker {name} falls behind; {}", status.text);
+        }
+
         let trace = Trace {
             curve,
             level: |_, bucket| bucket.min,
             top: 1.0,
         };
         Some((status, Some(trace)))
+    }
+
+    /// The first running broker whose replicas lack more and more records.
+    fn broker_behind(self) -> Option<BrokerIndex> {
+        let calm = self.insight.calm(self.simulation);
+        let brokers = self.simulation.config().broker_indices();
+        let mut backlogs = brokers.zip(&self.insight.curves.brokers);
+        let (broker, _) = backlogs.find(|&(broker, curves)| {
+            self.simulation.is_serving(broker)
+                && matches!(curves.backlog.trend(calm), Trend::Rising(_))
+        })?;
+        Some(broker)
     }
 
     fn disks(self) -> LiveRow<'a> {

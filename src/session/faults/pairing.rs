@@ -1,13 +1,13 @@
 //! Pairs each fault with the commands that restore what it changed. Such a repair is no fault
 //! itself, and a replay without the fault leaves it out too.
 
-use super::Fault;
+use super::{Fault, Remainder};
 use crate::compact::Sort;
 use crate::kafka::acl::Permission;
 use crate::sim::command::deploy::{Deploy, Rollback};
 use crate::sim::command::effects::{Assignment, Effects};
 use crate::sim::command::operation::Step;
-use crate::sim::command::property::{Property, PropertyOwner};
+use crate::sim::command::property::{Property, PropertyOwner, RATE};
 use crate::sim::config::Config;
 
 pub(super) struct Pairing<'a> {
@@ -34,7 +34,20 @@ impl<'a> Pairing<'a> {
     }
 
     pub(super) fn faults(self) -> impl Iterator<Item = Fault> {
-        self.entries.into_iter().map(|it| it.fault)
+        let remainder = |change: &Assignment| match &change.property {
+            Property::Address(..) | Property::Credential(_) => Remainder::FailsConnections,
+            Property::Setting(_, key) if key == RATE => Remainder::None,
+            Property::Scrapes(_) => Remainder::None,
+            _ => Remainder::Change,
+        };
+        self.entries.into_iter().map(move |entry| Fault {
+            remainder: entry
+                .changes
+                .iter()
+                .map(remainder)
+                .fold(Remainder::None, Ord::max),
+            ..entry.fault
+        })
     }
 
     /// Adds the next command in time order, as a fault of its own unless it is a repair.

@@ -11,6 +11,8 @@ use crate::sim::config::ConsumerConfig;
 const SESSION_MS: u64 = 10_000;
 /// A tenth of the default interval between offset commits.
 const COMMIT_INTERVAL_MS: u64 = 500;
+/// With a rebalance after it, new partitions are then read before their wait is a stall.
+const METADATA_AGE_MS: u64 = 5_000;
 /// The brokers' default retention.
 const RETENTION_MS: u64 = 604_800_000;
 /// The most partitions and members that are proposed.
@@ -242,6 +244,17 @@ pub(super) fn shorter_session(draft: &mut Draft<'_>) {
             timeout,
         )
     });
+}
+
+pub(super) fn find_new_partitions(draft: &mut Draft<'_>) {
+    draft.consumers(|it| {
+        setting(
+            METADATA_AGE_MS < it.settings.metadata_max_age_ms,
+            "config.metadata.max.age.ms",
+            METADATA_AGE_MS,
+        )
+    });
+    reset_earliest(draft);
 }
 
 pub(super) fn reset_earliest(draft: &mut Draft<'_>) {

@@ -3,6 +3,7 @@
 
 use super::causes::{Attribution, Causes, Claim, Conclusion};
 use super::chains::{Explained, Revised};
+use super::outlook::Outlook;
 use super::problem::TestedProblem;
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap, push_new};
@@ -36,6 +37,7 @@ pub(crate) struct Findings {
     /// The number of replays, and their events.
     pub(crate) replays: usize,
     pub(crate) events: u64,
+    pub(crate) outlook: Outlook,
 }
 
 /// One symptom, whatever problems it belongs to.
@@ -134,6 +136,9 @@ impl Findings {
         findings
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
+        let outlook = Outlook::untested(run, &summary.triage, &findings.problems);
+        replayer.essential = ESSENTIAL_EVENTS;
+        findings.outlook = outlook.tested(run, &summary.triage, replayer.available());
         findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off.len();
         findings.events = replayer.spent;
         findings.faults = replayer.faults;

@@ -4,6 +4,7 @@
 
 use super::findings::Findings;
 use super::{Budget, RUN_EVENTS_MAX, advance, exceeds};
+use crate::insight::caveat::Caveat;
 use crate::os::task::Task;
 use crate::session::background::Job;
 use crate::session::{Memory, Session};
@@ -33,6 +34,18 @@ impl Session {
                 },
             }
         });
+    }
+
+    /// [`Session::caveats`], with those of the continued run once the end card has waited for it.
+    pub(crate) fn known_caveats(&self) -> Vec<Caveat> {
+        let mut caveats = self.caveats();
+        let job = self.lookahead.of(&self.spec);
+        if let Some(findings) = job.as_ref().and_then(|it| it.work.findings.as_ref())
+            && self.is_over()
+        {
+            caveats.extend_from_slice(&findings.outlook.caveats);
+        }
+        caveats
     }
 
     /// The findings of this finished run, tested within the automatic budget.

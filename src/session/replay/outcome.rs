@@ -66,7 +66,7 @@ impl ReplayOutcome {
             return Self::of(session, &triage, triage.amounts.summary.clone());
         }
         let summary = RunSummary::with(triage, simulation, insight);
-        let mut outcome = Self::of(session, &summary.triage, summary.comparable());
+        let mut outcome = Self::of(session, &summary.triage, summary.measures.clone());
 
         let all = LazyCell::new(|| session.suspect_faults());
         let is_setting = |it: &Fix| !it.changes.is_empty() && !it.is_last_resort();

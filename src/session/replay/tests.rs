@@ -25,7 +25,7 @@ fn analysis(run: &Session) -> String {
     let fixes: Vec<_> = triage.leads().map(fixes).collect();
     format!(
         "{:?} {:?} {:?} {:?} {fixes:?}",
-        (&triage.amounts, summary.comparable()),
+        (&triage.amounts, summary.measures.clone()),
         triage.findings,
         insight.diagnoses().all(),
         insight.judgements(),

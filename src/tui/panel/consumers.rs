@@ -50,7 +50,11 @@ impl<'a> Consumers<'a> {
     /// Reads the pane's current content and its row keys.
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let groups = scene.session.insight().groups();
-        let lags: Vec<_> = groups.iter().map(|it| it.lag().unwrap_or(0)).collect();
+        let accounts = scene.session.accounts();
+        let lags: Vec<_> = groups
+            .iter()
+            .map(|it| accounts.lag(it).unwrap_or(0))
+            .collect();
         let all = (0..).map(ConsumerIndex).zip(&scene.config().consumers);
         let consumers: Vec<_> = all
             .filter(|it| scene.session.simulation().deployed_at(it.0).is_some())
@@ -203,7 +207,7 @@ fn group_line(scene: &Scene<'_>, group: &GroupView, width: u16) -> Line<'static>
         let idle = format!(", {} of {} idle", group.idle, group.members);
         spans.push(Span::styled(idle, styles.tone.warn));
     }
-    match group.lag() {
+    match scene.session.accounts().lag(group) {
         None => spans.push(Span::styled("  nothing committed", styles.text.dim)),
         Some(0) => spans.push(Span::styled("  lag 0", styles.text.dim)),
         Some(lag) => {
@@ -227,7 +231,9 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
     let simulation = scene.session.simulation();
     let insight = scene.session.insight();
     let mut details = Vec::new();
-    if group.lag().is_some() && group.partitions.iter().all(|it| it.committed.is_none()) {
+    if scene.session.accounts().lag(group).is_some()
+        && group.partitions.iter().all(|it| it.committed.is_none())
+    {
         details.push("nothing committed".to_owned());
     }
     match notes::rebalances(group.index, insight) {

@@ -14,7 +14,7 @@ use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{GroupView, ProducerTotals};
+use crate::sim::view::ProducerTotals;
 use crate::text::number;
 use crate::tui::panel::before_after::ROWS_MAX;
 use crate::tui::render::scene::Scene;
@@ -238,7 +238,11 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
         }
         Pane::Markers => ComparedValue::count(
             "lag",
-            insight.groups().iter().filter_map(GroupView::lag).sum(),
+            insight
+                .groups()
+                .iter()
+                .filter_map(|it| insight.accounts(simulation).lag(it))
+                .sum(),
         ),
         Pane::Cluster => {
             let brokers = (0..scene.config().brokers.len())

@@ -60,7 +60,7 @@ impl<'a> Expectations<'a> {
         });
         let caveats = scene
             .session
-            .caveats()
+            .known_caveats()
             .into_iter()
             .filter(|_| !scene.is_secret() && !judgements.is_empty());
         let caveats = caveats.map(|it| it.text()).collect();

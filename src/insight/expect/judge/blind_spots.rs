@@ -1,16 +1,15 @@
 //! Finds harm in a finished run that an expectation seems to cover, but does not count.
 
-use std::cell::LazyCell;
-
 use super::{Judge, Outcome, State};
+use crate::insight::accounts::thresholds::OWN_WAITS_PARTS;
+use crate::insight::accounts::{Accounts, simulated};
 use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
-use crate::insight::delivery::{FinalFigures, OWN_WAITS_PARTS, simulated};
+use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
 use crate::insight::expect::limit::{Limit, LimitKind};
 use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::trend::Trend;
-use crate::insight::trend::recorder::Curves;
 use crate::insight::warning::Subject;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
@@ -22,28 +21,25 @@ use crate::text::number;
 
 /// A wait that a client's metric leaves out is mentioned from this length on.
 const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
-/// The default interval of both clients between two refreshes of their metadata.
-const METADATA_AGE: SimSpan = SimSpan::from_seconds(300);
 /// An application's usual waits for its results skip at most this share of its load, which is half
 /// of the share that fails a limit. A synchronous one with random arrivals can skip a tenth.
 const USUAL_SKIPS_MAX: f64 = 0.5 / OWN_WAITS_PARTS as f64;
 
-/// What the caveats need of a run's commands.
+/// What the caveats need beside the accounts.
 #[derive(Clone, Copy)]
-pub(crate) struct Applied {
-    pub(crate) last: Option<SimTime>,
-    /// Whether one killed a broker.
+pub(crate) struct Circumstances<'a> {
+    pub(crate) ending: &'a Ending,
+    /// Whether a command has killed a broker.
     pub(crate) has_crash: bool,
 }
 
-pub(super) struct Run<'a, F> {
+pub(super) struct Run<'a> {
     pub(super) simulation: &'a Simulation,
-    pub(super) curves: &'a Curves,
-    pub(super) commands: Applied,
-    pub(super) summary: &'a LazyCell<FinalFigures, F>,
+    pub(super) accounts: Accounts<'a>,
+    pub(super) circumstances: Circumstances<'a>,
 }
 
-impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
+impl Run<'_> {
     /// At most one caveat for each expectation that held.
     pub(super) fn caveats(&self, judge: &Judge) -> Vec<(usize, Caveat)> {
         let limits = judge.expectations.iter().filter_map(|it| it.limit.as_ref());
@@ -73,7 +69,6 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
                 }
                 _ => spec.forbidden.iter().find_map(|outcome| match outcome {
                     RecordOutcome::Unwritten => self.never_sent(&is_unlimited),
-                    RecordOutcome::SplitKey => self.moved_keys(),
                     RecordOutcome::Reorder => self.split_keys(judge),
                     RecordOutcome::AcknowledgedLoss => {
                         self.skipped_offsets(&|_| true).or_else(|| self.weak_acks())
@@ -111,12 +106,11 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
         let mut selected =
             simulated(simulation).filter(|&it| limit.selects_producer(it, simulation));
         selected.find_map(|producer| {
-            let skipped = simulation.records_unsent(producer).skipped;
-            let due = simulation.producer_totals(producer).records_sent + skipped;
-            let share = skipped as f64 / due as f64;
+            let account = self.accounts.producer(producer);
+            let due = account.sent + account.never_sent + account.skipped;
+            let share = account.skipped as f64 / due as f64;
             let config = &simulation.config().producers[producer.index()];
-            let is_hidden = config.waits_for_results() && !self.summary.stalled.contains(&producer);
-            (is_hidden && USUAL_SKIPS_MAX < share && !limit.allows(1.0 - share)).then(|| Doubt {
+            (USUAL_SKIPS_MAX < share && !limit.allows(1.0 - share)).then(|| Doubt {
                 kind: CaveatKind::UnsentRecords,
                 claim: "ignores what an application skips while it waits for results".to_owned(),
                 detail: format!(
@@ -154,7 +148,7 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
                 .is_some_and(|acks| acks != Acks::All)
         };
         let name = names::service_of(simulation, simulated(simulation).find(is_weak)?);
-        self.commands.has_crash.then(|| Doubt {
+        self.circumstances.has_crash.then(|| Doubt {
             kind: CaveatKind::WeakAcks,
             claim: "may hold by chance".to_owned(),
             detail: format!(
@@ -178,14 +172,11 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
 
     fn never_sent(&self, is_selected: &dyn Fn(ProducerIndex) -> bool) -> Option<Doubt> {
         let simulation = self.simulation;
-        let is_candidate = |it| simulation.records_unsent(it).total() > 0 && is_selected(it);
-        if !simulated(simulation).any(is_candidate) {
-            return None;
-        }
-
-        let producer = *self.summary.stalled.iter().find(|&&it| is_candidate(it))?;
-        let name = names::service_of(simulation, producer);
-        let delivery = self.summary.deliveries.get(name)?;
+        let is_stalled =
+            |&it: &ProducerIndex| is_selected(it) && self.accounts.has_notable_unsent(it);
+        let name = names::service_of(simulation, simulated(simulation).find(is_stalled)?);
+        let (_, account) = *self.accounts.services().get(name)?;
+        let delivery = account.delivery();
         Some(Doubt {
             kind: CaveatKind::UnsentRecords,
             claim: "ignores records that were never sent, unlike `min-delivered`".to_owned(),
@@ -197,22 +188,6 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
         })
     }
 
-    fn moved_keys(&self) -> Option<Doubt> {
-        let shares = self.curves.keys.shares.iter();
-        let (&topic, &share) = shares.max_by(|(_, one), (_, other)| one.total_cmp(other))?;
-        let refreshed = self.commands.last? + METADATA_AGE;
-        (self.simulation.now() < refreshed).then(|| Doubt {
-            kind: CaveatKind::KeysWillMove,
-            claim: "ends before the keys have moved".to_owned(),
-            detail: format!(
-                "{} of the keys of `{}` move with the producers' next metadata refresh; try {}",
-                number::share(share),
-                names::topic(self.simulation.config(), topic),
-                until(refreshed)
-            ),
-        })
-    }
-
     /// The client records a wait for memory when it ends, and one for metadata never.
     fn uncounted_wait(&self, producer: ProducerIndex) -> Option<Doubt> {
         let now = self.simulation.now();
@@ -220,7 +195,7 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
             Some((BlockedOn::Memory { .. }, since)) => now.since(since),
             _ => SimSpan::ZERO,
         };
-        let for_metadata = self.curves.producers.get(&producer)?.metadata_wait;
+        let for_metadata = self.accounts.producer(producer).metadata_wait;
 
         let name = names::producer(self.simulation.config(), producer);
         let wait = number::span(for_memory.max(for_metadata));
@@ -252,7 +227,7 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
             .map(Subject::Group)
             .chain(producers.map(Subject::Producer));
         subjects.find_map(|subject| {
-            let state = match self.summary.trends.get(&subject)? {
+            let state = match self.circumstances.ending.trend(subject) {
                 Trend::Rising(rise) => format!(
                     "rises by {} records/s",
                     number::per_second(rise.growth.into())
@@ -272,8 +247,12 @@ impl<F: FnOnce() -> FinalFigures> Run<'_, F> {
     }
 }
 
-/// The option for a run that lasts beyond this time, to a multiple of 10 s.
-pub(super) fn until(at: SimTime) -> String {
-    let seconds = (at.as_millis() / 10_000 + 1) * 10;
-    format!("--until {seconds}s")
+/// The first multiple of 10 s after this time.
+pub(crate) const fn rounded_up(at: SimTime) -> SimTime {
+    SimTime::from_seconds((at.as_millis() / 10_000 + 1) * 10)
+}
+
+/// The option for a run that lasts beyond this time.
+pub(crate) fn until(at: SimTime) -> String {
+    format!("--until {}s", rounded_up(at).as_seconds())
 }

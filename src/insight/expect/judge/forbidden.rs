@@ -5,12 +5,11 @@ use super::blind_spots::until;
 use super::proof::{ELECTION, Producers, Unsettled};
 use super::{Decision, Outcome, keys};
 use crate::compact::Sort;
+use crate::insight::accounts::Accounts;
 use crate::insight::expect::spec::Spec;
-use crate::insight::ledger::{Aborted, Audit, DuplicateCause, Ledger, Tally};
-use crate::insight::metrics::latency::by_record::RecordLatencies;
+use crate::insight::ledger::{Audit, DuplicateCause, Ledger, Tally};
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::real_clients::{Contents, Count};
-use crate::insight::trend::recorder::Curves;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::OnFailed;
@@ -25,9 +24,7 @@ pub(crate) struct Records<'a> {
     pub(crate) simulation: &'a Simulation,
     pub(crate) ledger: &'a Ledger,
     pub(crate) audit: &'a Audit,
-    pub(crate) aborted: &'a Aborted,
-    pub(crate) latencies: &'a RecordLatencies,
-    pub(crate) curves: &'a Curves,
+    pub(crate) accounts: Accounts<'a>,
     /// The comparison of real clients' records by key and value, once it has been made.
     pub(crate) contents: Option<&'a Contents>,
 }
@@ -130,7 +127,7 @@ impl Records<'_> {
         let loads = &self.simulation.config().producers[producer.index()].loads;
         let may_redo = loads.iter().any(|it| it.on_failed != OnFailed::Count)
             || self.source_producers().any(|it| it == producer);
-        match self.aborted.of(producer) {
+        match self.accounts.aborted.of(producer) {
             1.. if may_redo => Count::new(0, Some(SENT_AGAIN.to_owned())),
             found => Count::new(found, None),
         }
@@ -177,7 +174,11 @@ impl Records<'_> {
     pub(super) fn at_risk(self, producers: Producers<'_>) -> Option<Unsettled> {
         let simulation = self.simulation;
         Unsettled::sum(simulation.partitions().filter_map(|partition| {
-            let records = self.ledger.at_risk(simulation, partition, producers);
+            let mut records = 0;
+            self.ledger
+                .for_each_at_risk(simulation, partition, |producer, own| {
+                    records += if producers(producer) { own } else { 0 };
+                });
             (records > 0).then(|| Unsettled {
                 records,
                 reason: format!(

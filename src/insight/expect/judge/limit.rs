@@ -6,32 +6,31 @@ mod selection;
 use super::breach::{Breach, Concern};
 use super::{Decision, Outcome, Records, wording};
 use crate::compact::{Sort, SortedMap};
-use crate::insight::delivery::simulated;
+use crate::insight::accounts::{READING_INTERVAL, simulated};
 use crate::insight::expect::limit::{Limit, LimitKind};
 use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{GroupPartitionView, GroupView};
 use crate::text::number;
 use crate::text::strings::escaped;
 pub(super) use figure::End;
 use figure::{Figure, Service};
 use selection::{Selection, Totals};
 
-/// The time between two readings of a limit's figures during a run.
-const READING_INTERVAL: SimSpan = SimSpan::from_seconds(1);
+/// The time between two updates of a limit's figures during a run.
+const UPDATE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Clone, Debug)]
 pub(super) struct LimitState {
     pub(super) limit: Limit,
     producers: SortedMap<ProducerIndex, Selection>,
     groups: SortedMap<GroupIndex, PeakLag>,
-    next_reading: SimTime,
-    /// Whether the last sample of the window has been taken.
+    next_update: SimTime,
+    /// Whether the last reading of the window has been taken.
     pub(super) is_closed: bool,
-    /// One for each subject that broke the limit at the last reading.
+    /// One for each subject that broke the limit at the last update.
     pub(super) breaches: Vec<Breach>,
 }
 
@@ -41,7 +40,7 @@ struct PeakLag {
     /// Those of them that were read, and only waited for their commit.
     uncommitted: u64,
     at: SimTime,
-    /// Whether the group had offsets at the last sample.
+    /// Whether its lag was known at the last reading.
     is_known: bool,
 }
 
@@ -51,7 +50,7 @@ impl LimitState {
             limit: limit.clone(),
             producers: SortedMap::new(),
             groups: SortedMap::new(),
-            next_reading: limit.from,
+            next_update: limit.from,
             is_closed: false,
             breaches: Vec::new(),
         }
@@ -69,35 +68,31 @@ impl LimitState {
         }
     }
 
-    /// Takes a sample. Returns the figures so far, if a reading is due.
-    pub(super) fn sample(
-        &mut self,
-        records: Records<'_>,
-        groups: &[GroupView],
-    ) -> Option<Decision> {
+    /// Reads the accounts. Returns the figures so far, if an update is due.
+    pub(super) fn read(&mut self, records: Records<'_>) -> Option<Decision> {
         let now = records.simulation.now();
         let from = self.limit.from;
-        if now <= from && from < now + records.simulation.config().sample {
+        if now <= from && from < now + READING_INTERVAL {
             self.read_totals(records, |it| &mut it.start);
         }
         if now < from || self.is_closed {
             return None;
         }
 
-        self.read_lags(records, groups);
+        self.read_lags(records);
         self.is_closed = self.limit.to <= now;
-        if now < self.next_reading && !self.is_closed {
+        if now < self.next_update && !self.is_closed {
             return None;
         }
-        self.next_reading = now + READING_INTERVAL;
+        self.next_update = now + UPDATE_INTERVAL;
         self.read_totals(records, |it| &mut it.end);
         Some(self.decide(records, None))
     }
 
     /// Takes the last reading of the run.
-    pub(super) fn read_end(&mut self, records: Records<'_>, groups: &[GroupView]) {
+    pub(super) fn read_end(&mut self, records: Records<'_>) {
         if !self.is_closed && self.limit.from <= records.simulation.now() {
-            self.read_lags(records, groups);
+            self.read_lags(records);
             self.read_totals(records, |it| &mut it.end);
         }
         for (&producer, selection) in self.producers.iter_mut() {
@@ -114,21 +109,17 @@ impl LimitState {
         }
     }
 
-    fn read_lags(&mut self, records: Records<'_>, groups: &[GroupView]) {
+    fn read_lags(&mut self, records: Records<'_>) {
         if self.limit.kind != LimitKind::MaxLag {
             return;
         }
-        for view in groups {
-            let peak = self.groups.entry(view.index).or_default();
-            let lag = view.lag();
-            peak.is_known = lag.is_some();
-            if let Some(lag) = lag.filter(|&it| peak.records < it) {
-                let unread = view
-                    .partitions
-                    .iter()
-                    .filter_map(GroupPartitionView::unread);
+        let groups = records.simulation.config().group_indices();
+        for (group, account) in groups.zip(records.accounts.groups) {
+            let peak = self.groups.entry(group).or_default();
+            peak.is_known = account.lag.is_some();
+            if let Some(lag) = account.lag.filter(|&it| peak.records < it) {
                 peak.records = lag;
-                peak.uncommitted = lag.saturating_sub(unread.sum());
+                peak.uncommitted = account.uncommitted;
                 peak.at = records.simulation.now();
             }
         }

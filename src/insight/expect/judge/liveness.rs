@@ -1,7 +1,7 @@
 //! Distinguishes a metric that has nothing to measure from one whose subject is dead or stalled.
 
-use super::settlement::Waiting;
 use crate::compact::SortedMap;
+use crate::insight::accounts::unfinished::Waiting;
 use crate::insight::events::log::{exception_of, producer_of};
 use crate::insight::metrics::subject::Subject;
 use crate::sim::Simulation;

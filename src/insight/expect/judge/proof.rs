@@ -10,8 +10,9 @@ use std::sync::Arc;
 
 use super::blind_spots::until;
 use super::metric::{MetricState, Observation, number};
-use super::settlement::{self, Unfinished};
 use super::{Records, State, wording};
+use crate::compact::Sort;
+use crate::insight::accounts::unfinished::{self, Unfinished};
 use crate::insight::events::message::count;
 use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
 use crate::insight::expect::spec::{Across, Spec};
@@ -49,11 +50,10 @@ pub(super) struct Unsettled {
 pub(super) type Producers<'a> = &'a dyn Fn(ProducerIndex) -> bool;
 
 impl<'a> Proof<'a> {
-    /// `unfinished` is the work of all producers, if that has been followed already.
-    pub(super) fn new(records: Records<'a>, unfinished: Option<Vec<Unfinished>>) -> Self {
+    pub(super) const fn new(records: Records<'a>) -> Self {
         Self {
             records,
-            unfinished: unfinished.map(OnceCell::from).unwrap_or_default(),
+            unfinished: OnceCell::new(),
             uncommitted: OnceCell::new(),
         }
     }
@@ -151,17 +151,22 @@ impl<'a> Proof<'a> {
         all.any(|it| producers.contains(&it.producer) && it.at_stake(RecordOutcome::Refused) > 0)
     }
 
-    pub(super) fn unfinished(&self) -> &[Unfinished] {
+    /// The unfinished work of all producers, in their order.
+    fn unfinished(&self) -> &[Unfinished] {
         self.unfinished.get_or_init(|| {
             let simulation = self.records.simulation;
-            let producers: Vec<_> = simulation.exact_producers().collect();
-            settlement::follow(&producers, simulation, self.records.ledger)
-        })
-    }
+            let settlement = self.records.accounts.settlement;
+            let mut all = settlement.map_or_else(Vec::new, |it| it.followed.clone());
+            let is_known = |it: &ProducerIndex| all.iter().any(|known| known.producer == *it);
+            let others: Vec<_> = simulation
+                .exact_producers()
+                .filter(|it| !is_known(it))
+                .collect();
 
-    /// The unfinished work of all producers, if a verdict needed it.
-    pub(super) fn into_unfinished(self) -> Option<Vec<Unfinished>> {
-        self.unfinished.into_inner()
+            all.extend(unfinished::follow(&others, simulation, self.records.ledger));
+            all.stable_sort_by_key(|it| it.producer);
+            all
+        })
     }
 
     fn of_metric(&self, state: &MetricState, across: Across) -> Option<String> {
@@ -267,7 +272,7 @@ impl<'a> Proof<'a> {
         let simulation = self.records.simulation;
         let all = self
             .uncommitted
-            .get_or_init(|| settlement::uncommitted(simulation));
+            .get_or_init(|| unfinished::uncommitted(simulation));
         let owners = simulation.exact_producers().filter(|&it| producers(it));
         let mut clients = owners.map(|it| simulation.client_settings(it));
         let (id, timeout) = clients.find_map(|client| {

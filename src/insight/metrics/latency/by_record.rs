@@ -199,8 +199,7 @@ impl RecordLatencies {
                 .fold(std::mem::take(&mut producer.interval_backlog), SimSpan::max);
             let slowest = completed.max(waiting.unwrap_or_default()).max(backlog);
             producer.max = producer.max.max(completed);
-            producer.overdue =
-                waiting.filter(|&age| simulation.latency_limit(index).is_exceeded(now - age, now));
+            producer.overdue = waiting.filter(|&age| is_late(age, index, simulation));
             if std::mem::take(&mut producer.is_interval_late)
                 || producer.overdue.is_some()
                 || backlog > SimSpan::ZERO
@@ -214,6 +213,16 @@ impl RecordLatencies {
             }
             let millis = (slowest > SimSpan::ZERO).then(|| slowest.as_seconds() * 1e3);
             producer.slowest.get_or_insert_with(new_series).push(millis);
+        }
+    }
+
+    /// Finds the overdue records at the end of a run, which can lie between two samples.
+    pub(crate) fn read_end(&mut self, simulation: &Simulation, views: &[ProducerView]) {
+        for index in simulation.exact_producers() {
+            if let Some(producer) = self.0.get_mut(index.index()) {
+                let waiting = oldest_age(&views[index.index()], simulation.now());
+                producer.overdue = waiting.filter(|&age| is_late(age, index, simulation));
+            }
         }
     }
 
@@ -267,6 +276,13 @@ impl RecordLatencies {
         };
         self.0.iter().map(of).sum::<usize>() + size_of_val(self.0.as_slice())
     }
+}
+
+fn is_late(age: SimSpan, producer: ProducerIndex, simulation: &Simulation) -> bool {
+    let now = simulation.now();
+    simulation
+        .latency_limit(producer)
+        .is_exceeded(now - age, now)
 }
 
 /// The age of the oldest record that is queued, in flight or in a blocked `send()`.

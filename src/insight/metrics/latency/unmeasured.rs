@@ -31,6 +31,7 @@ pub(crate) struct Unmeasured {
     /// The producer's counts at the last sample.
     sent: u64,
     behind: u64,
+    longest_stall: SimSpan,
     /// The last sample at which it had sent a record, or no thread was waiting.
     progressed: SimTime,
     /// The last sample at which the consumer of its `source`, if any, was not rebalancing.
@@ -87,8 +88,12 @@ impl Unmeasured {
             self.joined = now;
         }
         let unsent = simulation.records_unsent(view.index);
-        let skipped = (unsent.skipped + unsent.postponed).saturating_sub(self.behind);
+        let skipped = unsent.missed().saturating_sub(self.behind);
         self.behind += skipped;
+        // A stall in a commit can begin and end between two samples, and makes no record late.
+        let is_longer = self.longest_stall < unsent.longest_stall;
+        let own_wait = is_longer.then_some(unsent.longest_stall);
+        self.longest_stall = unsent.longest_stall;
 
         let limit = simulation.latency_limit(view.index);
         let usual = limit.latency.times(USUAL_WAIT_LIMITS);
@@ -108,7 +113,7 @@ impl Unmeasured {
             let samples = self.progressed.min(self.joined).as_nanos() / interval.as_nanos().max(1);
             held_up += sent.div_ceil(samples.max(1));
         }
-        let wait = blocked.max(late);
+        let wait = blocked.max(late).max(own_wait.unwrap_or_default());
         let keeps_pace = limit.from + interval < now && !waits_for_results(view.index, simulation);
         if is_stopped || keeps_pace || usual + STALL < wait {
             held_up += skipped;

@@ -47,7 +47,6 @@ enum Harm {
     },
     /// It has created more clients than one restart explains.
     ClientChurn,
-    /// More than 1% of its load is unsent.
     Behind,
     DuplicatedOrReordered,
     FailedOrRefused,
@@ -107,11 +106,13 @@ impl Pressure {
     }
 
     /// The producer to show: the one under pressure, or else the first with the worst harm so far.
+    /// `is_behind` tells whether a producer has left a remarkable share of its load unsent.
     pub(crate) fn worst(
         &self,
         ledger: &Ledger,
         latencies: &RecordLatencies,
         simulation: &Simulation,
+        is_behind: &dyn Fn(ProducerIndex) -> bool,
     ) -> usize {
         let Some(load) = self.loads.get(self.followed) else {
             return self.followed;
@@ -142,17 +143,13 @@ impl Pressure {
         let is_compared = self.loads.len() <= COMPARED_MAX;
         let harm = |producer: ProducerIndex| {
             let tally = ledger.of(producer);
-            let sent = || simulation.producer_totals(producer).records_sent;
             if tally.acknowledged_lost + tally.abandoned() > 0 {
                 Harm::LostOrAbandoned
             } else if tally.failed() + tally.refused > 0 {
                 Harm::FailedOrRefused
             } else if tally.duplicated + tally.reordered > 0 {
                 Harm::DuplicatedOrReordered
-            } else if is_compared
-                && !simulation.is_unpaced(producer)
-                && simulation.records_unsent(producer).total() > 1 + sent() / 100
-            {
+            } else if is_compared && !simulation.is_unpaced(producer) && is_behind(producer) {
                 Harm::Behind
             } else if is_compared && simulation.clients_created(producer) > 2 {
                 Harm::ClientChurn

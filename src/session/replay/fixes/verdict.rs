@@ -4,7 +4,6 @@ use super::{FixVerdict, Trial};
 use crate::compact::SortedSet;
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
-use crate::insight::expectation::{Bound, Check};
 use crate::insight::hazard::Hazard;
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
@@ -161,17 +160,11 @@ impl Replayer<'_> {
         };
         let mut specs = self.run.loaded().specs.iter().enumerate();
         let (_, spec) = specs.find(|&(index, spec)| {
-            let is_limit = match &spec.expectation.check {
-                Check::No(_) => true,
-                Check::Event(it) => it.at_least == 0,
-                Check::Metric(it) => matches!(it.bound, Bound::Below(_)),
-                Check::Log { .. } => false,
-            };
             let mut unfixed = self
                 .outcomes
                 .iter()
                 .filter(|(it, _)| it.seed == 0 && it.overrides.is_empty());
-            (is_limit || symptom.class() >= Class::Expectation)
+            (spec.is_upper_limit() || symptom.class() >= Class::Expectation)
                 && fails(after, index)
                 && !unfixed.any(|(_, it)| fails(it, index))
         })?;

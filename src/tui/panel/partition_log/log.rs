@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use crate::compact::{SortedMap, SortedSet};
+use crate::insight::accounts::Health;
 use crate::insight::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
 use crate::insight::ledger::{Ledger, Tally};
 use crate::sim::Simulation;
@@ -112,8 +113,7 @@ impl<'a> Cluster<'a> {
             || (is_small && self.groups.iter().any(is_skipped))
         {
             Interest::Irregular
-        } else if view.leader.is_none()
-            || view.isr.len() < view.min_isr
+        } else if !Health::of(view).is_writable()
             || (is_unstable && self.blocker(index).is_some_and(|open| open.is_hanging))
         {
             Interest::Blocked

@@ -10,6 +10,7 @@ use super::columns::{Field, PROFILE_CELLS, Request};
 use super::notes::{self, Note, Tone};
 use super::severity::{self, Lags};
 use super::{has_markers, read, scale, sorted_field, table};
+use crate::insight::accounts::Health;
 use crate::insight::events::message::count;
 use crate::insight::metrics::sampler::traffic::Rates;
 use crate::insight::names;
@@ -205,10 +206,8 @@ impl Row<'_> {
         let hot = load.map_or(&[][..], |load| &load.hot);
         let worst = self.views.iter().rev().max_by_key(|view| {
             let is_hottest = hot.first().is_some_and(|it| it.partition == view.index);
-            let is_short = view.isr.len() < view.min_isr;
             (
-                view.leader.is_none(),
-                is_short,
+                Health::of(view).max(Health::UnderReplicated),
                 is_hottest,
                 self.scene.backlogs().has(view),
             )
@@ -225,7 +224,7 @@ impl Row<'_> {
             .filter(|_| hot.is_empty())
             .unwrap_or(worst);
         let name = format!("partition {}", worst.number);
-        let is_writable = worst.leader.is_some() && worst.min_isr <= worst.isr.len();
+        let is_writable = Health::of(worst).is_writable();
         // The factor has a column of its own.
         if let Some(hot) = hot
             .first()

@@ -5,6 +5,7 @@ use ratatui::style::Style;
 
 use super::segments::service;
 use crate::compact::Sort;
+use crate::insight::accounts::Health;
 use crate::insight::events::message::count;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
@@ -123,7 +124,7 @@ pub(super) fn of(scene: &Scene<'_>, view: &PartitionView, hot: &[Hot]) -> Option
     if view.leader.is_none() {
         return Some(Note::new(theme, Tone::Failure, "offline: no leader", None));
     }
-    if view.isr.len() < view.min_isr {
+    if Health::of(view) == Health::UnderMinIsr {
         let detail = format!("{} in sync, {} needed", view.isr.len(), view.min_isr);
         return Some(Note::new(
             theme,

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::notes::has_lost_records;
+use crate::insight::accounts::Health;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
@@ -63,11 +64,11 @@ pub(super) fn of_topic(
     let total_lag: u64 = views.iter().filter_map(|view| lags.unread(view)).sum();
     let mean_lag = total_lag / views.len().max(1) as u64;
     views.iter().map(move |view| Severity {
-        availability: match view.leader {
-            None => Availability::Offline,
-            Some(_) if view.isr.len() < view.min_isr => Availability::UnderMinIsr,
-            Some(_) if has_any_loss && has_lost_records(scene, view) => Availability::LostRecords,
-            Some(_) => Availability::Writable,
+        availability: match Health::of(view) {
+            Health::Offline => Availability::Offline,
+            Health::UnderMinIsr => Availability::UnderMinIsr,
+            _ if has_any_loss && has_lost_records(scene, view) => Availability::LostRecords,
+            _ => Availability::Writable,
         },
         queue: if backlogs.has(view) {
             1 + u8::from(long_queue < view.queued_bytes as f64)
@@ -108,16 +109,14 @@ impl Lags {
 
     fn of_sample(scene: &Scene<'_>) -> Self {
         let mut lags = vec![Lag::default(); scene.session.simulation().partition_count()];
-        for view in scene
-            .session
-            .insight()
-            .groups()
-            .iter()
-            .flat_map(|it| &it.partitions)
-        {
-            if let Some(worst) = lags.get_mut(view.partition.index()) {
-                worst.uncommitted = view.lag().max(worst.uncommitted);
-                worst.unread = view.unread().or(view.lag()).max(worst.unread);
+        let accounts = scene.session.accounts();
+        for (group, account) in accounts.views.groups.iter().zip(accounts.groups) {
+            for view in &group.partitions {
+                let lag = account.partition_lag(group.index, view, accounts.simulation);
+                if let Some(worst) = lags.get_mut(view.partition.index()) {
+                    worst.uncommitted = lag.max(worst.uncommitted);
+                    worst.unread = view.unread().or(lag).max(worst.unread);
+                }
             }
         }
         Self(lags.into())

@@ -1,7 +1,8 @@
 //! The figure that a plain limit reads for one service or group, and whether the run proves it.
 
 use super::selection::Selection;
-use crate::insight::delivery::{Delivery, FinalFigures};
+use crate::insight::accounts::{Delivery, ProducerAccount};
+use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
 use crate::insight::expect::judge::breach::{Breach, Concern};
 use crate::insight::expect::judge::proof::latency::Counts;
@@ -45,8 +46,7 @@ impl Figure {
 #[derive(Clone, Copy)]
 pub(in crate::insight::expect::judge) struct End<'a> {
     pub(crate) proof: &'a Proof<'a>,
-    /// `None` for a run that has no summary, and for limits that need none.
-    pub(crate) summary: Option<&'a FinalFigures>,
+    pub(crate) ending: &'a Ending,
 }
 
 pub(super) struct Service<'a> {
@@ -113,11 +113,8 @@ impl Service<'_> {
     }
 
     fn p99(&self, end: Option<End<'_>>) -> Option<Figure> {
-        let Records {
-            simulation,
-            latencies,
-            ..
-        } = self.records;
+        let simulation = self.records.simulation;
+        let latencies = self.records.accounts.latencies;
         let selections = || self.instances.iter().map(|(_, it)| it);
         let p99 = if self.limit.is_of_whole_run() {
             let all = latencies.read(simulation, self.producers(), Period::Run);
@@ -167,10 +164,13 @@ impl Service<'_> {
     }
 
     fn delivered(&self, end: Option<End<'_>>) -> Option<Figure> {
-        let summary = end.and_then(|it| it.summary);
-        let delivery = match summary.and_then(|it| it.deliveries.get(self.name)) {
-            Some(&whole) if self.limit.is_of_whole_run() => whole,
-            whole => self.delivery_in_window(whole),
+        let whole = self.records.accounts.sum(self.producers());
+        let (delivery, skipped) = if self.limit.is_of_whole_run() {
+            (whole.delivery(), whole.skipped)
+        } else {
+            let delivery = self.delivery_in_window(whole);
+            let missed = self.sum(|it| it.missed().never_sent + it.missed().skipped);
+            (delivery, missed.saturating_sub(delivery.never_sent))
         };
         let value = delivery.share()?;
 
@@ -184,10 +184,7 @@ impl Service<'_> {
                 number::count(missing)
             ),
         };
-        let skipped = self
-            .sum(Selection::missed)
-            .saturating_sub(delivery.never_sent);
-        if summary.is_some() && skipped > 0 {
+        if end.is_some() && skipped > 0 {
             let skipped = number::count(skipped);
             text = format!("{text}; {skipped} more were skipped during its own waits for results");
         }
@@ -203,18 +200,15 @@ impl Service<'_> {
         })
     }
 
-    /// The summary of the `whole` run, once there is one, decides which unsent and pending records
-    /// count.
-    fn delivery_in_window(&self, whole: Option<&Delivery>) -> Delivery {
-        let config = self.records.simulation.config();
-        let instances = self.instances.iter();
-        let skipped = instances
-            .map(|(it, own)| own.never_sent(config.producers[it.index()].waits_for_results()));
-        let never_sent = skipped
-            .sum::<u64>()
-            .min(whole.map_or(u64::MAX, |it| it.never_sent));
+    /// No more records count as unsent or pending than in the account of the `whole` run.
+    fn delivery_in_window(&self, whole: ProducerAccount) -> Delivery {
+        let mut never_sent = self.sum(|it| it.missed().never_sent);
+        if self.records.simulation.now() <= self.limit.to {
+            never_sent += self.sum(Selection::backlog);
+        }
+        let never_sent = never_sent.min(whole.never_sent);
         let pending = self.sum(|it| it.counts.pending);
-        let unsettled = whole.map_or(0, |it| it.unsettled.min(pending));
+        let unsettled = whole.delivery().unsettled.min(pending);
 
         let acknowledged = self.sum(|it| it.counts.acknowledged);
         Delivery {
@@ -226,12 +220,7 @@ impl Service<'_> {
     }
 
     fn delivery_doubt(&self, delivery: Delivery, end: End<'_>) -> Option<String> {
-        let Records {
-            simulation,
-            ledger,
-            aborted,
-            ..
-        } = self.records;
+        let simulation = self.records.simulation;
         let producers = self.producers();
         let allowed = ((1.0 - self.limit.value) * delivery.offered as f64 + 1e-6) as u64;
         let missed = delivery.offered - delivery.delivered;
@@ -240,18 +229,15 @@ impl Service<'_> {
 
         // A backlog that rises does not settle, however long the run is.
         let is_rising = |&producer: &ProducerIndex| {
-            let trend = end
-                .summary
-                .and_then(|it| it.trends.get(&warning::Subject::Producer(producer)));
-            matches!(trend, Some(Trend::Rising(_)))
+            let trend = end.ending.trend(warning::Subject::Producer(producer));
+            matches!(trend, Trend::Rising(_))
         };
         if allowed < missed && producers.iter().any(is_rising) {
             return None;
         }
 
-        let gone = |&it: &ProducerIndex| ledger.of(it).acknowledged_lost + aborted.of(it);
-        let gone: u64 = producers.iter().map(gone).sum();
-        let later = gone.saturating_sub(self.sum(|it| it.end.gone));
+        let whole = self.records.accounts.sum(self.producers());
+        let later = (whole.lost + whole.aborted).saturating_sub(self.sum(|it| it.end.gone));
         if headroom < later {
             return Some(format!(
                 "{} that were lost or aborted later may belong to the window; omit `to`",

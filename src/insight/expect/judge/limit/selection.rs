@@ -1,6 +1,6 @@
 //! What one producer did within the window of a plain limit.
 
-use crate::insight::delivery::OWN_WAITS_PARTS;
+use crate::insight::accounts::Missed;
 use crate::insight::expect::judge::Records;
 use crate::insight::expect::limit::{Limit, LimitKind};
 use crate::insight::metrics::latency::unmeasured::Missing;
@@ -10,6 +10,7 @@ use crate::sim::Simulation;
 use crate::sim::fact::latency::{RecordLatency, RecordState};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
+use crate::sim::view::unsent::Unsent;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Selection {
@@ -39,9 +40,9 @@ pub(super) struct RecordCounts {
 /// Counts since the start of the run.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Totals {
-    /// The records that were due and never sent, and the part of them that a stall held up for
-    /// longer than the limit.
-    missed: u64,
+    sent: u64,
+    unsent: Unsent,
+    /// The unsent records that a stall held up for longer than the limit on latency.
     held_up: u64,
     /// Acknowledged records that were lost or aborted.
     pub(super) gone: u64,
@@ -50,17 +51,15 @@ pub(super) struct Totals {
 
 impl Totals {
     pub(super) fn of(producer: ProducerIndex, limit: &Limit, records: Records<'_>) -> Self {
-        let simulation = records.simulation;
-        let unsent = simulation.records_unsent(producer);
-        let unmeasured = records.latencies.unmeasured(producer);
+        let account = records.accounts.producer(producer);
+        let unmeasured = records.accounts.latencies.unmeasured(producer);
         let missing = unmeasured.map(|it| it.missing(Period::Run, limit.latency(), None));
-        let curves = records.curves.producers.get(&producer);
         Self {
-            missed: unsent.skipped + unsent.postponed,
+            sent: account.sent,
+            unsent: records.simulation.records_unsent(producer),
             held_up: missing.map_or(0, |it| it.unsent + it.stalled),
-            gone: records.ledger.of(producer).acknowledged_lost + records.aborted.of(producer),
-            blocked: simulation.producer_totals(producer).true_wait
-                + curves.map(|it| it.metadata_wait).unwrap_or_default(),
+            gone: account.lost + account.aborted,
+            blocked: account.blocked(),
         }
     }
 }
@@ -135,19 +134,24 @@ impl Selection {
         SimSpan::from_nanos(end.saturating_sub(start)).as_seconds()
     }
 
-    /// The records that were due in the window, and did not reach `send()`.
-    pub(super) const fn missed(&self) -> u64 {
-        self.end.missed.saturating_sub(self.start.missed)
+    /// The records that were due in the window, and that closed loads did not generate.
+    pub(super) fn missed(&self) -> Missed {
+        let growth = |count: fn(Unsent) -> u64| {
+            count(self.end.unsent).saturating_sub(count(self.start.unsent))
+        };
+        let unsent = Unsent {
+            skipped: growth(Unsent::missed),
+            in_start_up: growth(|it| it.in_start_up),
+            in_ordinary_waits: growth(|it| it.in_ordinary_waits),
+            ..Unsent::default()
+        };
+        Missed::of(unsent, self.end.sent.saturating_sub(self.start.sent))
     }
 
-    /// What an application skips for its own waits counts only in a stall, or as a large share.
-    pub(super) const fn never_sent(&self, waits_for_results: bool) -> u64 {
-        let missed = self.missed();
-        let is_large = self.counts.measured + missed <= missed * OWN_WAITS_PARTS;
-        if !waits_for_results || self.held_up() > 0 || is_large {
-            missed
-        } else {
-            0
-        }
+    /// The records that have arrived in the window, and still wait in the application at its end.
+    pub(super) fn backlog(&self) -> u64 {
+        let [start, end] = [self.start, self.end].map(|it| it.unsent);
+        let arrived = (self.end.sent + end.total()).saturating_sub(self.start.sent + start.total());
+        arrived.min(end.total() - end.missed())
     }
 }

@@ -27,9 +27,9 @@ const SLICE_EVENTS: u64 = 20_000;
 
 /// What became of the work that one producer had unfinished at the end.
 #[derive(Clone, Debug)]
-pub(super) struct Unfinished {
-    pub(super) producer: ProducerIndex,
-    pub(super) at_end: Waiting,
+pub(crate) struct Unfinished {
+    pub(crate) producer: ProducerIndex,
+    pub(crate) at_end: Waiting,
     /// What still waited when the copy stopped.
     left: Waiting,
     /// When `left` last fell.
@@ -45,15 +45,15 @@ pub(super) struct Unfinished {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Waiting {
-    pub(super) records: u64,
+pub(crate) struct Waiting {
+    pub(crate) records: u64,
     /// Threads that are blocked in `send()`.
-    pub(super) calls: u64,
+    pub(crate) calls: u64,
 }
 
 impl Waiting {
     /// What has been waiting since `end` or earlier.
-    pub(super) fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
+    pub(crate) fn since(end: SimTime, producer: ProducerIndex, simulation: &Simulation) -> Self {
         let threads = simulation.producer(producer).threads.into_iter();
         let blocked = threads.filter(|thread| {
             let ThreadState::Blocked { on, since } = thread.state else {
@@ -70,7 +70,7 @@ impl Waiting {
 
 impl Unfinished {
     /// How many more records than at the end have or may get this outcome.
-    pub(super) fn at_stake(&self, outcome: RecordOutcome) -> u64 {
+    pub(crate) fn at_stake(&self, outcome: RecordOutcome) -> u64 {
         use RecordOutcome as O;
         let gained =
             |count: fn(&Tally) -> u64| count(&self.after).saturating_sub(count(&self.before));
@@ -94,12 +94,12 @@ impl Unfinished {
     }
 
     /// How many of its pending records were not seen to be delivered.
-    pub(super) fn undelivered(&self) -> u64 {
+    pub(crate) fn undelivered(&self) -> u64 {
         self.at_stake(RecordOutcome::Unwritten)
             .min(self.at_end.records)
     }
 
-    pub(super) fn is_delivered_within(&self, limit: SimSpan) -> bool {
+    pub(crate) fn is_delivered_within(&self, limit: SimSpan) -> bool {
         self.at_stake(RecordOutcome::Unwritten) == 0 && self.slowest < limit
     }
 
@@ -134,7 +134,7 @@ fn step(copy: &mut Simulation, end: SimTime) -> bool {
 
 /// Follows the unfinished work of each producer until it is done or stalls. `producers` ascend, and
 /// the result of one does not depend on the others.
-pub(super) fn follow(
+pub(crate) fn follow(
     producers: &[ProducerIndex],
     simulation: &Simulation,
     ledger: &Ledger,
@@ -198,7 +198,7 @@ pub(super) fn follow(
 }
 
 /// The ids of the transactions that are open at the end, and are not then seen to commit.
-pub(super) fn uncommitted(simulation: &Simulation) -> Vec<Arc<str>> {
+pub(crate) fn uncommitted(simulation: &Simulation) -> Vec<Arc<str>> {
     let views = simulation.transactions().into_iter();
     let views = views.filter(|it| {
         matches!(

@@ -50,7 +50,7 @@ pub(crate) struct Curve {
     sample_seconds: f32,
     /// The level and the total traffic at the last sample.
     last: f32,
-    pub(super) total: u64,
+    pub(crate) total: u64,
 }
 
 impl Curve {
@@ -60,6 +60,20 @@ impl Curve {
             width: 1,
             sample_seconds: sample.as_seconds() as f32,
             ..Self::default()
+        }
+    }
+
+    /// A curve with as many samples, all of which are zero.
+    pub(crate) fn zeroed(&self) -> Self {
+        let zero = |it: &Bucket| Bucket {
+            samples: it.samples,
+            ..Bucket::default()
+        };
+        Self {
+            buckets: self.buckets.iter().map(zero).collect(),
+            last: 0.0,
+            total: 0,
+            ..*self
         }
     }
 
@@ -87,7 +101,7 @@ impl Curve {
     }
 
     /// Adds a sample whose level is the traffic per second since the previous one.
-    pub(super) fn push_traffic(&mut self, total: u64) {
+    pub(crate) fn push_traffic(&mut self, total: u64) {
         let traffic = total.saturating_sub(self.total) as f32;
         self.push(traffic / self.sample_seconds, total);
     }
@@ -104,7 +118,7 @@ impl Curve {
         Bucket::of(&self.buckets)
     }
 
-    pub(super) fn bucket_seconds(&self) -> f32 {
+    pub(crate) fn bucket_seconds(&self) -> f32 {
         self.width as f32 * self.sample_seconds
     }
 
@@ -134,7 +148,7 @@ impl Curve {
         bucket.traffic / (bucket.samples as f32 * self.sample_seconds).max(f32::MIN_POSITIVE)
     }
 
-    pub(super) fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         size_of::<Self>() + size_of_val(self.buckets())
     }
 }

@@ -1,0 +1,135 @@
+//! Ends a run in one direction: it completes the measurements, and then judges the expectations.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use super::Insight;
+use super::accounts::{Accounts, Settlement};
+use super::ending::{self, Ending};
+use super::expect::judge::Judge;
+use super::expect::judge::blind_spots::Circumstances;
+use super::real_clients::Contents;
+use super::trend::Calm;
+use crate::sim::Simulation;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::time::SimTime;
+
+/// The measurements that exist only at the end of a run.
+#[derive(Debug)]
+pub(super) struct Settled {
+    at: SimTime,
+    ending: Ending,
+    settlement: Settlement,
+}
+
+/// The results of finishing a run that take time, so that another thread can find them.
+pub(crate) struct Conclusion {
+    settled: Option<Arc<Settled>>,
+    judge: Judge,
+}
+
+impl Insight {
+    /// Ends the run: reads the engine a last time and decides every pending expectation.
+    pub fn finish(&mut self, simulation: &Simulation) {
+        self.finish_with(simulation, None, None);
+    }
+
+    /// [`Insight::finish`], with the comparison of real clients' records, and the conclusion if a
+    /// copy of the run has reached that.
+    pub(crate) fn finish_with(
+        &mut self,
+        simulation: &Simulation,
+        contents: Option<&Contents>,
+        known: Option<Conclusion>,
+    ) {
+        self.observe_end(simulation);
+        if let Some(conclusion) = known {
+            self.settled = conclusion.settled;
+            self.judge = conclusion.judge;
+            return;
+        }
+
+        if !self.is_trial {
+            let ending = self.ending(simulation).into_owned();
+            self.settled = Some(Arc::new(Settled {
+                at: simulation.now(),
+                settlement: ending.settle(self.accounts(simulation)),
+                ending,
+            }));
+        }
+
+        self.with_judge(simulation, contents, |judge, records, insight| {
+            let is_crash = |step: &Step| {
+                matches!(
+                    step,
+                    Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))
+                )
+            };
+            let circumstances = Circumstances {
+                ending: &insight.ending(simulation),
+                has_crash: insight.applied_steps().any(|(_, step)| is_crash(step)),
+            };
+            judge.finish(records, &insight.monitor, circumstances);
+        });
+    }
+
+    fn observe_end(&mut self, simulation: &Simulation) {
+        self.views.update(simulation);
+        self.latency
+            .by_record
+            .read_end(simulation, &self.views.producers);
+        self.add_group_accounts(simulation);
+        for (view, account) in self.views.groups.iter().zip(&mut self.group_accounts) {
+            account.read_end(view, simulation);
+        }
+
+        self.check_up(simulation);
+        self.diagnose(simulation);
+        self.read_end(simulation);
+        if simulation.next_timeline_command().is_none() {
+            self.judge
+                .close_open_windows(&self.sampler, simulation.now());
+        }
+        self.audit = self.ledger.audit(simulation);
+    }
+
+    pub(crate) fn conclusion(&self) -> Conclusion {
+        Conclusion {
+            settled: self.settled.clone(),
+            judge: self.judge.clone(),
+        }
+    }
+
+    /// `None` for a run that has not ended, or has been continued since.
+    fn settled(&self, simulation: &Simulation) -> Option<&Settled> {
+        self.settled
+            .as_deref()
+            .filter(|it| it.at == simulation.now())
+    }
+
+    pub(crate) fn accounts<'a>(&'a self, simulation: &'a Simulation) -> Accounts<'a> {
+        Accounts {
+            simulation,
+            views: &self.views,
+            ledger: &self.ledger,
+            aborted: &self.aborted,
+            latencies: &self.latency.by_record,
+            groups: &self.group_accounts,
+            settlement: self.settled(simulation).map(|it| &it.settlement),
+        }
+    }
+
+    /// How the run ends, or would end now.
+    pub(crate) fn ending(&self, simulation: &Simulation) -> Cow<'_, Ending> {
+        if let Some(settled) = self.settled(simulation) {
+            return Cow::Borrowed(&settled.ending);
+        }
+        let accounts = self.accounts(simulation);
+        Cow::Owned(Ending::of(accounts, &self.curves, self.calm(simulation)))
+    }
+
+    pub(crate) fn calm(&self, simulation: &Simulation) -> Calm {
+        ending::calm(simulation, self.applied_steps())
+    }
+}

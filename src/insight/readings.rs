@@ -1,0 +1,71 @@
+//! Reads the accounts and the limits on them at a fixed interval, whatever the scenario's `sample`.
+
+use super::Insight;
+use super::accounts::READING_INTERVAL;
+use crate::sim::Simulation;
+use crate::sim::time::SimTime;
+
+impl Insight {
+    pub(crate) const fn next_reading(&self) -> SimTime {
+        self.next_reading
+    }
+
+    /// Takes a reading that is due between two samples.
+    pub(crate) fn read_accounts(&mut self, simulation: &Simulation) {
+        self.add_group_accounts(simulation);
+        let groups = simulation.config().group_indices();
+        for (group, account) in groups.zip(&mut self.group_accounts) {
+            if simulation.focus().has_group(group) {
+                let members = simulation.members_of(group);
+                let members: Vec<_> = members.map(|it| simulation.consumer(it)).collect();
+                let members: Vec<_> = members.iter().collect();
+                account.read(&simulation.group(group), &members, simulation);
+            }
+        }
+        self.complete_reading(simulation);
+    }
+
+    /// Reads the groups outside the focus, and everything else if that is due.
+    pub(super) fn read_accounts_at_sample(&mut self, simulation: &Simulation) {
+        self.add_group_accounts(simulation);
+        let is_due = self.next_reading <= simulation.now();
+        let mut members = Vec::new();
+        for (view, account) in self.views.groups.iter().zip(&mut self.group_accounts) {
+            members.clear();
+            if simulation.focus().has_group(view.index) {
+                if !is_due {
+                    continue;
+                }
+                let own = simulation.members_of(view.index);
+                members.extend(own.map(|it| &self.views.consumers[it.index()]));
+            }
+            account.read(view, &members, simulation);
+        }
+
+        if is_due {
+            self.complete_reading(simulation);
+        }
+    }
+
+    /// Commands and real clients can add groups.
+    pub(super) fn add_group_accounts(&mut self, simulation: &Simulation) {
+        let groups = simulation.config().group_indices();
+        let added = groups.skip(self.group_accounts.len());
+        self.group_accounts
+            .extend(added.map(|it| self.curves.new_account(it, simulation)));
+    }
+
+    fn complete_reading(&mut self, simulation: &Simulation) {
+        let interval = READING_INTERVAL.as_nanos();
+        let next = (simulation.now().as_nanos() + 1).next_multiple_of(interval);
+        self.next_reading = SimTime::from_nanos(next);
+
+        if !self.is_trial {
+            self.curves
+                .read_backlogs(simulation, &self.ledger, self.history.last_time());
+        }
+        self.with_judge(simulation, None, |judge, records, _| {
+            judge.read_limits(records);
+        });
+    }
+}

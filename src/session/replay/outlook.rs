@@ -1,0 +1,270 @@
+//! Finds out what a fault or change that is still in force at the end of a run will do, by
+//! continuing a copy of the run past the timers that can expose it.
+//!
+//! Invariant: the outlook changes no measurement and no verdict of the run itself.
+
+use super::problem::TestedProblem;
+use super::{RUN_EVENTS_MAX, events};
+use crate::insight::Outcome;
+use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::expect::spec::Spec;
+use crate::insight::hazard::Hazard;
+use crate::insight::judge::blind_spots;
+use crate::insight::outcome::RecordOutcome;
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
+use crate::scenario::Overrides;
+use crate::scenario::document::short_time;
+use crate::session::faults::{self, Fault};
+use crate::session::snapshot::Snapshots;
+use crate::session::until::Stride;
+use crate::session::{Memory, Session};
+use crate::sim::config::{ClientConfig, Config};
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A timer or delivery timeout is waited for up to twice the usual five minutes.
+const TIMER_MAX: SimSpan = SimSpan::from_seconds(600);
+/// The time between two searches for new harm.
+const STRIDE: SimSpan = SimSpan::from_seconds(10);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Outlook {
+    /// The faults and changes that are in force at the end, and have done no harm so far.
+    pub(crate) faults: Vec<Fault>,
+    /// `None` without such a fault, with real clients, or if the budget does not cover it.
+    pub(crate) continuation: Option<Continuation>,
+    /// About the expectations that held.
+    pub(crate) caveats: Vec<Caveat>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Continuation {
+    pub(crate) until: SimTime,
+    pub(crate) events: u64,
+    /// Those that the run itself does not have, the most harmful first.
+    pub(crate) problems: Vec<Problem>,
+}
+
+/// Keys that will move have harmed no record yet.
+fn is_harm(harm: &ProblemHarm) -> bool {
+    harm.symptom != Symptom::Ending(Hazard::MovedKeys)
+}
+
+/// The longest timer that can expose a fault, and then the time for its records to fail.
+fn horizon(config: &Config) -> SimSpan {
+    let clients = config.producers.iter().map(|it| &it.client);
+    let producers = clients.clone().filter_map(|client| match client {
+        ClientConfig::Java(it) => Some(it.metadata.max_age_ms),
+        ClientConfig::Rdkafka(it) => it.metadata.refresh_interval_ms,
+    });
+    let consumers = config.consumers.iter();
+    let brokers = config.brokers.iter().flat_map(|it| {
+        [
+            1_000
+                * it.settings
+                    .controller
+                    .leader_imbalance_check_interval_seconds,
+            it.settings.retention_check_interval_ms,
+        ]
+    });
+
+    let timers = producers
+        .chain(consumers.map(|it| it.settings.metadata_max_age_ms))
+        .chain(brokers)
+        .map(SimSpan::from_millis);
+    let timer = timers.filter(|&it| it <= TIMER_MAX).max();
+    let timeout = clients.filter_map(ClientConfig::delivery_timeout).max();
+    timer.unwrap_or_default() + timeout.unwrap_or_default().clamp(STRIDE, TIMER_MAX)
+}
+
+impl Outlook {
+    /// Only names what is in force. `tested` are the problems that replays have attributed.
+    pub(crate) fn untested(run: &Session, triage: &Triage, tested: &[TestedProblem]) -> Self {
+        // A lesson draws its own conclusion, and an earlier stop leaves the timeline unfinished.
+        if !run.is_over() || run.follows_its_lesson() {
+            return Self::default();
+        }
+
+        let all = run.applied_faults();
+        let harms = triage.problems.iter().flat_map(|it| &it.harms);
+        let mut harmful: Vec<_> = harms
+            .filter(|it| is_harm(it))
+            .flat_map(|it| faults::behind(&all, it))
+            .collect();
+        let attributed = tested.iter().filter(|it| is_harm(it.lead()));
+        harmful.extend(attributed.flat_map(|it| &it.faults));
+
+        let refusals = &run.insight.commands.refusals;
+        let remains = |fault: &&Fault| {
+            fault.is_in_force(run.now())
+                && harmful.iter().all(|it| it.line != fault.line)
+                && refusals.iter().all(|it| it.at != fault.at)
+        };
+        let mut outlook = Self {
+            faults: all.iter().filter(remains).cloned().collect(),
+            ..Self::default()
+        };
+        outlook.caveats.extend(outlook.untested_caveat(run));
+        outlook
+    }
+
+    fn untested_caveat(&self, run: &Session) -> Option<Caveat> {
+        let fault = self.faults.first()?;
+        let about_keys = held_limits(run).find(|(_, it)| is_about_moving_keys(it, run));
+        let (_, spec) = about_keys.or_else(|| held_limits(run).next())?;
+
+        let kind = match about_keys {
+            Some(_) => CaveatKind::KeysWillMove,
+            None => CaveatKind::StillInForce,
+        };
+        let doubt = Doubt {
+            kind,
+            claim: "holds only so far".to_owned(),
+            detail: format!(
+                "`{}` at {} is still in force; try {}",
+                fault.line,
+                short_time(fault.at),
+                blind_spots::until(run.now() + horizon(run.simulation.config()))
+            ),
+        };
+        Some(doubt.about(&spec.expectation.name))
+    }
+
+    /// Continues the run, if that is expected to take at most `events_max`.
+    pub(super) fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
+        let span = horizon(run.simulation.config());
+        let events_max = events_max.min(RUN_EVENTS_MAX);
+        let expected = events(run) as f64 * span.as_seconds() / run.now().as_seconds();
+        if self.faults.is_empty() || run.is_live() || (events_max as f64) < expected {
+            return self;
+        }
+
+        // Expectations are judged only in a run that reaches its own end.
+        let end = blind_spots::rounded_up(run.now() + span);
+        let judged = held_limits(run).next().and_then(|_| run.rerun_until(end));
+        let is_judged = judged.is_some();
+        let mut copy = judged.unwrap_or_else(|| run.prolonged(end));
+        copy.reduce_to_replay();
+
+        let start = events(&copy);
+        let is_spent = |it: &Session| events(run) + events_max < events(it);
+        let problems = |it: &Session| new_problems(run, triage, it);
+        let is_done =
+            |it: &Session| is_spent(it) || (!is_judged && problems(it).iter().any(has_outcome));
+        let ended = copy.advance_until("continuing", end, Stride::Every(STRIDE), &is_done);
+        let problems = problems(&copy);
+        if ended.is_err() || (is_spent(&copy) && problems.is_empty()) {
+            return self;
+        }
+
+        if copy.is_over() || !is_judged {
+            self.caveats = later_failures(run, &copy, !problems.is_empty());
+        }
+        self.continuation = Some(Continuation {
+            until: copy.now(),
+            events: events(&copy) - start,
+            problems,
+        });
+        self
+    }
+}
+
+/// Whether more has happened than that records wait, which a timeout may yet turn into failures.
+fn has_outcome(problem: &Problem) -> bool {
+    let harms = || problem.harms.iter().map(|it| it.symptom);
+    harms().any(|it| matches!(it, Symptom::Records(_)) || it.class() == Class::Loss)
+        || harms().all(|it| it != Symptom::Stuck && it != Symptom::Late)
+}
+
+/// The problems of a continued `copy`, with only the harm that began after the end of the run and
+/// that does not follow from a problem of the run itself.
+fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> {
+    let known = triage.problems.iter().flat_map(|it| &it.harms);
+    let known: Vec<_> = known
+        .filter(|it| is_harm(it))
+        .flat_map(|it| &it.parts)
+        .collect();
+    let is_new = |harm: &ProblemHarm| {
+        let part = harm.main();
+        let is_known = known.iter().any(|it| match part.cause.command() {
+            Some(command) => it.cause.command() == Some(command),
+            None => it.shares_victim(part),
+        });
+        is_harm(harm)
+            && harm.symptom != Symptom::Expectations
+            && run.now() < harm.whole().last
+            && !is_known
+    };
+
+    let mut problems = Triage::of(&copy.simulation, &copy.insight, None).problems;
+    for problem in &mut problems {
+        problem.harms.retain(is_new);
+    }
+    problems.retain(|it| !it.harms.is_empty());
+    problems
+}
+
+/// The user's upper limits that held, with their indexes.
+fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Spec)> {
+    let judgements = run.insight.judgements();
+    let specs = run.insight.judge().specs().iter().enumerate();
+    specs.filter(move |&(index, spec)| {
+        !run.is_live()
+            && !spec.is_lesson
+            && spec.is_upper_limit()
+            && judgements[index].outcome == Outcome::Held
+    })
+}
+
+fn is_about_moving_keys(spec: &Spec, run: &Session) -> bool {
+    let is_about_keys =
+        |it: &_| matches!(it, RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead);
+    spec.forbidden.iter().any(is_about_keys) && !run.insight.curves.keys.shares.is_empty()
+}
+
+/// A caveat for each limit that held in the run, and does not in its longer `copy`.
+fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> {
+    let caveats = held_limits(run).filter_map(|(index, spec)| {
+        let later = copy.insight.judgements().get(index)?;
+        let claim = match later.outcome {
+            Outcome::Failed => "fails if the run continues",
+            Outcome::Inconclusive if has_harm => "may fail if the run continues",
+            _ => return None,
+        };
+        let doubt = Doubt {
+            kind: if is_about_moving_keys(spec, run) {
+                CaveatKind::KeysWillMove
+            } else {
+                CaveatKind::FailsLater
+            },
+            claim: claim.to_owned(),
+            detail: format!(
+                "with --until {}s, {}",
+                copy.now().as_seconds(),
+                later.observed
+            ),
+        };
+        Some(doubt.about(&spec.expectation.name))
+    });
+    caveats.collect()
+}
+
+impl Session {
+    /// A copy of this finished run that goes on until `end`, without expectations.
+    fn prolonged(&self, end: SimTime) -> Self {
+        let mut copy = self.clone();
+        copy.simulation = self.simulation.prolonged(end.since(self.now()));
+        copy.snapshots = Snapshots::new(Memory::ForwardsOnly);
+        copy.is_finished = false;
+        copy.insight.expect(&[].into());
+        copy
+    }
+
+    /// This run at time zero, as `--until` would lengthen it.
+    fn rerun_until(&self, end: SimTime) -> Option<Self> {
+        let overrides = Overrides {
+            until: Some(end.since(SimTime::ZERO)),
+            ..self.loaded().origin.overrides.clone()
+        };
+        Some(self.rerun_in(self.loaded().reopen(&overrides).ok()?))
+    }
+}
