@@ -9,62 +9,44 @@
 //! - Memory is bounded for any run length, by each part's named limits.
 //! - Results depend on facts, flows and samples, not on how a run was sliced.
 //!
-//! The parts, from the bottom. Each imports only earlier rows; `tests/tidy/cycles.rs` rejects
-//! cycles.
+//! The parts are grouped in stages. Each imports only the earlier ones, as `tests/tidy/cycles.rs`
+//! checks:
 //!
-//! 1. `caveat`, `interval`, `measure`, `names`, `placing`, `repeats`
-//! 2. `events`, `ledger`, `record_trace`
-//! 3. `finding`, `outcome`, and then `metrics`
-//! 4. `delay`, `exposition`, `obstacle`, `real_clients`, `transaction_history`
-//! 5. `monitor`, `pipeline`, `skew`, `trend`
-//! 6. `overview`, `warning`, and then `delivery`, `expect` and `hazard`
-//! 7. `why`, and then `ending`
-//! 8. `comparison`, `compat`, `queries`
-//! 9. `triage`, and then `run_summary`
+//! 1. `observation`: events, metrics and the ledger
+//! 2. `measurement`: the accounts, and how the run ends
+//! 3. `verdict`: expectations and their caveats
+//! 4. `diagnosis`: warnings, causes and problems
+//! 5. `results`: the summary, and comparisons
 //!
-//! Only the last three rows use the whole [`Insight`].
+//! Only the last two stages use the whole [`Insight`].
 
-pub(crate) mod accounts;
-pub(crate) mod caveat;
-pub(crate) mod comparison;
 mod compat;
-pub(crate) mod condition;
-pub(crate) mod curve;
-pub(crate) mod delay;
-pub(crate) mod ending;
-pub(crate) mod events;
-pub(crate) mod expect;
-pub(crate) mod exposition;
+mod diagnosis;
 mod finish;
-pub(crate) mod hazard;
-pub mod interval;
-pub mod ledger;
-pub(crate) mod load_scale;
-pub(crate) mod measure;
-mod message;
-pub(crate) mod metrics;
-pub(crate) mod monitor;
-pub mod names;
-pub(crate) mod obstacle;
-pub(crate) mod outcome;
-pub(crate) mod overview;
-pub(crate) mod pipeline;
-pub mod placing;
+mod measurement;
+mod observation;
 mod queries;
 mod readings;
-pub(crate) mod real_clients;
-pub(crate) mod record_trace;
-pub(crate) mod repeats;
-pub(crate) mod run_summary;
-pub mod skew;
-pub(crate) mod statement;
+mod results;
 #[cfg(test)]
 pub(crate) mod testing;
-pub(crate) mod transaction_history;
-pub(crate) mod trend;
-pub(crate) mod triage;
-pub mod warning;
-pub mod why;
+mod verdict;
+
+// Other modules name a part without its stage.
+pub(crate) use diagnosis::{statement, triage};
+pub use diagnosis::{warning, why};
+pub use measurement::skew;
+pub(crate) use measurement::{
+    accounts, condition, curve, delay, ending, hazard, obstacle, pipeline, trend,
+};
+pub(crate) use observation::{
+    events, exposition, load_scale, measure, metrics, monitor, outcome, overview, real_clients,
+    record_trace, repeats, transaction_history,
+};
+pub use observation::{interval, ledger, names, placing};
+use observation::{message, subject};
+pub(crate) use results::{comparison, run_summary};
+pub(crate) use verdict::{caveat, expect};
 
 // Public paths of modules that are defined elsewhere.
 pub use events::action as deed;

@@ -200,31 +200,31 @@ pub(super) fn cycles(graph: &Graph) -> Vec<String> {
 }
 
 #[test]
-fn the_parts_of_insight_have_no_cycle() {
-    let mut graph = graph("insight", 1);
+fn a_stage_of_insight_imports_only_earlier_ones() {
     // A part that imports `Insight` can read every other part that `Insight` holds.
-    let held = graph.remove(PARENT).unwrap();
-    let mut readers = Vec::new();
-    for (part, used) in &mut graph {
-        if used.remove(PARENT) {
-            used.extend(held.iter().filter(|&name| name != part).cloned());
-            readers.push(part.clone());
-        }
+    let order = [
+        "observation",
+        "measurement",
+        "verdict",
+        PARENT,
+        "diagnosis",
+        "results",
+    ];
+    let graph = graph("insight", 1);
+    let mut problems = Vec::new();
+    for (position, &stage) in order.iter().enumerate().filter(|(_, it)| **it != PARENT) {
+        let used = graph[stage].iter();
+        let later = used.filter(|it| !order[..position].contains(&it.as_str()));
+        problems.extend(later.map(|it| format!("{stage} imports {it}")));
     }
+    report(&problems);
+}
+
+#[test]
+fn the_parts_of_insight_have_no_cycle() {
+    let mut graph = graph("insight", 2);
+    graph.retain(|part, _| part.contains("::"));
     report(&cycles(&graph));
-    assert_eq!(
-        readers,
-        [
-            "comparison",
-            "compat",
-            "ending",
-            "queries",
-            "run_summary",
-            "triage",
-            "why"
-        ],
-        "see src/insight.rs"
-    );
 }
 
 #[test]

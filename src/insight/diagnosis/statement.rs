@@ -1,0 +1,66 @@
+//! Identifies the warning whose sentence a note, a bottleneck or an event repeats.
+
+use strum::VariantArray;
+
+use crate::insight::obstacle::{Bottleneck, Obstacle};
+use crate::insight::warning::{Subject, Warning, WarningKind};
+use crate::sim::Simulation;
+use crate::sim::config::Config;
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::symptom::{Symptom, SymptomKind};
+use crate::sim::ids::ProducerIndex;
+
+/// What a sentence says, whatever its numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Statement {
+    pub(crate) kind: WarningKind,
+    pub(crate) subject: Subject,
+}
+
+impl Statement {
+    pub(crate) fn of_warning(warning: &Warning) -> Option<Self> {
+        Some(Self {
+            kind: warning.kind()?,
+            subject: warning.subject,
+        })
+    }
+
+    pub(crate) fn of_symptom(symptom: &Symptom, config: &Config) -> Option<Self> {
+        let kind = match symptom.kind {
+            SymptomKind::AuthenticationFailed => WarningKind::AuthenticationFailing,
+            SymptomKind::AuthorizationFailed => WarningKind::AuthorizationFailing,
+            SymptomKind::ConnectFailed => WarningKind::AddressUnreachable,
+            SymptomKind::ConnectionDropped => WarningKind::IdleConnectionsDropped,
+            SymptomKind::LateRequest => WarningKind::LateRequests,
+            SymptomKind::ProtocolMismatch => WarningKind::ProtocolMismatch,
+            _ => return None,
+        };
+        Some(match symptom.client? {
+            ClientIndex::Producer(it) => Self {
+                kind,
+                subject: Subject::Producer(it),
+            },
+            ClientIndex::Consumer(it) => Self {
+                kind: WarningKind::ConsumersLockedOut,
+                subject: Subject::Group(config.consumers.get(it.index())?.group),
+            },
+        })
+    }
+
+    /// The condition behind a bottleneck, if its subject has only one.
+    pub(crate) fn of_bottleneck(
+        bottleneck: &Bottleneck,
+        producer: ProducerIndex,
+        simulation: &Simulation,
+    ) -> Option<Self> {
+        let subject = match bottleneck.obstacle {
+            Obstacle::Client => Subject::Producer(producer),
+            Obstacle::Overloaded => Subject::Broker(*bottleneck.brokers.first()?),
+            _ => return None,
+        };
+        let kinds = WarningKind::VARIANTS.iter().copied();
+        let mut observed = kinds.filter(|kind| kind.observe(subject, simulation).is_some());
+        let kind = observed.next()?;
+        observed.next().is_none().then_some(Self { kind, subject })
+    }
+}

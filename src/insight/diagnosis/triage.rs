@@ -1,0 +1,347 @@
+//! The findings of a run, one for each symptom, and its problems, one for each root cause. Reports,
+//! the end card and `why` all use this list of problems.
+//!
+//! Invariant: a symptom's cause is what was observed while it occurred, never another warning.
+
+mod expectations;
+pub(crate) mod partition;
+mod parts;
+mod problem;
+mod rank;
+mod size;
+mod symptom;
+
+use std::cmp::Reverse;
+
+use strum::VariantArray;
+
+use crate::compact::{Sort, SortedSet};
+use crate::insight::comparison::Measure;
+use crate::insight::hazard::Hazard;
+use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
+use crate::insight::{Insight, names};
+use crate::sim::Simulation;
+use crate::sim::fact::Fact;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
+use expectations::Breaches;
+pub(crate) use parts::SymptomPart;
+pub(crate) use problem::{Problem, ProblemHarm};
+use rank::Severity;
+pub(crate) use symptom::{Amounts, Class, Symptom};
+
+/// The longest time between an event in the cluster and the recovery that it explains.
+const RECOVERY: SimSpan = SimSpan::from_seconds(2);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Role {
+    /// It describes a problem.
+    Problem,
+    /// Kafka works as designed.
+    Intended,
+    /// It is a further harm of a problem, or is negligible.
+    Secondary,
+}
+
+/// One symptom of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Finding {
+    pub(crate) symptom: Symptom,
+    pub(crate) amount: u64,
+    pub(crate) role: Role,
+    /// Never empty.
+    pub(crate) parts: Vec<SymptomPart>,
+    /// The index of the part that describes its first problem, or else of the worst part.
+    pub(crate) main: usize,
+}
+
+pub(crate) struct Triage {
+    pub(crate) amounts: Amounts,
+    /// The most harmful first.
+    pub(crate) problems: Vec<Problem>,
+    /// Those that describe the problems, in that order, and then the others.
+    pub(crate) findings: Vec<Finding>,
+    /// The producers whose own load makes their records late, while others suffer from it.
+    pub(crate) culprits: Vec<ProducerIndex>,
+}
+
+impl Finding {
+    fn new(symptom: Symptom, amount: u64, parts: Vec<SymptomPart>) -> Option<Self> {
+        let mut finding = Self {
+            symptom,
+            amount,
+            role: Role::Secondary,
+            parts,
+            main: 0,
+        };
+        finding.main = *finding.worst_first().first()?;
+        if finding.main().is_intended {
+            finding.role = Role::Intended;
+        }
+        Some(finding)
+    }
+
+    pub(crate) fn main(&self) -> &SymptomPart {
+        &self.parts[self.main]
+    }
+
+    /// The index of the first part with this victim.
+    pub(crate) fn part_of(&self, victim: Subject) -> Option<usize> {
+        self.parts
+            .iter()
+            .position(|it| it.victims.contains(&victim))
+    }
+
+    /// The indexes of its parts. Minor parts follow intended ones.
+    fn worst_first(&self) -> Vec<usize> {
+        let mut indexes: Vec<_> = (0..self.parts.len()).collect();
+        indexes.stable_sort_by_key(|&index| {
+            let part = &self.parts[index];
+            let severity = Severity::of(self.symptom, part, part.amount);
+            (
+                part.is_minor(),
+                part.is_intended,
+                Reverse((severity, part.amount)),
+            )
+        });
+        indexes
+    }
+}
+
+impl Triage {
+    /// A replay passes the `culprits` of its original, so that both count the same late records.
+    pub(crate) fn of(
+        simulation: &Simulation,
+        insight: &Insight,
+        culprits: Option<&[ProducerIndex]>,
+    ) -> Self {
+        let mut amounts = Amounts::new(simulation, insight);
+        let culprits = culprits.map_or_else(
+            || find_culprits(&amounts, simulation, insight),
+            <[_]>::to_vec,
+        );
+        for stalls in amounts
+            .stalls
+            .iter_mut()
+            .filter(|it| culprits.contains(&it.producer))
+        {
+            stalls.late = 0;
+        }
+        let harms: SortedSet<Measure> = insight
+            .diagnoses()
+            .all()
+            .iter()
+            .map(|it| it.harm.measure())
+            .collect();
+        let mut symptoms: Vec<_> = harms
+            .into_iter()
+            .map(Symptom::Records)
+            .chain(Symptom::STALLS)
+            .chain([Symptom::Expectations])
+            .chain(WarningKind::VARIANTS.iter().copied().map(Symptom::Warning))
+            .chain(Hazard::VARIANTS.iter().copied().map(Symptom::Ending))
+            .filter(|&it| amounts.of(it) > 0)
+            .collect();
+        // The trend of a lag describes it better than the warning.
+        symptoms
+            .stable_sort_by_key(|&it| (it.class(), it == Symptom::Warning(WarningKind::LagGrows)));
+        let mut triage = Self {
+            amounts,
+            problems: Vec::new(),
+            findings: Vec::new(),
+            culprits,
+        };
+        let mut breaches = Breaches::of(simulation, insight);
+        for symptom in symptoms {
+            // A warning about the group explains its lag better.
+            breaches.lag.take_if(|lag| {
+                let mut known = triage.findings.iter().flat_map(|it| &it.parts);
+                known.any(|it| it.fails_expectation() && it.victims == lag.victims)
+            });
+            let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
+            // Every warning has a finding, which gives its advice.
+            let is_kept = matches!(symptom, Symptom::Warning(_))
+                || symptom
+                    .always_joins()
+                    .is_some_and(|it| triage.amounts.of(it) > 0)
+                || parts.iter().any(|it| !it.is_minor());
+            if is_kept {
+                let amount = triage.amounts.of(symptom);
+                triage.findings.extend(Finding::new(symptom, amount, parts));
+            }
+        }
+
+        triage.problems = problem::group(&triage.findings, simulation.now());
+        rank::sort(&mut triage.problems, &triage.amounts);
+        triage.assign_roles();
+        for index in 0..triage.problems.len() {
+            let lead = triage.problems[index].lead();
+            triage.problems[index].notes = triage
+                .spread(lead)
+                .filter(|_| simulation.config().brokers.len() > 1)
+                .into_iter()
+                .chain(recovery(lead, simulation, insight))
+                .collect();
+        }
+        triage
+    }
+
+    /// The harm that describes each problem.
+    pub(crate) fn leads(&self) -> impl Iterator<Item = &ProblemHarm> {
+        self.problems.iter().map(Problem::lead)
+    }
+
+    /// The finding that one of its harms is a share of.
+    pub(crate) fn finding_of(&self, harm: &ProblemHarm) -> &Finding {
+        let finding = self.findings.iter().find(|it| it.symptom == harm.symptom);
+        finding.expect("every harm comes from a finding")
+    }
+
+    fn assign_roles(&mut self) {
+        let leads: Vec<_> = self.leads().map(|it| (it.symptom, it.index)).collect();
+        let rank = |finding: &Finding| leads.iter().position(|(it, _)| *it == finding.symptom);
+
+        for finding in &mut self.findings {
+            if let Some(rank) = rank(finding) {
+                finding.role = Role::Problem;
+                (_, finding.main) = leads[rank];
+            }
+        }
+        self.findings.stable_sort_by_key(|it| (it.role, rank(it)));
+    }
+
+    /// How an outage of some partitions came to block the others.
+    fn spread(&self, harm: &ProblemHarm) -> Option<String> {
+        let has = |kind| {
+            self.findings.iter().any(|it| {
+                it.symptom == Symptom::Warning(kind)
+                    && it.main().cause.has_root_of(&harm.main().cause)
+            })
+        };
+        let is_full = harm.main().cause.has_condition(WarningKind::BufferBound)
+            || has(WarningKind::BufferBound)
+            || has(WarningKind::QueueFull);
+        (harm.symptom.class() == Class::Delivery
+            && is_full
+            && has(WarningKind::PartitionsOffline)
+            && has(WarningKind::DeadLeaderPinsPool))
+        .then(|| {
+            "records without a leader filled the buffer, which all partitions share".to_owned()
+        })
+    }
+}
+
+fn find_culprits(
+    amounts: &Amounts,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Vec<ProducerIndex> {
+    let late = || {
+        amounts
+            .stalls
+            .iter()
+            .filter(|it| it.late > 0)
+            .map(|it| it.producer)
+    };
+    let service = |it| names::service_of(simulation, it);
+    let mut heavy = SortedSet::new();
+    for victim in late() {
+        for mechanism in insight
+            .diagnoses()
+            .delays(victim)
+            .iter()
+            .flat_map(|it| it.cause.mechanisms())
+        {
+            if let Mechanism::Overload(other) = mechanism
+                && service(other) != service(victim)
+            {
+                heavy.insert(service(other));
+            }
+        }
+    }
+    let is_culprit = |it: ProducerIndex| simulation.is_unpaced(it) || heavy.contains(&service(it));
+    if late().all(is_culprit) {
+        return Vec::new();
+    }
+    simulation
+        .exact_producers()
+        .filter(|&it| is_culprit(it))
+        .collect()
+}
+
+/// The event in the cluster that ended a delay.
+fn recovery(harm: &ProblemHarm, simulation: &Simulation, insight: &Insight) -> Option<String> {
+    let part = harm.main();
+    let last_late = part
+        .producers()
+        .filter_map(|it| insight.latency().by_record.producer(it)?.last_late)
+        .max()?;
+    if harm.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY {
+        return None;
+    }
+    let config = simulation.config();
+    let mut events = insight
+        .log()
+        .entries()
+        .map(|it| &it.first)
+        .filter(|it| it.at <= last_late && last_late.since(it.at) <= RECOVERY);
+    let event = events.find_map(|it| match &it.fact {
+        Fact::IsrChanged { partition, isr } if part.cause.has(Mechanism::SlowFollower) => {
+            let replicas = simulation.partition_state(*partition).replicas;
+            let gone = replicas.into_iter().find(|it| !isr.contains(it))?;
+            Some(format!(
+                "broker {} had left the ISR",
+                names::broker(config, gone)
+            ))
+        }
+        Fact::LeaderChanged {
+            leader: Some(_), ..
+        } if part.cause.has(Mechanism::Failover) => Some("new leaders had been elected".to_owned()),
+        _ => None,
+    })?;
+    Some(format!(
+        "writes recovered at {:.1} s, when {event}",
+        last_late.as_seconds()
+    ))
+}
+
+/// The answer of the dashboard's `why`: the present state and the harm so far, and then the
+/// stalls whose roots these do not show.
+pub(crate) fn explain(
+    question: Question,
+    simulation: &Simulation,
+    insight: &Insight,
+) -> Vec<Chain> {
+    let mut chains = why::with_diagnoses(question, simulation, insight);
+    for harm in Triage::of(simulation, insight, None).leads() {
+        let part = harm.main();
+        let is_selected = question
+            .producer()
+            .is_none_or(|selected| part.producers().any(|it| it == selected));
+        let is_new = match part.cause.command() {
+            Some(_) => chains
+                .iter()
+                .all(|it| it.last() != part.cause.links().last()),
+            None => chains.is_empty(),
+        };
+        if let Some(text) = harm
+            .symptom
+            .stall_text(harm.amount)
+            .filter(|_| is_selected && is_new && chains.len() < CHAINS_MAX)
+        {
+            chains.push(
+                [
+                    &[Link {
+                        at: Some(part.first),
+                        text,
+                    }],
+                    part.cause.links(),
+                ]
+                .concat(),
+            );
+        }
+    }
+    chains
+}

@@ -1,0 +1,71 @@
+//! The measurements of a run: one account for each producer, group and partition. The dashboard,
+//! reports, limits, fixes and runbooks all read them.
+//!
+//! Invariants:
+//! - No expectation, warning or diagnosis changes an account.
+//! - An account does not depend on the scenario's `sample`. What must be followed over time is read
+//!   once in every [`READING_INTERVAL`].
+
+mod group;
+mod partition;
+mod producer;
+pub(crate) mod thresholds;
+pub(crate) mod unfinished;
+
+use crate::compact::SortedMap;
+use crate::insight::ledger::{Aborted, Ledger};
+use crate::insight::metrics::latency::by_record::RecordLatencies;
+use crate::sim::Simulation;
+use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::simulation::sample::Views;
+use crate::sim::time::SimSpan;
+use crate::sim::view::GroupView;
+pub(crate) use group::GroupAccount;
+pub(crate) use partition::{Health, PartitionAccount};
+pub(crate) use producer::{Delivery, Missed, ProducerAccount};
+use unfinished::Unfinished;
+
+pub(crate) const READING_INTERVAL: SimSpan = SimSpan::from_millis(100);
+
+/// The accounts of a run at its present time. Reading one is cheap enough for every frame.
+#[derive(Clone, Copy)]
+pub(crate) struct Accounts<'a> {
+    pub(crate) simulation: &'a Simulation,
+    pub(crate) views: &'a Views,
+    pub(crate) ledger: &'a Ledger,
+    pub(crate) aborted: &'a Aborted,
+    pub(crate) latencies: &'a RecordLatencies,
+    /// In the order of the groups' views.
+    pub(crate) groups: &'a [GroupAccount],
+    /// `None` until the run has ended.
+    pub(crate) settlement: Option<&'a Settlement>,
+}
+
+/// What becomes of the records whose outcome is open at the end of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settlement {
+    /// For each producer that is behind: its pending records that are not seen to be delivered.
+    pub(crate) unsettled: SortedMap<ProducerIndex, u64>,
+    /// Acknowledged records that are not known to be lost, but may be.
+    pub(crate) at_risk: SortedMap<ProducerIndex, u64>,
+    /// What a copy of the engine has shown about the producers whose records were late.
+    pub(crate) followed: Vec<Unfinished>,
+}
+
+impl<'a> Accounts<'a> {
+    pub(crate) fn group(self, group: GroupIndex) -> Option<&'a GroupAccount> {
+        self.groups.get(group.index())
+    }
+
+    /// A group's lag in this view of it; `None` until some of it is known.
+    pub(crate) fn lag(self, view: &GroupView) -> Option<u64> {
+        self.group(view.index)?.lag_in(view, self.simulation)
+    }
+}
+
+/// The producers whose clients are simulated.
+pub(crate) fn simulated(simulation: &Simulation) -> impl Iterator<Item = ProducerIndex> {
+    simulation
+        .exact_producers()
+        .filter(|&it| simulation.external_producer() != Some(it))
+}

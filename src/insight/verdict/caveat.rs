@@ -1,0 +1,167 @@
+//! What a run did not test, or tested differently from what its scenario says. A caveat changes no
+//! verdict, but is shown with every result.
+
+use serde::Serialize;
+
+use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
+use crate::sim::extension::Occurrence;
+use crate::sim::fact::event_batch::Emitted;
+use crate::sim::fact::{Fact, Flow};
+use crate::sim::time::SimTime;
+use crate::text::strings::escaped;
+
+/// The most refusals that a run keeps.
+const REFUSALS_MAX: usize = 100;
+
+/// Both texts are escaped.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Caveat {
+    pub(crate) kind: CaveatKind,
+    /// A clause that names the command or expectation.
+    pub(crate) summary: String,
+    pub(crate) detail: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum CaveatKind {
+    CommandRefused,
+    CommandAfterTraffic,
+    CommandOnIdleBrokers,
+    ExpectationLeftOut,
+    FaultRefitted,
+    LatencyByBatch,
+    LessonChanged,
+    LastSampleOnly,
+    WindowIgnored,
+    RateWindowNotFull,
+    UnsentRecords,
+    UncountedWait,
+    KeysWillMove,
+    BacklogRises,
+    SplitKeys,
+    OffsetsSkipped,
+    WeakAcks,
+    FailsLater,
+    StillInForce,
+}
+
+/// A caveat about an expectation, before that is named.
+pub(crate) struct Doubt {
+    pub(crate) kind: CaveatKind,
+    /// What the expectation does, as a predicate. Sweeps list it for many runs.
+    pub(crate) claim: String,
+    pub(crate) detail: String,
+}
+
+impl Doubt {
+    pub(crate) fn about(self, name: &str) -> Caveat {
+        let summary = format!("\"{name}\" {}", self.claim);
+        Caveat::new(self.kind, &summary, &self.detail)
+    }
+}
+
+impl Caveat {
+    pub(crate) fn new(kind: CaveatKind, summary: &str, detail: &str) -> Self {
+        Self {
+            kind,
+            summary: escaped(summary),
+            detail: escaped(detail),
+        }
+    }
+
+    pub(crate) fn text(&self) -> String {
+        format!("{}: {}", self.summary, self.detail)
+    }
+
+    /// Whether it says that an expectation's verdict may mislead.
+    pub(crate) const fn is_about_verdict(&self) -> bool {
+        use CaveatKind as Kind;
+        !self.is_about_command()
+            && !matches!(
+                self.kind,
+                Kind::ExpectationLeftOut | Kind::FaultRefitted | Kind::LessonChanged
+            )
+    }
+
+    pub(crate) const fn is_about_command(&self) -> bool {
+        matches!(
+            self.kind,
+            CaveatKind::CommandRefused
+                | CaveatKind::CommandAfterTraffic
+                | CaveatKind::CommandOnIdleBrokers
+        )
+    }
+}
+
+/// A command, or a part of one, that the engine did not apply.
+#[derive(Clone, Debug)]
+pub(crate) struct Refusal {
+    pub(crate) at: SimTime,
+    pub(crate) operation: Operation,
+    pub(crate) reason: String,
+}
+
+impl Refusal {
+    pub(crate) fn of(event: &Emitted) -> Option<Self> {
+        let (operation, reason) = match event {
+            Emitted::Fact(stamped) => match &stamped.fact {
+                Fact::CommandRefused { command, reason } => {
+                    (Command::clone(command).into(), reason.to_string())
+                }
+                _ => return None,
+            },
+            Emitted::Occurrence(occurred) => match &occurred.occurrence {
+                Occurrence::OperationRefused(_, reason) => {
+                    (occurred.operation.as_deref()?.clone(), reason.clone())
+                }
+                _ => return None,
+            },
+        };
+        Some(Self {
+            at: event.at(),
+            operation,
+            reason,
+        })
+    }
+}
+
+/// The observations from which a run's caveats about commands follow.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandEvidence {
+    pub(crate) refusals: Vec<Refusal>,
+    /// When a record was last written, read, committed or harmed.
+    pub(crate) last_traffic: SimTime,
+}
+
+impl CommandEvidence {
+    pub(in crate::insight) fn observe(&mut self, event: &Emitted) {
+        if self.refusals.len() < REFUSALS_MAX {
+            self.refusals.extend(Refusal::of(event));
+        }
+        if let Some(
+            Fact::BatchFailed { .. }
+            | Fact::UnassignedFailed { .. }
+            | Fact::RecordRefused { .. }
+            | Fact::RecordsTruncated { .. }
+            | Fact::MarkerWritten { .. }
+            | Fact::CallReturned { .. }
+            | Fact::LogCleaned { .. }
+            | Fact::SegmentsDeleted { .. },
+        ) = event.fact().map(|it| &it.fact)
+        {
+            self.last_traffic = self.last_traffic.max(event.at());
+        }
+    }
+
+    pub(in crate::insight) fn observe_flows(&mut self, flows: &[Flow]) {
+        let times = flows.iter().filter_map(|flow| match flow {
+            Flow::Appended(it) => Some(it.at),
+            Flow::Acknowledged(it) => Some(it.at),
+            Flow::Consumed(it) => Some(it.at),
+            _ => None,
+        });
+        self.last_traffic = times.fold(self.last_traffic, SimTime::max);
+    }
+}
