@@ -1,5 +1,6 @@
 //! Tests of what kdrill concludes: verdicts, warnings, causes and fixes.
 
+mod accounts;
 pub mod agreement;
 pub mod causes;
 pub mod expectations;

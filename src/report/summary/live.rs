@@ -394,9 +394,9 @@ impl<'a> Run<'a> {
             text: format!("{in_sync} of {replicas} in sync"),
         };
         let moving = partitions.filter(|it| Health::of(it) == Health::Moving);
-        if status.mark == Mark::Ok
-            && let Some(text) = moving_text(moving, self.simulation)
-        {
+        let moving = moving_text(moving, self.simulation).filter(|_| status.mark == Mark::Ok);
+        let state = if moving.is_some() { "moving; " } else { "" };
+        if let Some(text) = moving {
             status = Status {
                 mark: Mark::Cost,
                 brief: "replicas moving".to_owned(),
@@ -408,7 +408,7 @@ impl<'a> Run<'a> {
         {
             let name = names::broker(self.simulation.config(), broker);
             status.mark = Mark::Problem;
-            status.text = format!("broker {name} falls behind; {}", status.text);
+            status.text = format!("{state}broker {name} falls behind; {}", status.text);
         }
 
         let trace = Trace {
