@@ -15,11 +15,13 @@
 //! 1. `observation`: events, metrics and the ledger
 //! 2. `measurement`: the accounts, and how the run ends
 //! 3. `verdict`: expectations and their caveats
-//! 4. `diagnosis`: warnings, causes and problems
-//! 5. `results`: the summary, and comparisons
+//! 4. `comparison`: the measures and verdicts of a run, beside those of another
+//! 5. `diagnosis`: warnings, causes and problems
+//! 6. `run_summary`: what a report shows of all these
 //!
-//! Only the last two stages use the whole [`Insight`].
+//! Only the last three stages use the whole [`Insight`].
 
+pub(crate) mod comparison;
 mod compat;
 mod diagnosis;
 mod finish;
@@ -27,7 +29,7 @@ mod measurement;
 mod observation;
 mod queries;
 mod readings;
-mod results;
+pub(crate) mod run_summary;
 #[cfg(test)]
 pub(crate) mod testing;
 mod verdict;
@@ -45,7 +47,6 @@ pub(crate) use observation::{
 };
 pub use observation::{interval, ledger, names, placing};
 use observation::{message, subject};
-pub(crate) use results::{comparison, run_summary};
 pub(crate) use verdict::{caveat, expect};
 
 // Public paths of modules that are defined elsewhere.

@@ -207,8 +207,9 @@ fn a_stage_of_insight_imports_only_earlier_ones() {
         "measurement",
         "verdict",
         PARENT,
+        "comparison",
         "diagnosis",
-        "results",
+        "run_summary",
     ];
     let graph = graph("insight", 1);
     let mut problems = Vec::new();
