@@ -325,7 +325,7 @@ impl Insight {
             && self
                 .group_accounts
                 .iter()
-                .any(GroupAccount::has_just_stalled)
+                .any(|it| it.waits.has_just_stalled())
         {
             // The stall and its cause can be over by the next whole second.
             self.with_checkup(simulation, |warnings, checkup| {

@@ -99,7 +99,7 @@ impl RunSummary {
                 } else {
                     curves.fill.whole().max.into()
                 };
-                let blocked = insight.accounts(simulation).producer(producer).blocked();
+                let blocked = insight.accounts(simulation).blocked(producer);
                 let subject = &Subject::Producer(producer);
                 self.measures.add(subject, Measure::PeakFill, Some(fill));
                 self.measures
@@ -166,7 +166,10 @@ impl RunSummary {
     /// chosen before one in it only if its lag rises.
     fn add_groups(&mut self, simulation: &Simulation, insight: &Insight) {
         for group in insight.groups() {
-            let skipped = (Measure::OffsetsSkipped, simulation.offsets_skipped(group));
+            let skipped = (
+                Measure::OffsetsSkipped,
+                insight.accounts(simulation).offsets_skipped(group),
+            );
             self.measures
                 .count(&Subject::Group(group.index), &[skipped]);
         }
@@ -188,7 +191,7 @@ impl RunSummary {
             (
                 matches!(trend, Trend::Rising(_)),
                 simulation.focus().has_group(view.index),
-                account.stall.is_some(),
+                account.waits.stall.is_some(),
                 trend != Trend::Steady,
                 seconds as u64,
                 account.peak_lag,

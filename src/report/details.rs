@@ -202,10 +202,10 @@ impl Details {
             focus: FocusSummary::of(session.simulation()),
             real_clients: RealClients::of(session),
             assumptions: Assumptions::of(session, false),
-            caveats: session
-                .caveats()
+            caveats: findings
+                .outlook
+                .caveats(session)
                 .into_iter()
-                .chain(findings.outlook.caveats.iter().cloned())
                 .chain(session.lesson_caveat())
                 .collect(),
             own_waiting: own_waiting(session),

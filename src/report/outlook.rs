@@ -21,7 +21,8 @@ const PRECISION: SimSpan = SimSpan::from_seconds(1);
 
 /// Escaped sentences without full stops. There are none for a change that was seen to be harmless.
 pub(super) fn sentences(outlook: &Outlook, session: &Session) -> Vec<String> {
-    let Some(continuation) = &outlook.continuation else {
+    let continuation = outlook.continuation.as_ref();
+    let Some(continuation) = continuation.filter(|_| !outlook.faults.is_empty()) else {
         let untested = in_force(&outlook.faults).map(|it| format!("{it}, with an untested effect"));
         return untested.into_iter().collect();
     };
@@ -95,7 +96,7 @@ fn mechanism(harm: &ProblemHarm) -> Option<String> {
     Some(escaped(&sentence_case(&link.text)))
 }
 
-/// `None` if nothing is in force.
+/// `None` if there is nothing to continue the run for.
 pub(super) fn json(outlook: &Outlook) -> Option<Value> {
     let continuation = |it: &Continuation| {
         let mut all: Vec<_> = it.problems.iter().flat_map(|it| &it.harms).collect();
@@ -113,7 +114,9 @@ pub(super) fn json(outlook: &Outlook) -> Option<Value> {
         })
     };
 
-    outlook.faults.first()?;
+    if outlook.faults.is_empty() && outlook.continuation.is_none() {
+        return None;
+    }
     Some(json!({
         "in_force": outlook.faults.iter().map(fault_json).collect::<Vec<_>>(),
         "continued": outlook.continuation.as_ref().map(continuation),

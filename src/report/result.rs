@@ -107,7 +107,10 @@ fn conclusions(report: &Report, details: &Details) -> Vec<String> {
     if !is_troubled {
         sentences.extend(details.own_waiting.as_deref().map(escaped));
     }
-    sentences.extend(details.summary.conclusions());
+    let continuation = details.findings.outlook.continuation.as_ref();
+    let has_longer_run =
+        !details.outlook.is_empty() && continuation.is_some_and(|it| !it.problems.is_empty());
+    sentences.extend(details.summary.conclusions(has_longer_run));
     sentences.extend_from_slice(&details.outlook);
     sentences.extend(untested(details));
     if !is_troubled && harm_counts(details).is_empty() && is_conclusive(report, details) {

@@ -119,12 +119,13 @@ impl SummaryTable {
         value.unwrap_or(0.0) as u64
     }
 
-    /// Escaped sentences, without full stops, on what the rows find beyond the run's findings.
-    pub(super) fn conclusions(&self) -> impl Iterator<Item = String> {
+    /// Escaped sentences, without full stops, on what the rows find beyond the run's findings. A
+    /// longer run is advised unless the report already `has_longer_run`.
+    pub(super) fn conclusions(&self, has_longer_run: bool) -> impl Iterator<Item = String> {
         let undecided = self
             .rows
             .iter()
-            .filter(|it| !self.is_live && it.mark == Some(Mark::Unknown));
+            .filter(|it| !self.is_live && !has_longer_run && it.mark == Some(Mark::Unknown));
         let extension = undecided.filter_map(|it| it.extension).reduce(f64::max);
         let advice = extension.map(|seconds| {
             let until = (self.end.as_seconds() + seconds.max(EXTENSION_MIN)) as u64;

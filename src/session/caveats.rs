@@ -31,9 +31,7 @@ impl Session {
 
     /// [`Session::caveats`] for a run that is neither replayed nor continued, as in a sweep.
     pub(crate) fn untested_caveats(&self, triage: &Triage) -> Vec<Caveat> {
-        let mut caveats = self.caveats();
-        caveats.extend(Outlook::untested(self, triage, &[]).caveats);
-        caveats
+        Outlook::untested(self, triage, &[]).caveats(self)
     }
 
     /// The caveat for a report whose expectations describe a lesson that the run has changed.

@@ -239,7 +239,7 @@ impl Summary {
             self.add(
                 subject,
                 Measure::Blocked,
-                Some(account.memory_wait.as_seconds()),
+                Some(simulation.producer_totals(producer).true_wait.as_seconds()),
             );
             let load = insight.sampler().pressure().loads.get(producer.index());
             let sampled = load.and_then(|load| load.first_full);

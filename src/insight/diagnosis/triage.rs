@@ -155,10 +155,14 @@ impl Triage {
         };
         let mut breaches = Breaches::of(simulation, insight);
         for symptom in symptoms {
-            // A warning about the group explains its lag better.
+            // A warning about the group explains its lag better, and harm outranks ordinary waits.
             breaches.lag.take_if(|lag| {
                 let mut known = triage.findings.iter().flat_map(|it| &it.parts);
                 known.any(|it| it.fails_expectation() && it.victims == lag.victims)
+            });
+            breaches.own_waits.take_if(|_| {
+                let mut known = triage.findings.iter().flat_map(|it| &it.parts);
+                known.any(SymptomPart::fails_expectation)
             });
             let parts = parts::of(symptom, &triage.amounts, &breaches, simulation, insight);
             // Every warning has a finding, which gives its advice.

@@ -11,6 +11,7 @@ mod partition;
 mod producer;
 pub(crate) mod thresholds;
 pub(crate) mod unfinished;
+mod waits;
 
 use crate::compact::SortedMap;
 use crate::insight::ledger::{Aborted, Ledger};
@@ -19,7 +20,7 @@ use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimSpan;
-use crate::sim::view::GroupView;
+use crate::sim::view::{GroupView, PartitionView};
 pub(crate) use group::GroupAccount;
 pub(crate) use partition::{Health, PartitionAccount};
 pub(crate) use producer::{Delivery, Missed, ProducerAccount};
@@ -60,6 +61,36 @@ impl<'a> Accounts<'a> {
     /// A group's lag in this view of it; `None` until some of it is known.
     pub(crate) fn lag(self, view: &GroupView) -> Option<u64> {
         self.group(view.index)?.lag_in(view, self.simulation)
+    }
+
+    /// The offsets that a group has passed over without reading them.
+    pub(crate) fn offsets_skipped(self, view: &GroupView) -> u64 {
+        let account = self.group(view.index);
+        self.simulation.offsets_skipped(view)
+            + account.map_or(0, |it| it.skipped_at_start(view.index, self.simulation))
+    }
+
+    /// The group with the most [`Self::unreadable`] records, if any has some.
+    pub(crate) fn most_unreadable(self) -> Option<(u64, GroupIndex)> {
+        let mut partitions = self.views.partitions.iter();
+        partitions.find(|it| Health::of(it) == Health::UnderMinIsr)?;
+
+        let groups = self.views.groups.iter();
+        let most = groups.map(|it| (self.unreadable(it), it.index)).max();
+        most.filter(|&(records, _)| records > 0)
+    }
+
+    /// The records that a group cannot read, and that are in no lag: below `min.insync.replicas`,
+    /// the high watermark stands still.
+    pub(crate) fn unreadable(self, group: &GroupView) -> u64 {
+        let views = &self.views.partitions;
+        let own = group.partitions.iter().filter_map(|it| {
+            let index = views.binary_search_by_key(&it.partition.name(), PartitionView::name);
+            views.get(index.ok()?)
+        });
+        own.filter(|it| Health::of(it) == Health::UnderMinIsr)
+            .map(|it| it.log_end_offset.saturating_sub(it.high_watermark))
+            .sum()
     }
 }
 

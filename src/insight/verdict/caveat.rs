@@ -21,6 +21,9 @@ pub(crate) struct Caveat {
     /// A clause that names the command or expectation.
     pub(crate) summary: String,
     pub(crate) detail: String,
+    /// The name of the expectation that it is about, if any.
+    #[serde(skip)]
+    pub(crate) expectation: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -43,6 +46,7 @@ pub(crate) enum CaveatKind {
     SplitKeys,
     OffsetsSkipped,
     WeakAcks,
+    UnreadableRecords,
     FailsLater,
     StillInForce,
 }
@@ -58,7 +62,10 @@ pub(crate) struct Doubt {
 impl Doubt {
     pub(crate) fn about(self, name: &str) -> Caveat {
         let summary = format!("\"{name}\" {}", self.claim);
-        Caveat::new(self.kind, &summary, &self.detail)
+        Caveat {
+            expectation: Some(name.to_owned()),
+            ..Caveat::new(self.kind, &summary, &self.detail)
+        }
     }
 }
 
@@ -68,6 +75,7 @@ impl Caveat {
             kind,
             summary: escaped(summary),
             detail: escaped(detail),
+            expectation: None,
         }
     }
 

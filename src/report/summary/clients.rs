@@ -257,7 +257,7 @@ impl Source<'_> {
                 ));
             }
             if curve.whole().max >= WAIT_COST * curve.notable_level()
-                || groups[group.index()].stall.is_some()
+                || groups[group.index()].waits.stall.is_some()
             {
                 row.raise(Mark::Cost);
             }
@@ -281,6 +281,16 @@ impl Source<'_> {
         };
         self.add_trend(row, |it| matches!(it, Subject::Group(_)), &noun);
         row.add_counts();
+        if let Some((records, group)) = self.insight.accounts(self.simulation).most_unreadable() {
+            let name = names::group(self.simulation.config(), group);
+            let records = count(records, "record");
+            let mark = self.mark_of_findings(RowKind::Replicas).max(Mark::Cost);
+            row.add_marked(mark, format!("{records} unreadable"));
+            row.conclusion.get_or_insert(format!(
+                "Group `{name}` cannot read {records} until their partitions have \
+                 min.insync.replicas in sync"
+            ));
+        }
 
         let unmeasured = groups.iter().filter(|it| it.joined_at.is_none()).count();
         if unmeasured > 0 {

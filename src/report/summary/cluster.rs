@@ -66,7 +66,7 @@ impl Source<'_> {
 
         let account = |view| PartitionAccount::of(view, self.simulation);
         let lacking = partitions.iter().filter(|it| account(it).lacks_replicas());
-        let weakest = lacking.min_by_key(|it| account(it).in_sync);
+        let weakest = lacking.min_by_key(|it| (Reverse(account(it).health), account(it).in_sync));
         let moving = partitions
             .iter()
             .filter(|it| account(it).health == Health::Moving);

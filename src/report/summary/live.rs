@@ -263,7 +263,8 @@ impl<'a> Run<'a> {
             .loads
             .get(producer.index())?;
 
-        let blocked = self.accounts.sum(simulated(self.simulation)).blocked();
+        let waits = simulated(self.simulation).map(|it| self.accounts.blocked(it));
+        let blocked = waits.fold(SimSpan::ZERO, |sum, it| sum + it);
         let text = if blocked > SimSpan::ZERO {
             format!("blocked for {} so far", number::span(blocked))
         } else {
@@ -309,11 +310,14 @@ impl<'a> Run<'a> {
         let now = self.simulation.now();
         let judged = groups.filter_map(|(view, account)| {
             let curve = &account.backlog;
-            let is_stalled = account.stall.is_some_and(|it| now.since(it.until) < RECENT);
+            let is_stalled = account
+                .waits
+                .stall
+                .is_some_and(|it| now.since(it.until) < RECENT);
             let seconds = curve.last() / curve.notable_level();
             let is_rising = seconds > 1.0 && curve.rise(*calm, 1.0).is_some();
             let skipped = if has_skips {
-                self.simulation.offsets_skipped(view)
+                self.accounts.offsets_skipped(view)
             } else {
                 0
             };
@@ -330,7 +334,10 @@ impl<'a> Run<'a> {
 
         let lag = number::count(lag);
         let name = names::group(self.simulation.config(), group);
-        let unreadable = self.unreadable();
+        let unreadable = self
+            .accounts
+            .most_unreadable()
+            .map_or(0, |(records, _)| records);
         let mark = mark.max(Mark::Cost.when(unreadable > 0));
         let brief = match skipped {
             0 if is_rising => format!("lag {lag}, rising"),
@@ -344,27 +351,6 @@ impl<'a> Run<'a> {
         let status = Status { mark, brief, text };
         let trace = Trace::of_peaks(curve, WAIT_SCALE * curve.notable_level());
         Some((status, Some(trace)))
-    }
-
-    /// The records that groups cannot read, and that are in no lag: below `min.insync.replicas`,
-    /// the high watermark stands still.
-    fn unreadable(self) -> u64 {
-        let is_read = |topic| {
-            self.simulation
-                .config()
-                .consumers
-                .iter()
-                .any(|it| it.topics.contains(&topic))
-        };
-        let partitions = self.insight.partitions().iter();
-        let stalled = partitions.filter(|it| {
-            Health::of(it) == Health::UnderMinIsr
-                && it.high_watermark < it.log_end_offset
-                && is_read(it.topic)
-        });
-        stalled
-            .map(|it| it.log_end_offset - it.high_watermark)
-            .sum()
     }
 
     /// The partition that lacks the most replicas, or else those that are being moved, or else the

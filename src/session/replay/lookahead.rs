@@ -38,14 +38,11 @@ impl Session {
 
     /// [`Session::caveats`], with those of the continued run once the end card has waited for it.
     pub(crate) fn known_caveats(&self) -> Vec<Caveat> {
-        let mut caveats = self.caveats();
         let job = self.lookahead.of(&self.spec);
-        if let Some(findings) = job.as_ref().and_then(|it| it.work.findings.as_ref())
-            && self.is_over()
-        {
-            caveats.extend_from_slice(&findings.outlook.caveats);
+        match job.as_ref().and_then(|it| it.work.findings.as_ref()) {
+            Some(findings) if self.is_over() => findings.outlook.caveats(self),
+            _ => self.caveats(),
         }
-        caveats
     }
 
     /// The findings of this finished run, tested within the automatic budget.

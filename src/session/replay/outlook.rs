@@ -12,8 +12,10 @@ use crate::insight::hazard::Hazard;
 use crate::insight::judge::blind_spots;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
-use crate::scenario::Overrides;
+use crate::kafka::transport::BrokerTransport;
+use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
+use crate::scenario::{Overrides, Source};
 use crate::session::faults::{self, Fault};
 use crate::session::snapshot::Snapshots;
 use crate::session::until::Stride;
@@ -21,8 +23,10 @@ use crate::session::{Memory, Session};
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// A timer or delivery timeout is waited for up to twice the usual five minutes.
-const TIMER_MAX: SimSpan = SimSpan::from_seconds(600);
+/// The longest timer, and the longest delivery timeout, that is waited for.
+const TIMER_MAX: SimSpan = SimSpan::from_seconds(1_200);
+/// A stall that was seen this shortly before the end has not ended.
+const REVIEW: SimSpan = SimSpan::from_seconds(1);
 /// The time between two searches for new harm.
 const STRIDE: SimSpan = SimSpan::from_seconds(10);
 
@@ -30,10 +34,12 @@ const STRIDE: SimSpan = SimSpan::from_seconds(10);
 pub(crate) struct Outlook {
     /// The faults and changes that are in force at the end, and have done no harm so far.
     pub(crate) faults: Vec<Fault>,
-    /// `None` without such a fault, with real clients, or if the budget does not cover it.
+    /// Whether a fault that has done harm is in force too, beside a limit that it may yet break.
+    threatens_limit: bool,
+    /// `None` without either, with real clients, or if the budget does not cover it.
     pub(crate) continuation: Option<Continuation>,
     /// About the expectations that held.
-    pub(crate) caveats: Vec<Caveat>,
+    caveats: Vec<Caveat>,
 }
 
 #[derive(Clone, Debug)]
@@ -64,6 +70,7 @@ fn horizon(config: &Config) -> SimSpan {
                     .controller
                     .leader_imbalance_check_interval_seconds,
             it.settings.retention_check_interval_ms,
+            BrokerTransport::of(&it.given).session_ms.unwrap_or(0),
         ]
     });
 
@@ -87,24 +94,48 @@ impl Outlook {
         let all = run.applied_faults();
         let harms = triage.problems.iter().flat_map(|it| &it.harms);
         let mut harmful: Vec<_> = harms
+            .clone()
             .filter(|it| is_harm(it))
             .flat_map(|it| faults::behind(&all, it))
             .collect();
         let attributed = tested.iter().filter(|it| is_harm(it.lead()));
         harmful.extend(attributed.flat_map(|it| &it.faults));
 
+        // A delayed request changes nothing that lasts, but can still hold a producer up.
+        let stalls = harms.filter(|it| {
+            Symptom::STALLS.contains(&it.symptom) && run.now().since(it.whole().last) <= REVIEW
+        });
+        let mut stalling: Vec<_> = stalls.flat_map(|it| faults::behind(&all, it)).collect();
+        stalling.retain(|it| it.end.is_none() && it.repair() != Remedy::LowerRate);
+
         let refusals = &run.insight.commands.refusals;
-        let remains = |fault: &&Fault| {
-            fault.is_in_force(run.now())
-                && harmful.iter().all(|it| it.line != fault.line)
+        let remaining = all.iter().filter(|fault| {
+            (fault.is_in_force(run.now()) || stalling.contains(fault))
                 && refusals.iter().all(|it| it.at != fault.at)
-        };
+        });
+        let (harmful, harmless): (Vec<_>, _) = remaining
+            .cloned()
+            .partition(|fault| harmful.iter().any(|it| it.line == fault.line));
+
         let mut outlook = Self {
-            faults: all.iter().filter(remains).cloned().collect(),
+            faults: harmless,
+            threatens_limit: !harmful.is_empty() && held_limits(run).next().is_some(),
             ..Self::default()
         };
         outlook.caveats.extend(outlook.untested_caveat(run));
         outlook
+    }
+
+    /// The run's caveats and its own. What a continued run has shown replaces a trend's forecast.
+    pub(crate) fn caveats(&self, run: &Session) -> Vec<Caveat> {
+        let is_tested = |forecast: &Caveat| {
+            let mut own = self.caveats.iter();
+            self.continuation.is_some() && own.any(|it| it.expectation == forecast.expectation)
+        };
+        let mut caveats = run.caveats();
+        caveats.retain(|it| it.kind != CaveatKind::BacklogRises || !is_tested(it));
+        caveats.extend_from_slice(&self.caveats);
+        caveats
     }
 
     fn untested_caveat(&self, run: &Session) -> Option<Caveat> {
@@ -134,7 +165,8 @@ impl Outlook {
         let span = horizon(run.simulation.config());
         let events_max = events_max.min(RUN_EVENTS_MAX);
         let expected = events(run) as f64 * span.as_seconds() / run.now().as_seconds();
-        if self.faults.is_empty() || run.is_live() || (events_max as f64) < expected {
+        let is_needed = !self.faults.is_empty() || self.threatens_limit;
+        if !is_needed || run.is_live() || (events_max as f64) < expected {
             return self;
         }
 
@@ -205,10 +237,12 @@ fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> 
 
 /// The user's upper limits that held, with their indexes.
 fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Spec)> {
+    // The expectations of a library incident describe its fault.
+    let is_users = !run.is_live() && !matches!(run.loaded().origin.source, Source::Embedded(_));
     let judgements = run.insight.judgements();
     let specs = run.insight.judge().specs().iter().enumerate();
     specs.filter(move |&(index, spec)| {
-        !run.is_live()
+        is_users
             && !spec.is_lesson
             && spec.is_upper_limit()
             && judgements[index].outcome == Outcome::Held
@@ -225,9 +259,10 @@ fn is_about_moving_keys(spec: &Spec, run: &Session) -> bool {
 fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> {
     let caveats = held_limits(run).filter_map(|(index, spec)| {
         let later = copy.insight.judgements().get(index)?;
-        let claim = match later.outcome {
-            Outcome::Failed => "fails if the run continues",
-            Outcome::Inconclusive if has_harm => "may fail if the run continues",
+        let advice = format!("try --until {}s", copy.now().as_seconds());
+        let (claim, detail) = match later.outcome {
+            Outcome::Failed => ("fails", format!("{advice} (observed: {})", later.observed)),
+            Outcome::Inconclusive if has_harm => ("may fail", advice),
             _ => return None,
         };
         let doubt = Doubt {
@@ -236,12 +271,8 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
             } else {
                 CaveatKind::FailsLater
             },
-            claim: claim.to_owned(),
-            detail: format!(
-                "with --until {}s, {}",
-                copy.now().as_seconds(),
-                later.observed
-            ),
+            claim: format!("{claim} if the run continues"),
+            detail,
         };
         Some(doubt.about(&spec.expectation.name))
     });

@@ -17,6 +17,10 @@ impl Consumer {
         self.subscription.version()
     }
 
+    pub(crate) fn is_paused(&self) -> bool {
+        self.state == ProcessState::Paused
+    }
+
     /// Like [`Consumer::view`], with the views of its partitions already built.
     pub fn view_with(&self, assigned: Vec<AssignedView>, now: SimTime) -> ConsumerView {
         let until = match self.application.stage {

@@ -98,12 +98,16 @@ impl Simulation {
             }
         }
         for (member, assigned) in members {
+            // A paused member does not know that its partitions have gone to others.
+            let is_paused = self.consumers[member.index()].is_paused();
             for AssignedView {
                 partition,
                 position,
             } in assigned
             {
-                if let Some(index) = find(views, partition, &mut hint) {
+                if let Some(index) = find(views, partition, &mut hint)
+                    && !(is_paused && views[index].position.is_some())
+                {
                     views[index].owner = Some(member);
                     views[index].position = position;
                 }

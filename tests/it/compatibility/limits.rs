@@ -99,13 +99,13 @@ fn a_sweep_keeps_the_columns_of_the_summary_and_resumes() {
 #[test]
 fn a_saved_session_keeps_its_limits_what_if_and_typed_command() {
     let sandbox = Sandbox::of(LIMITS);
-    assert_eq!(sandbox.open("saved.toml", &[]).expectations.len(), 4);
     let typed = "limits.toml --set linger.ms=20 --set \"timeline=[\
                  {at='5s',do='broker kill 1 --for 10s'},{at='20s',do='rate shop 100'}]\"";
     let [saved, typed] = ["saved.toml", typed].map(|scenario| {
         let line = format!("run {scenario} --format json --replay-budget 0");
         sandbox.run(&line, 1).json()
     });
+    assert_eq!(saved["expectations"].as_array().map(Vec::len), Some(4));
     assert_eq!(saved["digest"], typed["digest"]);
 }
 

@@ -232,6 +232,49 @@ fn lag_covers_the_partitions_for_which_a_group_has_no_offset() {
 }
 
 #[test]
+fn a_start_that_is_held_up_skips_what_was_written_meanwhile_only_with_latest() {
+    let [latest, earliest] = ["latest", "earliest"].map(|reset| {
+        let shop = Shop::new(100).group(&format!("config.auto.offset.reset = '{reset}'"));
+        shop.at(1_000, "link cut mail * --for 20s").measured()
+    });
+    let skipped = |it: &Value| number(&it["summary"]["consumers"]["offsets_skipped"]);
+
+    // The group has no position before 21 s, and reads before the run ends at 60 s.
+    assert!(
+        (2_100.0..6_000.0).contains(&skipped(&latest)),
+        "{}",
+        result(&latest)
+    );
+    assert!(skipped(&earliest) <= 0.0, "{}", result(&earliest));
+}
+
+#[test]
+fn records_behind_a_frozen_high_watermark_are_reported_as_unreadable() {
+    let report = Shop::new(100)
+        .client("config.acks = 1")
+        .group("members = 1")
+        .at(10_000, "broker stop 3")
+        .at(20_000, "topic config orders min.insync.replicas=3")
+        .expect("max-lag = 1000")
+        .measured();
+    assert!(
+        result(&report).contains("`mail` cannot read"),
+        "{}",
+        result(&report)
+    );
+    assert_eq!(report["caveats"][0]["kind"], "unreadable-records");
+}
+
+#[test]
+fn a_paused_member_stalls_its_group_only_until_others_take_its_partitions() {
+    let mut shop = Shop::new(20).load("key.uniform = 500").group("members = 3");
+    shop.seconds = 120;
+    let report = shop.at(20_000, "consumer pause mail/3").measured();
+    assert!(has_problem(&report));
+    assert_eq!(report["summary"]["consumers"]["lag_growth_per_second"], 0.0);
+}
+
+#[test]
 fn a_normal_start_is_no_stall_and_adds_no_lag() {
     for keys in [
         "members = 1",

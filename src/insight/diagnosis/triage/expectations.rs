@@ -7,7 +7,7 @@ use crate::insight::judge::breach::{Breach, Concern};
 use crate::insight::metrics::subject::Subject as Measured;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::why::{Explanation, Link, Mechanism};
+use crate::insight::why::{self, Explanation, Link, Mechanism};
 use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::config::Arrival;
@@ -21,9 +21,11 @@ pub(super) struct Breaches {
     /// Those that a symptom may explain.
     open: Vec<Breach>,
     /// The cause of the first limit on latency that a healthy client exceeds.
-    pub(super) steady: Option<SymptomPart>,
+    steady: Option<SymptomPart>,
     /// The cause of the peak lag of the first group that has failed a limit.
     pub(super) lag: Option<SymptomPart>,
+    /// The ordinary waits of the first application whose rate or unsent records may fail by them.
+    pub(super) own_waits: Option<SymptomPart>,
 }
 
 impl Breaches {
@@ -37,12 +39,22 @@ impl Breaches {
                 _ => None,
             };
             all.lag = all.lag.or_else(|| peak_lag(&breach, simulation, insight));
+            all.own_waits = all.own_waits.or_else(|| own_waits(&breach, simulation));
             match steady {
                 Some(part) => all.steady = all.steady.or(Some(part)),
                 None => all.open.push(breach),
             }
         }
         all
+    }
+
+    /// The best explanation of a failure that no symptom explains.
+    pub(super) fn cause(&self) -> Option<&SymptomPart> {
+        self.steady
+            .iter()
+            .chain(&self.lag)
+            .chain(&self.own_waits)
+            .next()
     }
 
     /// Whether a failed expectation is about this symptom of one of the part's victims.
@@ -125,6 +137,25 @@ fn peak_lag(breach: &Breach, simulation: &Simulation, insight: &Insight) -> Opti
         victims: vec![Subject::Group(group)],
         cause: insight.diagnoses().peak_lags.cause(group)?.clone(),
         first: simulation.now(),
+        size: Size::FailsExpectation,
+        ..SymptomPart::default()
+    })
+}
+
+fn own_waits(breach: &Breach, simulation: &Simulation) -> Option<SymptomPart> {
+    if !matches!(breach.concern, Concern::Other) {
+        return None;
+    }
+    let producer = simulation.exact_producers().find(|&producer| {
+        let is_measured = |&it| measures(it, Subject::Producer(producer), simulation.config());
+        breach.subjects.iter().any(is_measured)
+            && simulation.records_unsent(producer).in_ordinary_waits > 0
+    })?;
+
+    let text = why::own_waiting(producer, simulation)?;
+    Some(SymptomPart {
+        victims: vec![Subject::Producer(producer)],
+        cause: Explanation::default().after(Mechanism::Synchronous, Link { at: None, text }),
         size: Size::FailsExpectation,
         ..SymptomPart::default()
     })

@@ -7,7 +7,7 @@ use super::size::{self, Size};
 use super::symptom::Stalls;
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
-use crate::insight::accounts::{Accounts, GroupAccount};
+use crate::insight::accounts::Accounts;
 use crate::insight::hazard::Threat;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
@@ -114,11 +114,7 @@ pub(super) fn of(
         Symptom::Expectations => vec![SymptomPart {
             amount: amounts.of(symptom),
             last: simulation.now(),
-            ..breaches
-                .steady
-                .clone()
-                .or_else(|| breaches.lag.clone())
-                .unwrap_or_default()
+            ..breaches.cause().cloned().unwrap_or_default()
         }],
         Symptom::Unsent | Symptom::Stuck | Symptom::Late | Symptom::Backlogged => {
             let stalled = amounts.stalls.iter().filter(|it| it.of(symptom) > 0);
@@ -260,12 +256,20 @@ fn of_warnings(
             let amount = amounts.warnings[index].1;
             let is_minor =
                 is_minor_warning((warning, history), amount, &cause, simulation, insight);
+            // Large polls hide the growth of a lag from the warning.
+            let peak_at = match warning.subject {
+                Subject::Group(group) if kind == WarningKind::LagGrows => insight
+                    .accounts(simulation)
+                    .group(group)
+                    .map(|it| it.peak_at),
+                _ => None,
+            };
             SymptomPart {
                 amount,
                 victims: vec![warning.subject],
                 cause,
                 first: warning.first,
-                last: warning.last,
+                last: warning.last.max(peak_at.unwrap_or_default()),
                 size: Size::minor_if(is_minor),
                 is_intended: false,
             }
@@ -298,10 +302,10 @@ fn is_minor_warning(
         Subject::Group(group) if kind == Some(WarningKind::LagGrows) => {
             let account = insight.accounts(simulation).group(group);
             // The account leaves out the wait for a transaction, which may be routine.
-            let is_brief = account.and_then(GroupAccount::has_waited_long) == Some(false)
+            let is_brief = account.and_then(|it| it.waits.has_been_long()) == Some(false)
                 && !cause.has_condition(WarningKind::ReadersWaitForTransaction);
             // Brief lag and that of a surge are judged by how they end.
-            account.is_none_or(|it| it.stall.is_none())
+            account.is_none_or(|it| it.waits.stall.is_none())
                 && (is_brief || is_surge(group, warning.first, cause, simulation, insight))
         }
         // Regular commits are the application's choice.

@@ -246,9 +246,9 @@ impl Amounts {
                 let spread = Spread::of(of_topic(insight.partitions(), topic));
                 spread.map_or(0, |it| (100.0 * (it.max_over_mean - 1.0)).round() as u64)
             }
-            (Some(WarningKind::OffsetsSkipped), Subject::Group(group)) => {
-                simulation.offsets_skipped(&simulation.group(group))
-            }
+            (Some(WarningKind::OffsetsSkipped), Subject::Group(group)) => insight
+                .accounts(simulation)
+                .offsets_skipped(&simulation.group(group)),
             // The waits for regular commits would outweigh one long stall.
             (Some(WarningKind::ReadersWaitForTransaction), _) => {
                 let lengths = history.periods.iter().map(|it| it.last.since(it.first));

@@ -3,7 +3,7 @@
 use super::group_evidence::GroupEvidence;
 use super::{Checked, Checkup, records_per_second};
 use crate::compact::SortedMap;
-use crate::insight::accounts::READING_INTERVAL;
+use crate::insight::accounts::{GroupAccount, READING_INTERVAL};
 use crate::insight::condition::Observed;
 use crate::insight::events::message::count;
 use crate::insight::message::Message;
@@ -47,7 +47,7 @@ pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Chec
 fn unread_partitions(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
     let (_, _, name) = view_of(group, checkup)?;
     let account = checkup.accounts.get(group.index())?;
-    let stall = account.stall?;
+    let stall = account.waits.stall?;
     if READING_INTERVAL.max(checkup.config().sample) <= checkup.now().since(stall.until) {
         return None;
     }
@@ -169,10 +169,16 @@ pub(super) fn no_coordinator(group: GroupIndex, checkup: &Checkup<'_>) -> Option
 }
 
 /// The offsets that a group has passed over without reading them, and why.
-pub(crate) fn skipped_text(group: &GroupView, simulation: &Simulation) -> Option<String> {
+pub(crate) fn skipped_text(
+    group: &GroupView,
+    accounts: &[GroupAccount],
+    simulation: &Simulation,
+) -> Option<String> {
     let config = simulation.config();
 
-    let mut offsets = 0;
+    let account = accounts.get(group.index.index());
+    let at_start = account.map_or(0, |it| it.skipped_at_start(group.index, simulation));
+    let mut offsets = at_start;
     let mut is_added = false;
     let mut is_deleted = false;
     for &GroupPartitionView { partition, .. } in &group.partitions {
@@ -199,6 +205,7 @@ pub(crate) fn skipped_text(group: &GroupView, simulation: &Simulation) -> Option
     Some(match (is_deleted, is_added) {
         (true, _) => format!("{skipped} after unread records were deleted{reset}"),
         (false, true) => format!("{skipped} in added partitions{reset}"),
+        (false, false) if at_start > 0 => format!("{skipped} before a delayed start{reset}"),
         (false, false) => skipped,
     })
 }
@@ -208,7 +215,7 @@ pub(super) fn offsets_skipped(group: GroupIndex, checkup: &Checkup<'_>) -> Optio
     checkup.occasionally(|| {
         Some(Message::new(format!(
             "group `{name}` has {}",
-            skipped_text(view, checkup.simulation)?
+            skipped_text(view, checkup.accounts, checkup.simulation)?
         )))
     })
 }

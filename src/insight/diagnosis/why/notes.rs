@@ -136,7 +136,7 @@ pub(crate) fn of_group(group: &GroupView, simulation: &Simulation, insight: &Ins
         let keys = count(reads.keys, "key");
         format!("{records} of {keys} read out of order")
     });
-    let skipped = consumer::skipped_text(group, simulation);
+    let skipped = consumer::skipped_text(group, insight.accounts(simulation).groups, simulation);
     let subject = Subject::Group(group.index);
     let notes = [
         timeout.map(|text| Note::warning(Kind::PollIntervalExceeded, subject, text)),

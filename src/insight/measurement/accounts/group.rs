@@ -1,7 +1,6 @@
-//! A consumer group's account: its lag and backlog over all the partitions that it should read, and
-//! for how long their records wait unread.
+//! A consumer group's account: its lag and backlog over all the partitions that it should read.
 
-use super::READING_INTERVAL;
+use super::waits::{Readable, Waits};
 use crate::compact::SortedMap;
 use crate::insight::curve::Curve;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, OffsetReset};
@@ -12,9 +11,6 @@ use crate::sim::view::{ConsumerView, GroupPartitionView, GroupView, LoopState, P
 
 /// The longest start-up. A first rebalance takes 3 s, or 6 s with several members.
 const JOIN_TIME: SimSpan = SimSpan::from_seconds(10);
-/// A record that waits this long shows a stall. A rebalance or a failover takes less, and so does a
-/// restart of 10 s, wherever it begins.
-const STALL: SimSpan = SimSpan::from_millis(10_500);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GroupAccount {
@@ -23,64 +19,27 @@ pub(crate) struct GroupAccount {
     /// The part of that lag which members have read, and which only waits for its commit.
     pub(crate) uncommitted: u64,
     pub(crate) peak_lag: Option<u64>,
+    pub(crate) peak_at: SimTime,
     /// Records that are written but not processed. Unlike lag, it does not depend on commits.
     pub(crate) backlog: Curve,
     /// When its start-up ended: simulated members had all positions, or time to get them.
     pub(crate) joined_at: Option<SimTime>,
-    /// The longest that a readable record has waited; `None` unless its members are simulated.
-    longest_wait: Option<SimSpan>,
-    /// The latest time at which a partition had not been read for [`STALL`].
-    pub(crate) stall: Option<Stall>,
+    /// Measured after start-up, if its members are simulated.
+    pub(crate) waits: Waits,
     started_at: Option<SimTime>,
-    /// The high watermarks above zero at that time, unless it starts at the earliest offsets.
+    /// The high watermarks at that time that were above zero.
     start_offsets: SortedMap<PartitionIndex, u64>,
-    /// The partitions with unread records, in the order of the group's view.
-    unread: Vec<Unread>,
-    read_at: SimTime,
-}
-
-/// The partition that has gone unread for longest, and the number of such partitions.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Stall {
-    pub(crate) partition: PartitionIndex,
-    pub(crate) partitions: u64,
-    pub(crate) since: SimTime,
-    pub(crate) until: SimTime,
-}
-
-/// Follows the newest record of a partition until it is read, and then the newest one again.
-#[derive(Clone, Copy, Debug)]
-struct Unread {
-    partition: PartitionIndex,
-    /// The offset after that record, and when it became readable.
-    end: u64,
-    since: SimTime,
-    /// The group's next offset, and since when it has had that.
-    next: u64,
-    moved_at: SimTime,
-}
-
-impl Unread {
-    /// The state after a reading. Whatever has changed did so after the `previous` reading.
-    fn updated(self, next: u64, end: u64, previous: SimTime) -> Self {
-        let is_read = self.end <= next || end < self.end;
-        Self {
-            partition: self.partition,
-            end: if is_read { end } else { self.end },
-            since: if is_read { previous } else { self.since },
-            next,
-            moved_at: if is_read || next != self.next {
-                previous
-            } else {
-                self.moved_at
-            },
-        }
-    }
+    /// With `auto.offset.reset=latest`, the partitions that had no offset by the end of start-up.
+    late_partitions: Vec<PartitionIndex>,
 }
 
 fn settings(group: GroupIndex, simulation: &Simulation) -> Option<&ConsumerSettings> {
     let member = simulation.members_of(group).next()?;
     Some(&simulation.config().consumers[member.index()].settings)
+}
+
+fn starts_at_earliest(group: GroupIndex, simulation: &Simulation) -> bool {
+    settings(group, simulation).is_some_and(|it| it.offset_reset == OffsetReset::Earliest)
 }
 
 /// Whether its members are simulated one by one, so that their positions are known.
@@ -94,18 +53,6 @@ impl GroupAccount {
             backlog,
             ..Self::default()
         }
-    }
-
-    /// Whether a record has waited as long as in a stall; `None` if that is not measured.
-    pub(crate) fn has_waited_long(&self) -> Option<bool> {
-        Some(STALL <= self.longest_wait?)
-    }
-
-    /// Whether the last reading was the first to find a partition stalled.
-    pub(crate) fn has_just_stalled(&self) -> bool {
-        self.stall.is_some_and(|it| {
-            it.until == self.read_at && it.until.since(it.since) < STALL + READING_INTERVAL
-        })
     }
 
     /// The lag from the committed offsets, or else from the members' positions. After start-up, a
@@ -139,7 +86,7 @@ impl GroupAccount {
         simulation: &Simulation,
     ) -> u64 {
         let log_start = simulation.partition_log(view.partition).log.start_offset();
-        if settings(group, simulation).is_some_and(|it| it.offset_reset == OffsetReset::Earliest) {
+        if starts_at_earliest(group, simulation) {
             return log_start;
         }
 
@@ -169,26 +116,43 @@ impl GroupAccount {
                 self.uncommitted += lag.saturating_sub(own);
             }
         }
-        self.lag = total;
-        self.peak_lag = self.peak_lag.max(total);
-
         let now = simulation.now();
+        self.set_lag(total, now);
+
         let mut backlog = members.iter().map(|it| in_processing(it, now)).sum();
         if let Some(unread) = simulation.unread_in_background(view.index) {
             self.joined_at.get_or_insert(now);
             backlog = unread as f64;
         } else if self.joined_at.is_some() {
             backlog += unread as f64;
-            self.follow_unread(view, members, simulation);
+            self.read_waits(view, members, simulation);
         }
         self.backlog.push(backlog as f32, written);
-        self.read_at = now;
     }
 
     /// Reads only the lag, at the end of a run that lies between two readings.
     pub(crate) fn read_end(&mut self, view: &GroupView, simulation: &Simulation) {
-        self.lag = self.lag_in(view, simulation);
-        self.peak_lag = self.peak_lag.max(self.lag);
+        self.set_lag(self.lag_in(view, simulation), simulation.now());
+    }
+
+    fn set_lag(&mut self, lag: Option<u64>, now: SimTime) {
+        self.lag = lag;
+        if self.peak_lag < lag {
+            self.peak_lag = lag;
+            self.peak_at = now;
+        }
+    }
+
+    /// The offsets that it has passed over because its start-up was held up, and it then began at
+    /// the end of the log. The engine counts those of added partitions itself.
+    pub(crate) fn skipped_at_start(&self, group: GroupIndex, simulation: &Simulation) -> u64 {
+        let skipped = self.late_partitions.iter().filter_map(|&partition| {
+            let first = simulation.covered_by(group, partition)?.first;
+            let due = self.start_offsets.get(&partition).copied().unwrap_or(0);
+            let is_counted = simulation.skipped(group, partition).at_start > 0;
+            (!is_counted).then(|| first.saturating_sub(due))
+        });
+        skipped.sum()
     }
 
     fn follow_start(&mut self, view: &GroupView, simulation: &Simulation) {
@@ -214,18 +178,25 @@ impl GroupAccount {
                 !partitions.is_empty() && partitions.iter().all(|it| it.position.is_some());
             let is_overdue = self.started_at.is_some_and(|it| JOIN_TIME <= now.since(it));
             self.joined_at = (is_reading || is_overdue).then_some(now);
+
+            if is_overdue && !starts_at_earliest(view.index, simulation) {
+                let late = partitions.iter().filter(|it| {
+                    it.lag().is_none() && simulation.covered_by(view.index, it.partition).is_none()
+                });
+                self.late_partitions = late.map(|it| it.partition).collect();
+            }
         }
     }
 
-    /// The group's next offset in a partition and the end of what it may read, if there is more.
-    /// Records in an open transaction are not yet readable with `read_committed`.
+    /// `None` if there is nothing to read. With `read_committed`, the records of an open
+    /// transaction are not yet readable.
     #[inline]
     fn readable(
         &self,
         group: GroupIndex,
         view: &GroupPartitionView,
         simulation: &Simulation,
-    ) -> Option<(u64, u64)> {
+    ) -> Option<Readable> {
         let next = view.position.unwrap_or_else(|| {
             let read = simulation.covered_by(group, view.partition);
             let known = read.map(|it| it.next).max(view.committed);
@@ -242,71 +213,28 @@ impl GroupAccount {
             }
             IsolationLevel::ReadUncommitted => view.high_watermark,
         };
-        (next < end).then_some((next, end))
+        (next < end).then_some(Readable {
+            partition: view.partition,
+            owner: view.owner,
+            next,
+            end,
+        })
     }
 
-    fn follow_unread(
-        &mut self,
-        view: &GroupView,
-        members: &[&ConsumerView],
-        simulation: &Simulation,
-    ) {
-        let now = simulation.now();
-        let mut earlier = std::mem::take(&mut self.unread).into_iter().peekable();
-        let mut longest = self.longest_wait.unwrap_or_default();
-        let mut stall = None;
-        for partition in &view.partitions {
-            let Some((next, end)) = self.readable(view.index, partition, simulation) else {
-                continue;
-            };
-            let index = partition.partition;
-            while earlier
-                .next_if(|it| it.partition.name() < index.name())
-                .is_some()
-            {}
-            let known = earlier.next_if(|it| it.partition == index);
-            let mut unread = known.unwrap_or(Unread {
-                partition: index,
-                end,
-                since: self.read_at,
-                next,
-                moved_at: self.read_at,
-            });
-            unread = unread.updated(next, end, self.read_at);
-
-            // A member that works through a backlog reads its partitions in turn.
-            let is_busy = |it: &&ConsumerView| Some(it.index) == partition.owner && is_working(it);
-            if unread.moved_at < self.read_at && members.iter().any(is_busy) {
-                unread.moved_at = self.read_at;
-            }
-            if STALL <= now.since(unread.moved_at) {
-                Stall::add(&mut stall, unread, now);
-            }
-            longest = longest.max(now.since(unread.since));
-            self.unread.push(unread);
-        }
-        self.longest_wait = Some(longest);
-        self.stall = stall.or(self.stall);
+    fn read_waits(&mut self, view: &GroupView, members: &[&ConsumerView], simulation: &Simulation) {
+        let is_busy = |owner| members.iter().any(|it| it.index == owner && is_working(it));
+        let mut waits = std::mem::take(&mut self.waits);
+        let partitions = view.partitions.iter();
+        let readable = partitions.filter_map(|it| self.readable(view.index, it, simulation));
+        waits.read(readable, is_busy, simulation.now());
+        self.waits = waits;
     }
 
     /// The approximate bytes that a clone copies.
     pub(crate) fn bytes(&self) -> usize {
         self.backlog.bytes()
-            + size_of_val(self.unread.as_slice())
+            + self.waits.bytes()
             + self.start_offsets.len() * size_of::<(PartitionIndex, u64)>()
-    }
-}
-
-impl Stall {
-    fn add(stall: &mut Option<Self>, unread: Unread, now: SimTime) {
-        let partitions = stall.map_or(0, |it| it.partitions) + 1;
-        let longest = stall.filter(|it| it.since <= unread.moved_at);
-        *stall = Some(Self {
-            partition: longest.map_or(unread.partition, |it| it.partition),
-            since: longest.map_or(unread.moved_at, |it| it.since),
-            partitions,
-            until: now,
-        });
     }
 }
 

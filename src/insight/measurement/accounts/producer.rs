@@ -37,9 +37,6 @@ pub(crate) struct ProducerAccount {
     pub(crate) never_sent: u64,
     /// Those that are excused instead.
     pub(crate) skipped: u64,
-    /// Thread time in `send()`.
-    pub(crate) memory_wait: SimSpan,
-    pub(crate) metadata_wait: SimSpan,
 }
 
 /// The records that closed loads did not generate on schedule.
@@ -98,10 +95,6 @@ impl ProducerAccount {
         }
     }
 
-    pub(crate) fn blocked(self) -> SimSpan {
-        self.memory_wait + self.metadata_wait
-    }
-
     /// Whether its unsent records are worth a remark.
     pub(crate) const fn is_behind(self) -> bool {
         thresholds::is_remarkable(self.never_sent, self.sent)
@@ -125,8 +118,6 @@ impl std::ops::AddAssign for ProducerAccount {
         self.unsettled += other.unsettled;
         self.never_sent += other.never_sent;
         self.skipped += other.skipped;
-        self.memory_wait += other.memory_wait;
-        self.metadata_wait += other.metadata_wait;
     }
 }
 
@@ -170,9 +161,13 @@ impl<'a> Accounts<'a> {
             unsettled: unsettled.unwrap_or(0),
             never_sent: missed.never_sent,
             skipped: missed.skipped,
-            memory_wait: totals.true_wait,
-            metadata_wait: simulation.metadata_wait(producer),
         }
+    }
+
+    /// The thread time that `send()` has waited for buffer space or, after start-up, for metadata.
+    pub(crate) fn blocked(self, producer: ProducerIndex) -> SimSpan {
+        let simulation = self.simulation;
+        simulation.producer_totals(producer).true_wait + simulation.metadata_wait(producer)
     }
 
     fn missed(self, producer: ProducerIndex, mut unsent: Unsent, sent: u64) -> Missed {

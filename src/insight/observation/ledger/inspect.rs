@@ -29,8 +29,8 @@ impl Ledger {
         }
     }
 
-    /// Visits each producer's acknowledged records of a partition that are not lost yet, but may be:
-    /// those that a failing leader has not replicated, and those with `acks=0` that are overdue.
+    /// Visits each producer's acknowledged records of a partition that may yet be lost: those that
+    /// a failing leader has not replicated, and those with `acks=0` that are overdue.
     pub(crate) fn for_each_at_risk(
         &self,
         simulation: &Simulation,

@@ -398,7 +398,7 @@ impl Judge {
         }
     }
 
-    /// Decides what is still pending, records the final observed values, and finds the last caveats.
+    /// Decides what is still pending, records the final values, and finds the last caveats.
     pub(crate) fn finish(
         &mut self,
         records: Records<'_>,

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{LIBRDKAFKA, NO_CHANGE, Shop, json, list, number, result, verdicts};
+use super::{LIBRDKAFKA, NO_CHANGE, Shop, TRANSACTIONAL, json, list, number, result, verdicts};
 
 const SASL: &str = "config.security.protocol = 'SASL_PLAINTEXT', config.sasl.mechanism = 'PLAIN'";
 const GROW: &str = "kafka-topics.sh --alter --topic orders --partitions 12";
@@ -68,6 +68,19 @@ fn a_limit_that_would_fail_later_holds_with_a_caveat() {
     let report = grown.expect("no = ['split-key']").report();
     assert_eq!(verdicts(&report), [Some(true)]);
     assert_eq!(caveat_kinds(&report), ["keys-will-move"]);
+}
+
+#[test]
+fn a_harmful_fault_just_before_the_end_leaves_a_limit_with_a_caveat() {
+    for (load, command) in [
+        ("key.uniform = 500", "producer crash shop"),
+        (TRANSACTIONAL, "request delay EndTxn 50s --from shop"),
+    ] {
+        let shop = Shop::new(20).load(load).at(57_000, command);
+        let report = shop.expect("min-delivered = '92%'").report();
+        assert_eq!(verdicts(&report), [Some(true)], "{command}");
+        assert_eq!(caveat_kinds(&report), ["fails-later"], "{command}");
+    }
 }
 
 #[test]

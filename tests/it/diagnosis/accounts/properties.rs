@@ -146,7 +146,7 @@ fn check_samples(tier: Tier) {
         let usual = verdicts(&limited(seed).measured());
         for sample in ["20ms", "1500ms", "10s"] {
             let mut shop = limited(seed);
-            shop.scenario += &format!(", sample = '{sample}'");
+            shop.scenario = format!("seed = {seed}, sample = '{sample}'");
             let report = shop.measured();
 
             for (expected, usual) in list(&report["expectations"]).iter().zip(&usual) {

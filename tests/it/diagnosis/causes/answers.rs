@@ -75,8 +75,11 @@ fn a_brief_report_is_the_start_of_a_verbose_one_and_its_command_applies_the_fix(
             .out
     };
     let [brief, verbose, piped] = ["--brief", "--verbose", ""].map(run);
+    let replay = verbose.find("  Replay ").expect("that row");
+    let fix = verbose.find("  Fix ").expect("the next row");
+    let opening = [&verbose[..replay], &verbose[fix..]].concat();
     assert!(
-        verbose.starts_with(&brief) && !brief.contains("Diagnosis"),
+        opening.starts_with(&brief) && !brief.contains("Diagnosis"),
         "{brief}"
     );
     assert_eq!(verbose, piped);

@@ -160,8 +160,10 @@ fn keys_that_have_yet_to_move_get_a_time_that_shows_it() {
     let grow = "10s kafka-topics.sh --alter --topic orders --partitions 12";
     let sandbox = shop(&[grow], &["no = ['split-key']"]);
     let line = "s.toml --brief --replay-budget 0 --set load.1.rate=20 --set key.uniform=50";
-    sandbox.run(line, 0).has("try --until 320s");
-    sandbox.run(&format!("{line} --until 320s"), 1);
+    // That is the first multiple of 10 s after the run's 40 s, a refresh of 300 s and a timeout of
+    // 120 s.
+    sandbox.run(line, 0).has("try --until 470s");
+    sandbox.run(&format!("{line} --until 470s"), 1);
 }
 
 #[test]

@@ -96,7 +96,9 @@ impl Run<'_> {
                 let producer = &self.simulation.config().producers[it.index()];
                 producer.waits_for_results() && is_selected(it) && is_unlimited(it)
             }),
-            LimitKind::MaxLag => self.skipped_offsets(&|name| limit.selects(name)),
+            LimitKind::MaxLag => self
+                .skipped_offsets(&|name| limit.selects(name))
+                .or_else(|| self.unreadable(limit)),
             LimitKind::MaxP99 => None,
         })
     }
@@ -126,13 +128,28 @@ impl Run<'_> {
         let simulation = self.simulation;
         simulation.config().group_indices().find_map(|group| {
             let name = names::group(simulation.config(), group);
-            let skipped = simulation.offsets_skipped(&simulation.group(group));
+            let skipped = self.accounts.offsets_skipped(&simulation.group(group));
             (skipped > 0 && is_selected(name)).then(|| Doubt {
                 kind: CaveatKind::OffsetsSkipped,
                 claim: "ignores records that consumers skip".to_owned(),
                 detail: format!(
                     "`{name}` skipped {}, which no expectation counts",
                     count(skipped, "offset")
+                ),
+            })
+        })
+    }
+
+    fn unreadable(&self, limit: &Limit) -> Option<Doubt> {
+        self.accounts.views.groups.iter().find_map(|view| {
+            let name = names::group(self.simulation.config(), view.index);
+            let records = self.accounts.unreadable(view);
+            (records > 0 && limit.selects(name)).then(|| Doubt {
+                kind: CaveatKind::UnreadableRecords,
+                claim: "ignores records above the high watermark".to_owned(),
+                detail: format!(
+                    "`{name}` cannot read {} of partitions below min.insync.replicas",
+                    count(records, "record")
                 ),
             })
         })
@@ -195,7 +212,7 @@ impl Run<'_> {
             Some((BlockedOn::Memory { .. }, since)) => now.since(since),
             _ => SimSpan::ZERO,
         };
-        let for_metadata = self.accounts.producer(producer).metadata_wait;
+        let for_metadata = self.simulation.metadata_wait(producer);
 
         let name = names::producer(self.simulation.config(), producer);
         let wait = number::span(for_memory.max(for_metadata));

@@ -90,7 +90,8 @@ impl Service<'_> {
     fn blocked(&self, end: Option<End<'_>>) -> Option<Figure> {
         let instances = self.instances.iter();
         let value: f64 = instances.map(|(_, it)| it.blocked_seconds()).sum();
-        if value == 0.0 && self.sum(|it| it.counts.measured) == 0 {
+        let due = self.sum(|it| it.counts.measured + it.missed().never_sent);
+        if value == 0.0 && due == 0 {
             return None;
         }
 

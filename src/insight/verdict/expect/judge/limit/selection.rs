@@ -59,7 +59,7 @@ impl Totals {
             unsent: records.simulation.records_unsent(producer),
             held_up: missing.map_or(0, |it| it.unsent + it.stalled),
             gone: account.lost + account.aborted,
-            blocked: account.blocked(),
+            blocked: records.accounts.blocked(producer),
         }
     }
 }
