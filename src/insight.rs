@@ -299,6 +299,7 @@ impl Insight {
             &self.ledger,
             &self.latency,
             &self.transactions,
+            &self.group_accounts,
         );
         if self.is_trial {
             self.sampler.sample_watched(&reading);
@@ -351,6 +352,7 @@ impl Insight {
             &self.ledger,
             &self.latency,
             &self.transactions,
+            &self.group_accounts,
         );
         let events = self.monitor.sample(&run);
         if let Some(overview) = &mut self.overview {
@@ -399,6 +401,7 @@ impl Insight {
             &self.ledger,
             &self.latency,
             &self.transactions,
+            &self.group_accounts,
         ));
         self.judge.read_end(&self.sampler, now);
         self.judge

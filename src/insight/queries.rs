@@ -36,6 +36,7 @@ impl Insight {
             &self.ledger,
             &self.latency,
             &self.transactions,
+            &self.group_accounts,
         )
     }
 

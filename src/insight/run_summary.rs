@@ -52,10 +52,7 @@ impl RunSummary {
     /// `None` if it was not measured.
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
         match measure {
-            Measure::Lag | Measure::PeakLag => {
-                let group = warning::Subject::Group(self.worst_group?);
-                self.measures.value_of(measure, group)
-            }
+            Measure::Lag | Measure::PeakLag => self.measures.of_group(measure, self.worst_group?),
             _ if self.measures.has(measure) => self.measures.value(measure),
             _ => None,
         }

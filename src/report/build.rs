@@ -259,9 +259,10 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
     let simulation = session.simulation();
     let config = simulation.config();
     let view = simulation.group(group);
+    let reading = session.insight().reading(simulation);
     let lag = view.partitions.iter().filter_map(|partition| {
         let name = names::partition(config, partition.partition);
-        Some((name, partition.lag()?))
+        Some((name, reading.lag(group, partition)?))
     });
     let members = (0..config.consumers.len() as u16)
         .map(|place| simulation.consumer(ConsumerIndex(place)))

@@ -61,6 +61,8 @@ pub(crate) struct Details {
     pub(crate) style: Style,
     /// Those with late records first.
     pub(super) services: Vec<ServiceLatency>,
+    /// The names of the groups that have committed no offset.
+    pub(super) groups_without_commit: Vec<String>,
     /// By the name of each simulated producer.
     unsent: Vec<(String, Unsent)>,
     /// Each expectation's observed text, and the stable wording that JSON uses for it.
@@ -189,6 +191,12 @@ impl Details {
                 .iter()
                 .enumerate()
                 .filter_map(plain)
+                .collect(),
+            groups_without_commit: insight
+                .groups()
+                .iter()
+                .filter(|group| group.partitions.iter().all(|it| it.committed.is_none()))
+                .map(|group| names::group(config, group.index).to_owned())
                 .collect(),
             unsent: simulation.exact_producers().map(unsent).collect(),
             diagnosis: diagnoses

@@ -97,7 +97,10 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         let measures = &summary.triage.amounts.summary;
         let victims = harm.whole().victims.into_iter();
         let lag = victims
-            .filter_map(|it| measures.value_of(measure, it))
+            .filter_map(|it| match it {
+                Subject::Group(group) => measures.of_group(measure, group),
+                _ => None,
+            })
             .reduce(f64::max);
         count(lag.map_or(harm.amount, |it| it as u64), "record")
     };

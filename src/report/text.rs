@@ -219,10 +219,13 @@ fn consumers(text: &mut String, report: &Report, details: &Details) {
     }
     text.push_str("\nConsumers\n");
     for (group, summary) in &report.consumers {
+        let total = number::count(summary.lag.values().sum());
         let lag = if summary.lag.is_empty() {
             "no committed offsets".to_owned()
+        } else if details.groups_without_commit.contains(group) {
+            format!("no committed offsets, lag {total}")
         } else {
-            format!("lag {}", number::count(summary.lag.values().sum()))
+            format!("lag {total}")
         };
         let members = summary.members.to_string() + plural(summary.members, " member", " members");
         let idle = match summary.idle_members {

@@ -9,7 +9,7 @@ use crate::insight::expect::spec::Spec;
 use crate::insight::measure::{Measure, Pair};
 use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::metrics::registry::consumer::{consumed, total_unread};
-use crate::insight::{Insight, names, warning};
+use crate::insight::{Insight, names};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
@@ -113,14 +113,11 @@ impl Summary {
             .reduce(|one, other| measure.combine(one, other))
     }
 
-    /// The value of one producer or group; `None` if it has none.
-    pub(crate) fn value_of(&self, measure: Measure, victim: warning::Subject) -> Option<f64> {
+    /// The value of one group; `None` if it has none.
+    pub(crate) fn of_group(&self, measure: Measure, group: GroupIndex) -> Option<f64> {
         let mut values = self.values[measure as usize].iter();
-        values.find_map(|(subject, value)| match (subject, victim) {
-            (&Subject::Producer(own), warning::Subject::Producer(it)) if own == it => *value,
-            (&Subject::Group(own), warning::Subject::Group(it)) if own == it => *value,
-            _ => None,
-        })
+        let own = values.find(|(subject, _)| matches!(subject, &Subject::Group(it) if it == group));
+        own?.1
     }
 
     /// The sum of a count over these ascending producers.

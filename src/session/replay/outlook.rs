@@ -3,9 +3,12 @@
 //!
 //! Invariant: the outlook changes no measurement and no verdict of the run itself.
 
+use std::cell::Cell;
+
 use super::problem::TestedProblem;
 use super::{RUN_EVENTS_MAX, events};
 use crate::insight::Outcome;
+use crate::insight::accounts::simulated;
 use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
 use crate::insight::expect::spec::Spec;
 use crate::insight::hazard::Hazard;
@@ -180,8 +183,11 @@ impl Outlook {
         let start = events(&copy);
         let is_spent = |it: &Session| events(run) + events_max < events(it);
         let problems = |it: &Session| new_problems(run, triage, it);
-        let is_done =
-            |it: &Session| is_spent(it) || (!is_judged && problems(it).iter().any(has_outcome));
+        let lowest = Cell::new(DeliveredShare::of(run));
+        let is_done = |it: &Session| {
+            lowest.set(lowest.get().or_lower(DeliveredShare::of(it)));
+            is_spent(it) || (!is_judged && problems(it).iter().any(has_outcome))
+        };
         let ended = copy.advance_until("continuing", end, Stride::Every(STRIDE), &is_done);
         let problems = problems(&copy);
         if ended.is_err() || (is_spent(&copy) && problems.is_empty()) {
@@ -191,12 +197,63 @@ impl Outlook {
         if copy.is_over() || !is_judged {
             self.caveats = later_failures(run, &copy, !problems.is_empty());
         }
+        let lowest = lowest.get().at;
+        let has_recovered = copy.is_over() && run.now() < lowest && lowest + STRIDE < end;
+        let at_lowest = has_recovered.then(|| self.judge_at(lowest, run)).flatten();
         self.continuation = Some(Continuation {
             until: copy.now(),
-            events: events(&copy) - start,
+            events: events(&copy) - start + at_lowest.unwrap_or(0),
             problems,
         });
         self
+    }
+
+    /// A long run dilutes a share, so the limits that still hold are also judged in a run that ends
+    /// when the delivered share is lowest. Returns the events of that run, if there is one.
+    fn judge_at(&mut self, lowest: SimTime, run: &Session) -> Option<u64> {
+        if held_limits(run).count() <= self.caveats.len() {
+            return None;
+        }
+
+        let mut copy = run.rerun_until(lowest)?;
+        copy.reduce_to_replay();
+        copy.advance_until("continuing", lowest, Stride::Every(STRIDE), &|_| false)
+            .ok()?;
+
+        let mut caveats = later_failures(run, &copy, true);
+        caveats.retain(|new| {
+            self.caveats
+                .iter()
+                .all(|it| it.expectation != new.expectation)
+        });
+        self.caveats.extend(caveats);
+        Some(events(&copy))
+    }
+}
+
+/// The share of all offered records that was delivered by some time.
+#[derive(Clone, Copy)]
+struct DeliveredShare {
+    share: f64,
+    at: SimTime,
+}
+
+impl DeliveredShare {
+    fn of(run: &Session) -> Self {
+        let account = run.accounts().sum(simulated(&run.simulation));
+        Self {
+            share: account.delivery().share().unwrap_or(1.0),
+            at: run.now(),
+        }
+    }
+
+    /// Takes `other` only if it is both later and lower.
+    fn or_lower(self, other: Self) -> Self {
+        if self.at < other.at && other.share < self.share {
+            other
+        } else {
+            self
+        }
     }
 }
 

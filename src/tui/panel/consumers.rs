@@ -16,9 +16,7 @@ use crate::insight::names;
 use crate::insight::why::notes;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::{
-    ConsumerView, GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
-};
+use crate::sim::view::{ConsumerView, GroupState, GroupView, LoopState, MemberStage, ProcessState};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
@@ -271,11 +269,12 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
         let mut assigned = view.assigned.iter();
         assigned.any(|assignment| assignment.partition == partition)
     };
+    let reading = scene.session.insight().reading(scene.session.simulation());
     let lag: u64 = group
         .partitions
         .iter()
         .filter(|partition| is_assigned(partition.partition))
-        .filter_map(GroupPartitionView::lag)
+        .filter_map(|partition| reading.lag(group.index, partition))
         .sum();
     let lag_style = if lag == 0 {
         styles.text.dim

@@ -219,14 +219,15 @@ fn lag_covers_the_partitions_for_which_a_group_has_no_offset() {
         let shop = Shop::new(100)
             .client("config.metadata.max.age.ms = 5000")
             .group(&format!("config.auto.offset.reset = '{reset}'"))
-            .expect("max-lag = 1000");
+            .expect("max-lag = 1000")
+            .expect("metric = 'consumer.mail.kdrill-lag', reduce = 'max', below = 1000");
         for (millis, command) in [
             (2_000, "link cut mail * --for 30s"),
             (4_000, "consumer restart mail"),
             (15_000, grow),
         ] {
             let report = shop.clone().at(millis, command).measured();
-            assert_eq!(verdicts(&report), [Some(false)], "{reset}: {command}");
+            assert_eq!(verdicts(&report), [Some(false); 2], "{reset}: {command}");
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::waits::{Readable, Waits};
 use crate::compact::SortedMap;
 use crate::insight::curve::Curve;
+use crate::insight::metrics::reading::GroupStarts;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, OffsetReset};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
@@ -235,6 +236,18 @@ impl GroupAccount {
         self.backlog.bytes()
             + self.waits.bytes()
             + self.start_offsets.len() * size_of::<(PartitionIndex, u64)>()
+    }
+}
+
+impl GroupStarts for Vec<GroupAccount> {
+    fn lag_without_offset(
+        &self,
+        group: GroupIndex,
+        view: &GroupPartitionView,
+        simulation: &Simulation,
+    ) -> Option<u64> {
+        self.get(group.index())?
+            .partition_lag(group, view, simulation)
     }
 }
 

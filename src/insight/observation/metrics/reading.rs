@@ -7,9 +7,22 @@ use super::latency::Latency;
 use super::transactions::Transactions;
 use crate::insight::ledger::Ledger;
 use crate::sim::Simulation;
-use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::sample::Views;
-use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView, RdkafkaFigure};
+use crate::sim::view::{
+    ConsumerView, GroupPartitionView, GroupView, PartitionView, ProducerView, RdkafkaFigure,
+};
+
+/// Knows where the input of a partition begins for a group that has no offset in it.
+pub(crate) trait GroupStarts {
+    /// `None` until the group's start-up is over.
+    fn lag_without_offset(
+        &self,
+        group: GroupIndex,
+        view: &GroupPartitionView,
+        simulation: &Simulation,
+    ) -> Option<u64>;
+}
 
 /// Everything that a metric's reader can use. The views are those of the last sample.
 #[derive(Clone, Copy)]
@@ -24,6 +37,7 @@ pub(crate) struct Reading<'a> {
     pub(crate) ledger: &'a Ledger,
     pub(crate) latency: &'a Latency,
     pub(crate) transactions: &'a Transactions,
+    starts: &'a dyn GroupStarts,
 }
 
 impl<'a> Reading<'a> {
@@ -33,6 +47,7 @@ impl<'a> Reading<'a> {
         ledger: &'a Ledger,
         latency: &'a Latency,
         transactions: &'a Transactions,
+        starts: &'a dyn GroupStarts,
     ) -> Self {
         Self {
             simulation,
@@ -44,7 +59,15 @@ impl<'a> Reading<'a> {
             ledger,
             latency,
             transactions,
+            starts,
         }
+    }
+
+    /// A group's lag in a partition, even if it has no offset there.
+    #[inline]
+    pub(crate) fn lag(&self, group: GroupIndex, view: &GroupPartitionView) -> Option<u64> {
+        view.lag()
+            .or_else(|| self.starts.lag_without_offset(group, view, self.simulation))
     }
 
     /// `producer`, unless it is a clone that a rewind has removed.

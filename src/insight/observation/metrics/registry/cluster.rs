@@ -285,7 +285,8 @@ table! {
             => value(|run, it| {
                 let lag = |group: &GroupView| {
                     let all = &group.partitions;
-                    all[all.binary_search_by_key(&it.name(), |it| it.partition.name()).ok()?].lag()
+                    let index = all.binary_search_by_key(&it.name(), |it| it.partition.name());
+                    run.lag(group.index, &all[index.ok()?])
                 };
                 Some(run.groups.iter().filter_map(lag).max()? as f64)
             });

@@ -12,13 +12,11 @@ table! {
     /// A consumer group metric that kdrill measures itself.
     released GroupFigure {
         Lag "kdrill-lag" Records
-            "High watermark minus committed offset, summed over partitions."
-            => value(|_, it| Some(it.lag()? as f64));
+            "High watermark minus committed offset, summed over partitions (also without one)."
+            => value(|run, it| Some(lags(run, it).reduce(|sum, lag| sum + lag)? as f64));
         LagMax "kdrill-lag-max" Records
             "Largest lag of any partition."
-            => value(|_, it| {
-                Some(it.partitions.iter().filter_map(GroupPartitionView::lag).max()? as f64)
-            });
+            => value(|run, it| Some(lags(run, it).max()? as f64));
         Unread "kdrill-unread" Records
             "High watermark minus position (else committed offset, else log start), summed."
             => value(|run, it| Some(total_unread(run, it) as f64));
@@ -55,6 +53,12 @@ table! {
             "Records that the group's `source` loads sent again, outside aborted transactions."
             => value(|run, it| Some(run.simulation.source_totals(it.index)?.duplicates as f64));
     }
+}
+
+/// The known lags of a group's partitions.
+fn lags(run: &Reading<'_>, group: &GroupView) -> impl Iterator<Item = u64> {
+    let partitions = group.partitions.iter();
+    partitions.filter_map(|it| run.lag(group.index, it))
 }
 
 /// Records stay unread while no member has a position in their partition.
