@@ -19,7 +19,7 @@ use crate::kafka::transport::BrokerTransport;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::scenario::{Overrides, Source};
-use crate::session::faults::{self, Fault};
+use crate::session::faults::{self, Fault, Remainder};
 use crate::session::snapshot::Snapshots;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
@@ -142,7 +142,9 @@ impl Outlook {
     }
 
     fn untested_caveat(&self, run: &Session) -> Option<Caveat> {
-        let fault = self.faults.first()?;
+        // A deployed client has started afresh with its new settings, so no timer hides them.
+        let is_seen = |it: &Fault| it.is_deploy() && it.remainder < Remainder::FailsConnections;
+        let fault = self.faults.iter().find(|it| !is_seen(it))?;
         let about_keys = held_limits(run).find(|(_, it)| is_about_moving_keys(it, run));
         let (_, spec) = about_keys.or_else(|| held_limits(run).next())?;
 

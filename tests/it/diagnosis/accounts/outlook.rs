@@ -93,6 +93,10 @@ fn without_a_budget_or_in_a_sweep_the_fault_is_only_named() {
 
     let sweep = shop.printed("sweep FILE --seeds 2");
     assert!(sweep.contains("holds only so far"), "{sweep}");
+
+    let deployed = keyed().at(10_000, "deploy shop linger.ms=10");
+    let report = deployed.expect("min-delivered = '99%'").measured();
+    assert!(result(&report).contains("is still in force") && caveat_kinds(&report).is_empty());
 }
 
 #[test]

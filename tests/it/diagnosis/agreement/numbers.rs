@@ -103,7 +103,14 @@ fn expected(warning: &Warning, session: &Session) -> Option<Vec<String>> {
     let whole = |numbers: &[u64]| Some(numbers.iter().map(u64::to_string).collect());
     match (warning.name, warning.subject) {
         ("acknowledged-loss", _) => whole(&[session.insight().ledger().total().acknowledged_lost]),
-        ("lag-grows", Subject::Group(it)) => whole(&[simulation.group(it).lag()?]),
+        ("lag-grows", Subject::Group(it)) => {
+            // The library's groups start on empty logs, so without an offset a whole log is lag.
+            let partitions = simulation.group(it).partitions;
+            let lags = partitions
+                .iter()
+                .map(|it| it.lag().unwrap_or(it.high_watermark));
+            whole(&[lags.sum()])
+        }
         ("more-members-than-partitions", Subject::Group(it)) => {
             let members = simulation.group_members(it);
             let idle = members.iter().filter(|it| it.assigned.is_empty()).count();
