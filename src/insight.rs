@@ -95,7 +95,7 @@ use finish::Settled;
 use ledger::{Aborted, Audit, Ledger};
 use metrics::MetricId;
 use metrics::latency::Latency;
-use metrics::reading::Reading;
+use metrics::reading::{Reading, reading_of};
 use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
 use metrics::transactions::Transactions;
 use monitor::Monitor;
@@ -293,14 +293,8 @@ impl Insight {
         self.latency
             .by_record
             .sample(simulation, &self.views.producers);
-        let reading = Reading::new(
-            simulation,
-            &self.views,
-            &self.ledger,
-            &self.latency,
-            &self.transactions,
-            &self.group_accounts,
-        );
+        self.add_group_accounts(simulation);
+        let reading = reading_of!(self, simulation);
         if self.is_trial {
             self.sampler.sample_watched(&reading);
         } else {
@@ -346,14 +340,7 @@ impl Insight {
 
     /// Runs the simulated Prometheus, and then the overview, which reads its series.
     fn sample_monitoring(&mut self, simulation: &Simulation) {
-        let run = Reading::new(
-            simulation,
-            &self.views,
-            &self.ledger,
-            &self.latency,
-            &self.transactions,
-            &self.group_accounts,
-        );
+        let run = reading_of!(self, simulation);
         let events = self.monitor.sample(&run);
         if let Some(overview) = &mut self.overview {
             overview.sample(&run, &self.monitor);
@@ -395,14 +382,7 @@ impl Insight {
         if now != simulation.end() || now.as_nanos().is_multiple_of(self.config.sample.as_nanos()) {
             return;
         }
-        self.sampler.refresh(&Reading::new(
-            simulation,
-            &self.views,
-            &self.ledger,
-            &self.latency,
-            &self.transactions,
-            &self.group_accounts,
-        ));
+        self.sampler.refresh(&reading_of!(self, simulation));
         self.judge.read_end(&self.sampler, now);
         self.judge
             .sample_latency_limits(&self.latency.by_record, simulation);

@@ -32,7 +32,7 @@ use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
 use crate::scenario::{Overrides, Problems};
 use crate::session::replay::Budget;
-use crate::session::replay::outlook::Outlook;
+use crate::session::replay::findings::Findings;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
@@ -242,12 +242,8 @@ fn one(
     interrupt::check()?;
     drop(progress);
 
-    // Without a problem or a remaining fault, the rest of the report follows at once.
-    let has_replays = budget != Budget::NONE
-        && !(summary.triage.problems.is_empty()
-            && Outlook::untested(&session, &summary.triage, &[])
-                .faults
-                .is_empty());
+    // Without replays, the rest of the report follows at once.
+    let has_replays = budget != Budget::NONE && Findings::needs_replays(&session, &summary);
     if has_replays && let (Some(preview), Outcome::Ran(report)) = (preview, &outcome) {
         preview(
             report,

@@ -9,7 +9,7 @@ use super::metrics::metric::{Metric, OwnFigure};
 use super::metrics::series::Series;
 use super::{
     Aborted, Audit, Diary, EventLog, Insight, Judgement, Latency, Ledger, MetricId, Monitor,
-    Overview, Reading, Sampler, TransactionHistory, Warnings, record_trace, why,
+    Overview, Reading, Sampler, TransactionHistory, Warnings, reading_of, record_trace, why,
 };
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
@@ -30,14 +30,7 @@ impl Insight {
     }
 
     pub(crate) fn reading<'a>(&'a self, simulation: &'a Simulation) -> Reading<'a> {
-        Reading::new(
-            simulation,
-            &self.views,
-            &self.ledger,
-            &self.latency,
-            &self.transactions,
-            &self.group_accounts,
-        )
+        reading_of!(self, simulation)
     }
 
     /// The series of a metric of a producer's client, if it is sampled.

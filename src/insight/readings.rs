@@ -27,7 +27,6 @@ impl Insight {
 
     /// Reads the groups outside the focus, and everything else if that is due.
     pub(super) fn read_accounts_at_sample(&mut self, simulation: &Simulation) {
-        self.add_group_accounts(simulation);
         let is_due = self.next_reading <= simulation.now();
         let mut members = Vec::new();
         for (view, account) in self.views.groups.iter().zip(&mut self.group_accounts) {

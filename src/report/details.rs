@@ -195,7 +195,7 @@ impl Details {
             groups_without_commit: insight
                 .groups()
                 .iter()
-                .filter(|group| group.partitions.iter().all(|it| it.committed.is_none()))
+                .filter(|group| !group.has_committed())
                 .map(|group| names::group(config, group.index).to_owned())
                 .collect(),
             unsent: simulation.exact_producers().map(unsent).collect(),

@@ -494,6 +494,11 @@ impl GroupView {
             .filter_map(GroupPartitionView::lag)
             .reduce(|sum, lag| sum + lag)
     }
+
+    /// Whether the group has a committed offset in any partition.
+    pub(crate) fn has_committed(&self) -> bool {
+        self.partitions.iter().any(|it| it.committed.is_some())
+    }
 }
 
 /// The outcome of an operator's election for one partition.

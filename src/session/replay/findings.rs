@@ -85,6 +85,12 @@ impl Findings {
         Self::test(run, &run.run_summary(), budget)
     }
 
+    /// Whether there is a problem to test, or else a remaining fault.
+    pub(crate) fn needs_replays(run: &Session, summary: &RunSummary) -> bool {
+        let triage = &summary.triage;
+        !triage.problems.is_empty() || !Outlook::untested(run, triage, &[]).faults.is_empty()
+    }
+
     /// [`Findings::of`], for a run whose summary is known.
     pub(crate) fn test(run: &Session, summary: &RunSummary, budget: Budget) -> Self {
         let mut replayer = Replayer::new(run, summary, budget);

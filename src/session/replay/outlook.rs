@@ -201,26 +201,35 @@ impl Outlook {
         }
         let lowest = lowest.get().at;
         let has_recovered = copy.is_over() && run.now() < lowest && lowest + STRIDE < end;
-        let at_lowest = has_recovered.then(|| self.judge_at(lowest, run)).flatten();
+        let mut spent = events(&copy) - start;
+        if has_recovered {
+            let remaining = (events(run) + events_max).saturating_sub(events(&copy));
+            spent += self.judge_at(lowest, run, remaining).unwrap_or(0);
+        }
         self.continuation = Some(Continuation {
             until: copy.now(),
-            events: events(&copy) - start + at_lowest.unwrap_or(0),
+            events: spent,
             problems,
         });
         self
     }
 
     /// A long run dilutes a share, so the limits that still hold are also judged in a run that ends
-    /// when the delivered share is lowest. Returns the events of that run, if there is one.
-    fn judge_at(&mut self, lowest: SimTime, run: &Session) -> Option<u64> {
-        if held_limits(run).count() <= self.caveats.len() {
+    /// when the delivered share is lowest. That run takes at most about `events_max` events, and
+    /// gives no caveat if it is cut off. Returns its events, if there is one.
+    fn judge_at(&mut self, lowest: SimTime, run: &Session, events_max: u64) -> Option<u64> {
+        if held_limits(run).count() <= self.caveats.len() || events_max < events(run) {
             return None;
         }
 
         let mut copy = run.rerun_until(lowest)?;
         copy.reduce_to_replay();
-        copy.advance_until("continuing", lowest, Stride::Every(STRIDE), &|_| false)
+        let is_spent = |it: &Session| events_max < events(it);
+        copy.advance_until("continuing", lowest, Stride::Every(STRIDE), &is_spent)
             .ok()?;
+        if !copy.is_over() {
+            return Some(events(&copy));
+        }
 
         let mut caveats = later_failures(run, &copy, true);
         caveats.retain(|new| {

@@ -229,9 +229,7 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
     let simulation = scene.session.simulation();
     let insight = scene.session.insight();
     let mut details = Vec::new();
-    if scene.session.accounts().lag(group).is_some()
-        && group.partitions.iter().all(|it| it.committed.is_none())
-    {
+    if scene.session.accounts().lag(group).is_some() && !group.has_committed() {
         details.push("nothing committed".to_owned());
     }
     match notes::rebalances(group.index, insight) {

@@ -3,7 +3,7 @@
 use super::waits::{Readable, Waits};
 use crate::compact::SortedMap;
 use crate::insight::curve::Curve;
-use crate::insight::metrics::reading::GroupStarts;
+use crate::insight::metrics::reading::GroupLags;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, OffsetReset};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
@@ -43,6 +43,15 @@ fn starts_at_earliest(group: GroupIndex, simulation: &Simulation) -> bool {
     settings(group, simulation).is_some_and(|it| it.offset_reset == OffsetReset::Earliest)
 }
 
+/// The start of real clients is unknown, so their offsets count at once.
+#[cold]
+fn has_started(group: GroupIndex, simulation: &Simulation) -> bool {
+    let now = simulation.now();
+    let mut members = simulation.members_of(group).peekable();
+    members.peek().is_none()
+        || members.any(|it| simulation.deployed_at(it).is_some_and(|at| at <= now))
+}
+
 /// Whether its members are simulated one by one, so that their positions are known.
 fn has_positions(group: GroupIndex, simulation: &Simulation) -> bool {
     simulation.focus().has_group(group) && simulation.members_of(group).next().is_some()
@@ -71,7 +80,11 @@ impl GroupAccount {
         view: &GroupPartitionView,
         simulation: &Simulation,
     ) -> Option<u64> {
-        self.started_at?;
+        // A sample can precede the reading that notes the start.
+        if self.started_at.is_none() && !has_started(group, simulation) {
+            return None;
+        }
+
         view.lag().or_else(|| {
             let is_counted = self.joined_at.is_some() && has_positions(group, simulation);
             let first = is_counted.then(|| self.first_offset(group, view, simulation))?;
@@ -159,10 +172,7 @@ impl GroupAccount {
     fn follow_start(&mut self, view: &GroupView, simulation: &Simulation) {
         let now = simulation.now();
         if self.started_at.is_none() {
-            // The start of real clients is unknown, so their offsets count at once.
-            let mut members = simulation.members_of(view.index).peekable();
-            let has_started = |it| simulation.deployed_at(it).is_some_and(|at| at <= now);
-            if members.peek().is_some() && !members.any(has_started) {
+            if !has_started(view.index, simulation) {
                 return;
             }
 
@@ -239,8 +249,8 @@ impl GroupAccount {
     }
 }
 
-impl GroupStarts for Vec<GroupAccount> {
-    fn lag_without_offset(
+impl GroupLags for Vec<GroupAccount> {
+    fn partition_lag(
         &self,
         group: GroupIndex,
         view: &GroupPartitionView,

@@ -1,22 +1,23 @@
 //! The state of a run from which metric readers compute their values, and helpers that summarise
 //! partition views: consumer lag and skew.
 
-use std::collections::BTreeMap;
+mod compat;
 
 use super::latency::Latency;
 use super::transactions::Transactions;
 use crate::insight::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
-use crate::sim::simulation::sample::Views;
 use crate::sim::view::{
     ConsumerView, GroupPartitionView, GroupView, PartitionView, ProducerView, RdkafkaFigure,
 };
 
-/// Knows where the input of a partition begins for a group that has no offset in it.
-pub(crate) trait GroupStarts {
-    /// `None` until the group's start-up is over.
-    fn lag_without_offset(
+pub use compat::lags;
+
+/// The source of lag for metrics: the groups' accounts, which belong to a later stage.
+pub(crate) trait GroupLags {
+    /// A group's lag in one partition; `None` while it is unknown.
+    fn partition_lag(
         &self,
         group: GroupIndex,
         view: &GroupPartitionView,
@@ -37,37 +38,33 @@ pub(crate) struct Reading<'a> {
     pub(crate) ledger: &'a Ledger,
     pub(crate) latency: &'a Latency,
     pub(crate) transactions: &'a Transactions,
-    starts: &'a dyn GroupStarts,
+    pub(crate) lags: &'a dyn GroupLags,
 }
 
-impl<'a> Reading<'a> {
-    pub(crate) fn new(
-        simulation: &'a Simulation,
-        views: &'a Views,
-        ledger: &'a Ledger,
-        latency: &'a Latency,
-        transactions: &'a Transactions,
-        starts: &'a dyn GroupStarts,
-    ) -> Self {
-        Self {
-            simulation,
-            producers: &views.producers,
-            partitions: &views.partitions,
-            changed: &views.changed,
-            groups: &views.groups,
-            consumers: &views.consumers,
-            ledger,
-            latency,
-            transactions,
-            starts,
+/// The [`Reading`] of an `Insight`. Unlike a method, this leaves its other fields free to change.
+macro_rules! reading_of {
+    ($insight:expr, $simulation:expr) => {
+        $crate::insight::metrics::reading::Reading {
+            simulation: $simulation,
+            producers: &$insight.views.producers,
+            partitions: &$insight.views.partitions,
+            changed: &$insight.views.changed,
+            groups: &$insight.views.groups,
+            consumers: &$insight.views.consumers,
+            ledger: &$insight.ledger,
+            latency: &$insight.latency,
+            transactions: &$insight.transactions,
+            lags: &$insight.group_accounts,
         }
-    }
+    };
+}
+pub(crate) use reading_of;
 
+impl Reading<'_> {
     /// A group's lag in a partition, even if it has no offset there.
     #[inline]
     pub(crate) fn lag(&self, group: GroupIndex, view: &GroupPartitionView) -> Option<u64> {
-        view.lag()
-            .or_else(|| self.starts.lag_without_offset(group, view, self.simulation))
+        self.lags.partition_lag(group, view, self.simulation)
     }
 
     /// `producer`, unless it is a clone that a rewind has removed.
@@ -93,18 +90,6 @@ impl<'a> Reading<'a> {
             .binary_search_by_key(&name, PartitionView::name);
         self.partitions.get(index.ok()?)
     }
-}
-
-/// The largest lag of any group, for each consumed partition.
-pub fn lags(groups: &[GroupView]) -> BTreeMap<PartitionIndex, u64> {
-    let mut lags = BTreeMap::new();
-    for view in groups.iter().flat_map(|group| &group.partitions) {
-        if let Some(lag) = view.lag() {
-            let worst = lags.entry(view.partition).or_insert(0);
-            *worst = lag.max(*worst);
-        }
-    }
-    lags
 }
 
 /// The partitions of one topic, from views sorted by topic and partition number.
