@@ -39,7 +39,7 @@ pub(crate) use diagnosis::{statement, triage};
 pub use diagnosis::{warning, why};
 pub use measurement::skew;
 pub(crate) use measurement::{
-    accounts, condition, curve, delay, ending, hazard, obstacle, pipeline, trend,
+    accounts, condition, curve, delay, ending, hazard, history, obstacle, pipeline, trend,
 };
 pub(crate) use observation::{
     events, exposition, load_scale, measure, metrics, monitor, outcome, overview, real_clients,
@@ -133,6 +133,8 @@ pub struct Insight {
     evidence: Evidence,
     judge: Judge,
     pub(crate) curves: Curves,
+    /// Recorded only for a dashboard.
+    pub(crate) lanes: Option<Box<history::History>>,
     group_accounts: Vec<GroupAccount>,
     /// When the accounts are next read.
     next_reading: SimTime,
@@ -188,6 +190,7 @@ impl Insight {
             evidence: Evidence::new(producers),
             judge,
             curves: Curves::new(config),
+            lanes: None,
             group_accounts: Vec::new(),
             next_reading: SimTime::ZERO,
             settled: None,
@@ -314,6 +317,7 @@ impl Insight {
             self.evidence.sample(simulation, &self.views.producers);
         }
         self.read_accounts_at_sample(simulation);
+        self.sample_lanes(simulation);
         if self.warnings.is_due(now) {
             self.check_up(simulation);
         } else if !self.is_trial
@@ -436,6 +440,7 @@ impl Insight {
             + self.ledger.bytes_copied()
             + self.latency.bytes()
             + self.curves.bytes()
+            + self.lanes.as_ref().map_or(0, |it| it.bytes_copied())
             + self
                 .group_accounts
                 .iter()
@@ -478,6 +483,7 @@ impl Insight {
     pub(crate) fn reduce_to_replay(&mut self) {
         self.sampler.reduce_to_replay();
         self.latency.drop_stages();
+        self.lanes = None;
     }
 
     /// Keeps only what a rehearsal's verdict and comparison need. Diagnoses, warnings, record

@@ -44,6 +44,7 @@ mod shell;
 mod snapshot;
 mod spec;
 mod trial;
+pub(crate) mod undo;
 pub(crate) mod until;
 pub(crate) mod what_if;
 
@@ -169,6 +170,10 @@ impl Session {
         let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         insight.measure(&scenario.lesson.measures);
+        // Every snapshot needs the history, or a rewind would lose it.
+        if memory == Memory::Snapshots {
+            insight.record_lanes(SimTime::ZERO);
+        }
         let rehearsal = spec.rehearsal(&mut insight);
 
         let mut session = Self {
@@ -481,6 +486,11 @@ impl Session {
     /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
     pub fn ask(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
         self.track(metric.into())
+    }
+
+    /// Records the history for the dashboard's lanes. A session with snapshots always does.
+    pub(crate) fn record_lanes(&mut self) {
+        self.insight.record_lanes(self.next_sample);
     }
 
     /// [`Session::ask`] for any metric.

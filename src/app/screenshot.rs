@@ -12,7 +12,7 @@ mod png;
 pub(crate) mod raster;
 pub(crate) mod svg;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ratatui::buffer::Buffer;
@@ -20,13 +20,14 @@ use ratatui::layout::Rect;
 
 use super::rehearse::ClusterOptions;
 use super::{refuse, unwritten};
+use crate::os::output::{Destination, has_extension, unused_names};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
 use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
-use crate::tui::state::model::Origin;
+use crate::tui::state::model::{Layer, Model, Origin};
 use crate::tui::state::pace::Speed;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
@@ -127,6 +128,42 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     Ok(Exit::Held)
 }
 
+/// Writes the screen of a run, without its prompt, to `wanted` or to a numbered name if that
+/// exists. Returns the confirmation.
+pub(crate) fn save(run: &Run, wanted: &Path) -> Result<String, String> {
+    let file = unused_names(wanted)
+        .next()
+        .ok_or("no unused file name is available")?;
+    let destination = Destination::file(&file).map_err(|it| it.to_string())?;
+    let model = Model {
+        layer: Layer::None,
+        ..run.model.clone()
+    };
+    let mut buffer = Buffer::empty(model.area);
+    let _cursor = crate::tui::draw(&mut buffer, &model, (&run.session, run.other.as_ref()));
+
+    let terminal = if model.settings.is_on_light {
+        Background::Light
+    } else {
+        Background::Dark
+    };
+    let background = Background::wanted_by(model.settings.theme).unwrap_or(terminal);
+    let bytes = if has_extension(&file, "png") {
+        png::render(&buffer, background, raster::Scale(1))
+    } else {
+        let title = format!(
+            "kdrill: {} at {}",
+            run.session.shown_name(),
+            run.session.now()
+        );
+        svg::render(&buffer, &title, background).into_bytes()
+    };
+    destination
+        .write_bytes(&bytes)
+        .map_err(|it| it.to_string())?;
+    Ok(format!("saved {}", file.display()))
+}
+
 /// Advances to `at`, or to the end of the run.
 fn go_to_time(run: &mut Run, at: Option<SimSpan>, interrupted: &AtomicBool) {
     let at = at.map_or(run.session.end(), |at| SimTime::ZERO + at);
@@ -187,6 +224,7 @@ fn start(scenario: Loaded, request: &Request) -> Run {
         Speed::REAL,
         Origin::CommandLine,
     );
+    run.send(FrontEndMsg::UseDirectControls);
     lay_out(&mut run, request);
     run
 }

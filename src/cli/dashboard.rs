@@ -98,6 +98,7 @@ pub(super) fn browse(
         exporter: extras.exporter,
         observer: extras.observer.unwrap_or(&|_| {}),
         save_demo: Some(&save_demo),
+        save_screenshot: Some(crate::app::screenshot::save),
     };
     if let Some(checklist) = extras.checklist {
         checklist.attach(&mut launch.settings);

@@ -85,7 +85,8 @@ impl ScreenArgs {
     /// Settings for this terminal and this user.
     pub(super) fn settings(&self) -> Result<Settings, Exit> {
         let terminal = Environment::of_process();
-        let defaults = Settings::new(terminal.colors(), terminal.charset());
+        let mut defaults = Settings::new(terminal.colors(), terminal.charset());
+        defaults.is_on_light = Environment::has_light_background();
         let own = home::config_file().filter(|path| path.exists());
         let mut settings = self.looks.layered(defaults, own)?;
         if self.mouse {

@@ -134,11 +134,12 @@ impl Shot {
         let is_png =
             raw("format") == Some("png") || named.is_some_and(|it| has_extension(it, "png"));
         let scale = self.scale.check(is_png, args.size)?;
-        let settings = args.looks.settings()?;
+        let mut settings = args.looks.settings()?;
         let background = args
             .background
             .or(Background::wanted_by(settings.theme))
             .unwrap_or_default();
+        settings.is_on_light = background == Background::Light;
         let format = match args.format() {
             _ if is_png => StillFormat::Svg(background),
             StillFormatName::Txt => StillFormat::Text,

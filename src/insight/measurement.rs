@@ -6,6 +6,7 @@ pub(crate) mod curve;
 pub(crate) mod delay;
 pub(crate) mod ending;
 pub(crate) mod hazard;
+pub(crate) mod history;
 pub(crate) mod obstacle;
 pub(crate) mod pipeline;
 pub mod skew;

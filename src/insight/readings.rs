@@ -2,6 +2,7 @@
 
 use super::Insight;
 use super::accounts::READING_INTERVAL;
+use super::history::{History, Sources};
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 
@@ -44,6 +45,26 @@ impl Insight {
         if is_due {
             self.complete_reading(simulation);
         }
+    }
+
+    /// Records the dashboard's history from the sample at `start` on, unless it already does.
+    pub(crate) fn record_lanes(&mut self, start: SimTime) {
+        let new = || Box::new(History::new(start, self.config.sample));
+        self.lanes.get_or_insert_with(new);
+    }
+
+    pub(super) fn sample_lanes(&mut self, simulation: &Simulation) {
+        let Some(mut lanes) = self.lanes.take().filter(|_| !self.is_trial) else {
+            return;
+        };
+        lanes.sample(Sources {
+            accounts: self.accounts(simulation),
+            curves: &self.curves,
+            traffic: self.sampler.traffic(),
+            calm: self.calm(simulation),
+            is_disturbed: self.history.last_time() > SimTime::ZERO,
+        });
+        self.lanes = Some(lanes);
     }
 
     /// Commands and real clients can add groups.

@@ -244,13 +244,18 @@ impl CommandLog {
 
     /// Drops the entries after this time, with what they have scheduled.
     pub(crate) fn truncate(&mut self, time: SimTime) {
-        if self.until(time).len() < self.entries.len() {
+        self.keep_first(self.until(time).len());
+        self.transcript.truncate(time);
+    }
+
+    /// Drops all but the first entries, with what they have scheduled.
+    pub(crate) fn keep_first(&mut self, count: usize) {
+        if count < self.entries.len() {
             self.schedule.clear();
             let entries = std::mem::take(&mut self.entries);
-            for entry in entries.into_iter().filter(|it| it.at <= time) {
+            for entry in entries.into_iter().take(count) {
                 self.insert(entry);
             }
         }
-        self.transcript.truncate(time);
     }
 }

@@ -4,7 +4,6 @@
 
 mod clients;
 mod cluster;
-pub(crate) mod live;
 mod sparkline;
 mod text;
 

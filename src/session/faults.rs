@@ -1,5 +1,6 @@
 //! Identifies a run's faults, the harmful commands that a root-cause replay can leave out.
 
+pub(crate) mod changes;
 mod pairing;
 
 use std::sync::Arc;

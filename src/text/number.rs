@@ -9,6 +9,11 @@ pub fn bytes(count: u64) -> String {
     bytes_f64(count as f64)
 }
 
+/// A setting's size, without a decimal of zero: `8 MiB`, `1.5 GiB`.
+pub(crate) fn size(count: u64) -> String {
+    bytes(count).replace(".0 ", " ")
+}
+
 /// Like [`bytes`], for computed values.
 pub fn bytes_f64(count: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];

@@ -41,6 +41,7 @@ impl Options {
             exporter: self.exporter.as_ref(),
             observer: &|_| {},
             save_demo: None,
+            save_screenshot: None,
         })
     }
 }

@@ -21,6 +21,7 @@ pub(super) mod flow;
 pub mod footer;
 pub mod header;
 pub mod help;
+pub(super) mod lanes;
 mod latency;
 pub mod ledger;
 pub(super) mod lesson;
@@ -39,7 +40,6 @@ pub mod room;
 mod runbook;
 pub mod settings;
 pub mod sheet;
-pub(super) mod summary;
 pub mod trend;
 pub mod wait;
 pub mod warnings;
@@ -100,6 +100,9 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
     }
     if let Some(panel) = background::NotSimulated::read(scene, pane) {
         return without_rows(panel);
+    }
+    if let Some(panel) = lanes::read(scene, pane, area) {
+        return panel;
     }
     match (scene.pane_view(pane), scene.content(pane)) {
         (View::Flow, content) => {

@@ -19,6 +19,9 @@ mod rehearsing;
 mod runbook;
 mod save;
 mod skip;
+#[cfg(test)]
+mod tests;
+mod undo;
 mod watch;
 mod what_if;
 
@@ -237,8 +240,9 @@ impl Run {
                 }
                 Task::NextView => self.next_view().map(Message::from),
                 Task::OpenEvent(key) => self.event_sheet(key).map(Message::from),
-                Task::TryEdits => controls::try_edits(self).map(Message::from),
+                Task::TryEdits => controls::try_edits(self, load).map(Message::from),
                 Task::AcceptOffer(index) => Some(what_if::accept(self, index).into()),
+                Task::Undo => Some(undo::last_change(self)),
                 Task::UndoWhatIf => Some(what_if::undo(self).into()),
                 Task::ListDifferences => Some(what_if::list_differences(self)),
                 Task::OpenEndCard => {

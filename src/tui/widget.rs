@@ -5,6 +5,7 @@ pub mod bar;
 pub mod chart;
 pub mod digits;
 pub mod frame;
+pub(super) mod lane;
 pub mod legend;
 pub mod raster;
 pub mod sparkline;

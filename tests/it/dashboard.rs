@@ -11,6 +11,7 @@ mod fleet;
 mod flow;
 mod fork;
 mod interaction;
+mod lanes;
 mod legibility;
 mod motion;
 mod partition_load;

@@ -135,6 +135,10 @@ impl Director {
             Origin::CommandLine,
         );
         run.patience = Patience::Whole;
+        // Keys in a script without a header keep their released meanings.
+        if request.script.actions().next().is_none() {
+            run.send(FrontEndMsg::UseDirectControls);
+        }
         let unseen = journal.partition_point(|(at, _)| *at < SimTime::ZERO + request.from);
         for (at, line) in journal.drain(..unseen) {
             run.go_showing_progress(at, interrupted);

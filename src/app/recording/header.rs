@@ -47,6 +47,8 @@ enum Flag {
     Paused,
     /// The lesson sets its own pace.
     Paced,
+    /// The arrows seek, tuning acts at once, and any change can be undone.
+    DirectControls,
 }
 
 impl Header {
@@ -61,6 +63,7 @@ impl Header {
             Flag::Picker => model.origin == Origin::Picker,
             Flag::EndCard => model.view().opens_end_card,
             Flag::Paced => model.view().pacing.is_some(),
+            Flag::DirectControls => model.has_direct_controls(),
             Flag::Tour => model.tour.is_some(),
             Flag::Paused => !run.is_moving() && model.tour.is_none() && model.layer == Layer::None,
         };
@@ -148,6 +151,7 @@ impl Header {
             match flag {
                 Flag::EndCard => run.send(CardMsg::OpenAtEnd),
                 Flag::Paced if speed == Speed::REAL => run.pace_lesson(),
+                Flag::DirectControls => run.send(FrontEndMsg::UseDirectControls),
                 Flag::Tour => run.send(FrontEndMsg::Tour),
                 Flag::Paused => run.send(FrontEndMsg::Motion(Motion::Paused)),
                 _ => {}

@@ -19,6 +19,7 @@ pub(crate) enum Line {
     Goto(Moment),
     /// `None` generates a file name.
     Save(Option<PathBuf>),
+    Undo,
     Fork,
     Drop(Branch),
     /// Opens the producer's controls with this search text.
@@ -125,7 +126,9 @@ pub(crate) const WORDS: &[Word] = &[
         .help("Seek to an absolute or relative time")
         .completes(Fixed(&["start", "end"])),
     Word::new("save [FILE]", FrontEnd(|line, _| save(line).map(Line::Save)))
-        .help("Save the run as a scenario, or what you saw as FILE.cast, .gif or .keys"),
+        .help("Save the run as a scenario, a screenshot as FILE.png or .svg, or a demo of what you saw as FILE.cast, .gif or .keys"),
+    Word::new("undo", Bare(Line::Undo))
+        .help("Undo the last change: a fault, another command or a what-if"),
     Word::new("fork", Bare(Line::Fork))
         .help("Fork the run into branches A and B, shown side by side"),
     Word::new("drop a|b", FrontEnd(|line, _| branch(line).map(Line::Drop)))

@@ -131,18 +131,6 @@ impl Curve {
         &self.buckets[self.buckets.len().saturating_sub(self.buckets_in(seconds))..]
     }
 
-    /// The samples from `start` to `end` seconds before the last one; `None` outside the curve.
-    pub(crate) fn ago(&self, start: f64, end: f64) -> Option<Bucket> {
-        let open = self.buckets.last()?;
-        let samples = (self.buckets.len() as u32 - 1) * self.width + open.samples;
-        let position = |seconds: f64| {
-            (f64::from(samples) - seconds / f64::from(self.sample_seconds)) / f64::from(self.width)
-        };
-        let first = position(start) as usize;
-        let last = (position(end).ceil() as usize).min(self.buckets.len());
-        (0.0 <= start && first < last).then(|| Bucket::of(&self.buckets[first..last]))
-    }
-
     /// The traffic per second in some of its buckets.
     pub(crate) fn rate(&self, bucket: Bucket) -> f32 {
         bucket.traffic / (bucket.samples as f32 * self.sample_seconds).max(f32::MIN_POSITIVE)

@@ -39,6 +39,12 @@ impl Pipeline {
             overdue: obstacle::overdue(producer, simulation),
         }
     }
+
+    /// The fault that would delay a route's records, even if none is queued now.
+    pub(crate) fn fault_on(&self, route: &Route, simulation: &Simulation) -> Option<Obstacle> {
+        let partitions: Vec<_> = route.queues.iter().map(|it| it.partition).collect();
+        obstacle::at_leader(&self.view, route.leader?, &partitions, simulation)
+    }
 }
 
 /// By partition index: a producer whose queue for that partition is backed up.

@@ -3,6 +3,7 @@
 use super::sparkline::Sparkline;
 use super::{Mark, Row, Source};
 use crate::insight::accounts::simulated;
+use crate::insight::accounts::thresholds::{FILL_COST, WAIT_COST, WAIT_PROBLEM};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::names;
@@ -11,15 +12,10 @@ use crate::insight::warning::Subject;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 
-/// The least scale of a sparkline of latency, and of one of consumers' waits, in seconds.
-pub(super) const LATENCY_SCALE: f32 = 2.0;
-pub(super) const WAIT_SCALE: f32 = 20.0;
-/// Consumers that were this many seconds behind have had a cost.
-pub(super) const WAIT_COST: f32 = 5.0;
+/// The least scale of a sparkline of latency, in seconds.
+const LATENCY_SCALE: f32 = 2.0;
 /// How far a p99 can exceed the limit for late records without a mark, as it does at start-up.
-pub(super) const UNMARKED_DELAY: SimSpan = SimSpan::from_seconds(2);
-/// The fill from which a buffer has had a cost.
-pub(super) const FILL_COST: f64 = 0.5;
+const UNMARKED_DELAY: SimSpan = SimSpan::from_seconds(2);
 
 impl Source<'_> {
     /// Notes real clients, whose side brokers cannot see. Returns whether there is no other client.
@@ -227,7 +223,7 @@ impl Source<'_> {
 
     pub(super) fn transactions(self, row: &mut Row) {
         let curve = &self.insight.curves.readers_blocked;
-        row.sparkline = Some(Sparkline::of_peaks(curve, WAIT_SCALE));
+        row.sparkline = Some(Sparkline::of_peaks(curve, WAIT_PROBLEM));
 
         let commits = count(self.summary.count(Measure::Commits), "commit");
         let aborts = self.summary.count(Measure::Aborts) + self.summary.count(Measure::Timeouts);
@@ -253,7 +249,7 @@ impl Source<'_> {
             if groups[group.index()].joined_at.is_some() {
                 row.sparkline = Some(Sparkline::of_peaks(
                     curve,
-                    WAIT_SCALE * curve.notable_level(),
+                    WAIT_PROBLEM * curve.notable_level(),
                 ));
             }
             if curve.whole().max >= WAIT_COST * curve.notable_level()

@@ -16,7 +16,7 @@ use crate::sim::view::PartitionView;
 use crate::text::number::{self, plural};
 
 /// The clause on partitions that are being moved. It describes the first that is furthest behind.
-pub(super) fn moving_text<'a>(
+fn moving_text<'a>(
     moving: impl Iterator<Item = &'a PartitionView> + Clone,
     simulation: &Simulation,
 ) -> Option<String> {

@@ -399,6 +399,7 @@ impl App<'_> {
         self.clock = None;
         if let Stage::Run(run) = &mut self.stage {
             run.send(FrontEndMsg::Attend);
+            run.send(FrontEndMsg::UseDirectControls);
             if self.library.is_some() {
                 run.send(CardMsg::OpenAtEnd);
             }

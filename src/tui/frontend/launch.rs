@@ -25,6 +25,9 @@ use crate::tui::state::update::front_end::FrontEndMsg;
 /// Writes the inputs that led to a run as a demo, and returns the confirmation or the error.
 pub(crate) type SaveDemo<'a> = dyn Fn(&InputLog, &Run, &Path) -> Result<String, String> + 'a;
 
+/// Writes the screen of a run as an image, and returns the confirmation or the error.
+pub(crate) type SaveScreenshot = fn(&Run, &Path) -> Result<String, String>;
+
 /// The options that a front end starts with.
 pub(crate) struct Launch<'a> {
     pub(crate) settings: Settings,
@@ -41,6 +44,7 @@ pub(crate) struct Launch<'a> {
     /// Sees the run after each input, before the result is shown.
     pub(crate) observer: &'a dyn Fn(&Run),
     pub(crate) save_demo: Option<&'a SaveDemo<'a>>,
+    pub(crate) save_screenshot: Option<SaveScreenshot>,
 }
 
 /// The first screen to show.

@@ -97,7 +97,10 @@ impl Visit {
                     (Some(file), Some(log), Some(save)) => {
                         save(log, run, file).map_err(Trouble::new)
                     }
-                    _ => run.save_scenario(request),
+                    _ => match request.screenshot().zip(launch.save_screenshot) {
+                        Some((file, save)) => save(run, file).map_err(Trouble::new),
+                        None => run.save_scenario(request),
+                    },
                 });
             self.answer(run, reply);
         }

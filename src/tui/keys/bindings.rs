@@ -6,6 +6,7 @@ mod table;
 use crate::tui::keys::key::Key;
 use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::Msg;
+use crate::tui::state::view::action::Action;
 
 pub(crate) use table::{BINDINGS, NAMED_INPUTS, default_bindings, named_inputs};
 
@@ -164,7 +165,14 @@ impl Keymap {
 
     /// Whether `binding` would conflict if `input` were bound to `key` on the dashboard.
     pub(crate) fn conflicts(&self, binding: &KeyBinding, input: &InputMsg, key: Key) -> bool {
+        // The arrows choose a producer only where they do not seek.
+        let seeks = matches!(
+            input,
+            InputMsg::Action(Action::SeekBack | Action::SeekAhead)
+        );
         matches!(binding.context, Context::Dashboard | Context::Everywhere)
+            && !share_arrows(input, &binding.input)
+            && !share_arrows(&binding.input, input)
             // These hold a key only briefly, or only while text is being edited.
             && !matches!(binding.when, When::Seeking | When::Touring)
             && !matches!(binding.input, InputMsg::Msg(Msg::Edit(_)))

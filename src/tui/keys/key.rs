@@ -29,9 +29,10 @@ const NAMES: [(&str, KeyCode); 20] = [
     ("PgDn", KeyCode::PageDown),
     ("PageDown", KeyCode::PageDown),
 ];
-const MODIFIERS: [(&str, KeyModifiers); 2] = [
+const MODIFIERS: [(&str, KeyModifiers); 3] = [
     ("Ctrl+", KeyModifiers::CONTROL),
     ("Alt+", KeyModifiers::ALT),
+    ("Shift+", KeyModifiers::SHIFT),
 ];
 
 /// One key of a binding.
@@ -39,14 +40,20 @@ const MODIFIERS: [(&str, KeyModifiers); 2] = [
 pub struct Key {
     /// The key.
     pub code: KeyCode,
-    /// With Ctrl, Alt, or neither; Shift is part of a character.
+    /// With Ctrl, Alt, or neither. Only Left and Right have Shift, which is otherwise part of a
+    /// character.
     pub modifiers: KeyModifiers,
 }
 
 impl From<&KeyEvent> for Key {
-    /// Drops Shift: it is part of a character, and terminals report it inconsistently otherwise.
+    /// Drops Shift, except on Left and Right: it is part of a character, and terminals report it
+    /// inconsistently otherwise.
     fn from(event: &KeyEvent) -> Self {
-        let wanted = KeyModifiers::CONTROL | KeyModifiers::ALT;
+        let mut wanted = KeyModifiers::CONTROL | KeyModifiers::ALT;
+        wanted.set(
+            KeyModifiers::SHIFT,
+            matches!(event.code, KeyCode::Left | KeyCode::Right),
+        );
         let modifiers = event.modifiers & wanted;
         let code = match event.code {
             KeyCode::Char(c) if modifiers.contains(KeyModifiers::CONTROL) => {
@@ -80,7 +87,13 @@ impl FromStr for Key {
                 rest = tail;
             }
         }
-        let code = code(rest).ok_or_else(|| format!("unknown key `{}`", name.escape_debug()))?;
+        let allows_shift = |code: &KeyCode| {
+            !modifiers.contains(KeyModifiers::SHIFT)
+                || matches!(code, KeyCode::Left | KeyCode::Right | KeyCode::Tab)
+        };
+        let code = code(rest)
+            .filter(allows_shift)
+            .ok_or_else(|| format!("unknown key `{}`", name.escape_debug()))?;
         Ok(Self::from(&KeyEvent::new(code, modifiers)))
     }
 }

@@ -3,7 +3,7 @@
 
 mod compat;
 
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::session::live::TIME_IS_REAL;
 use crate::tui::keys::bindings::{BINDINGS, KeyBinding};
@@ -79,6 +79,17 @@ impl When {
 }
 
 impl Action {
+    /// Whether its key means this action now. If not, a later row of the table gets the key.
+    fn is_bound(self, model: Option<&Model>) -> bool {
+        match self {
+            Self::SeekBack | Self::SeekAhead => model.is_some_and(Model::arrows_seek),
+            Self::AlwaysSeekBack | Self::AlwaysSeekAhead => {
+                model.is_some_and(Model::has_direct_controls)
+            }
+            _ => true,
+        }
+    }
+
     /// Whether the footer lists this action now.
     fn is_offered(self, model: &Model) -> bool {
         let view = model.view();
@@ -92,7 +103,16 @@ impl Action {
                 model.lesson().is_none() && !model.is_on_call() && model.producers > 0
             }
             Self::Menu => !model.is_on_call(),
-            Self::Undo | Self::Differences => view.what_if.is_some(),
+            Self::Undo => {
+                view.what_if.is_some() || (model.has_direct_controls() && model.is_plain_run())
+            }
+            Self::Differences => view.what_if.is_some(),
+            Self::SeekBack | Self::SeekAhead | Self::AlwaysSeekBack | Self::AlwaysSeekAhead => {
+                self.is_bound(Some(model))
+            }
+            Self::NextProducer | Self::PreviousProducer => {
+                model.arrows_seek() && When::SeveralProducers.holds(model)
+            }
             Self::NextCaption => model.is_plain_run() && view.captions_seen > 0,
             Self::EndCard => {
                 let is_due = model.life == Life::Over || view.what_if.is_some();
@@ -127,6 +147,7 @@ pub(crate) fn input_of(
         (binding.context == context || binding.context == Context::Everywhere)
             && keys(binding, model).contains(&pressed)
             && (condition_holds(binding.when, model) || is_of_lesson(binding))
+            && !matches!(binding.input, InputMsg::Action(it) if !it.is_bound(model))
             && (context.types() || !matches!(binding.input, InputMsg::Msg(Msg::Edit(_))))
     };
     if let Some(binding) = BINDINGS.iter().find(here) {
@@ -140,6 +161,10 @@ pub(crate) fn input_of(
         return Some(binding.input.clone());
     }
     match (context.types(), pressed.code) {
+        (_, code) if pressed.modifiers.contains(KeyModifiers::SHIFT) => {
+            let unshifted = KeyEvent::new(code, pressed.modifiers - KeyModifiers::SHIFT);
+            input_of(context, model, &unshifted)
+        }
         (true, KeyCode::Char(c)) if pressed.modifiers.is_empty() => {
             Some(Msg::Edit(Edit::Insert(c)).into())
         }
@@ -162,9 +187,10 @@ pub(crate) fn is_in_footer(binding: &KeyBinding, context: Context, model: Option
         InputMsg::Msg(Msg::Fork | Msg::Save) => !model.is_on_call(),
         InputMsg::Msg(_) => true,
     };
-    let pans = binding.when == When::SeveralProducers && model.view().is_reading_log(model.focus);
+    let has_other_meaning = binding.when == When::SeveralProducers
+        && (model.arrows_seek() || model.view().is_reading_log(model.focus));
     is_offered
-        && !pans
+        && !has_other_meaning
         && !is_disabled_on_call(&binding.input, model)
         && needs_simulated_time(&binding.input, model).is_none()
 }
@@ -175,9 +201,10 @@ fn needs_simulated_time(input: &InputMsg, model: &Model) -> Option<&'static str>
         _ if model.view().time == TimeSource::Pace => return None,
         InputMsg::Msg(Msg::TogglePause | Msg::Step) => "pause",
         InputMsg::Msg(Msg::Slower | Msg::Faster) => "other speed",
-        InputMsg::Msg(Msg::StepBack | Msg::Seek(_)) | InputMsg::Action(Action::NextCaption) => {
-            "rewind or skip"
-        }
+        InputMsg::Msg(Msg::StepBack | Msg::Seek(_))
+        | InputMsg::Action(
+            Action::NextCaption | Action::AlwaysSeekBack | Action::AlwaysSeekAhead,
+        ) => "rewind or skip",
         InputMsg::Msg(Msg::Fork) => "fork",
         InputMsg::Msg(Msg::Restart) => "restart",
         InputMsg::Msg(Msg::Save) => "saved run",

@@ -7,6 +7,7 @@ use ratatui::layout::{Position, Rect};
 use crate::command::screen::Moment;
 use crate::sim::time::SimTime;
 use crate::tui::panel::header::Labels;
+use crate::tui::render::layout::lanes;
 use crate::tui::render::plan::Plan;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Layer;
@@ -36,15 +37,14 @@ impl Grip {
         }
         let plan = Plan::of(scene.model.area, scene);
         let at = Position::new(event.column, event.row);
-        let end = scene.session.end();
-        let timeline = Labels::read(scene).timeline_area(plan.dashboard.header);
+        let (timeline, window) = time_axis(&plan, scene);
         match event.kind {
             MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {
                 *self = Self::Timeline;
-                vec![seek(timeline, at, end)]
+                vec![seek(timeline, at, window)]
             }
             MouseEventKind::Drag(MouseButton::Left) if *self == Self::Timeline => {
-                vec![seek(timeline, at, end)]
+                vec![seek(timeline, at, window)]
             }
             MouseEventKind::Down(MouseButton::Left)
             | MouseEventKind::ScrollUp
@@ -68,12 +68,23 @@ pub fn wheel(event: MouseEvent) -> Option<Msg> {
     }
 }
 
-fn seek(timeline: Rect, at: Position, end: SimTime) -> Msg {
+/// The overview's time axis or else the header's timeline, with the times that it covers.
+fn time_axis(plan: &Plan, scene: &Scene<'_>) -> (Rect, TimeWindow) {
+    if scene.is_default_layout() {
+        return (lanes::axis(plan.summary(scene)), scene.window());
+    }
     let run = TimeWindow {
         from: SimTime::ZERO,
-        to: end,
+        to: scene.session.end(),
     };
-    let time = run.start_of(
+    (
+        Labels::read(scene).timeline_area(plan.dashboard.header),
+        run,
+    )
+}
+
+fn seek(timeline: Rect, at: Position, window: TimeWindow) -> Msg {
+    let time = window.start_of(
         at.x.saturating_sub(timeline.x),
         timeline.width.saturating_sub(1),
     );

@@ -1,5 +1,5 @@
 //! The dashboard's caption band above the footer: the tour, the scenario's narration and, in
-//! presenter mode, a large clock. Without a caption, it has the worst problem and the last event.
+//! presenter mode, a large clock. Without a caption, it has the last notable event.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,8 +7,6 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::insight::events::log::Marker;
-use crate::insight::triage::Symptom;
-use crate::insight::warning::Standing;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -17,7 +15,6 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::settings::Switch;
-use crate::tui::state::steady::{Part, State};
 use crate::tui::widget::digits;
 use crate::tui::{state::tour, style::text};
 
@@ -33,10 +30,8 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
-/// A warning about the scenario's own settings is raised by this time.
-const STARTED: SimTime = SimTime::from_seconds(1);
-/// The lines for the worst problem and the last event.
-pub(crate) const STATUS_ROWS: u16 = 2;
+/// A group has joined and a cluster has its leaders by this time.
+const STARTED: SimTime = SimTime::from_seconds(10);
 
 /// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
@@ -97,65 +92,20 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     }
     let lead = match scene.model.settings.presenter {
         Switch::On => clock(scene),
-        Switch::Off if STATUS_ROWS <= area.height && shown(scene, area.width).is_none() => {
-            return draw_status(scene, area, buffer);
-        }
         Switch::Off => vec![theme.glyphs.selected.to_owned()],
     };
     let styles = theme.styles.text;
-    let text = match current_text(scene) {
+    let text = if has_captions(scene, area.width) {
+        current_text(scene)
+    } else {
+        latest_event(scene).map_or_else(|| Text::Question(question(scene)), Text::Event)
+    };
+    let text = match text {
         Text::Caption(text) => (text, styles.strong),
         Text::Event(text) => (text, styles.plain),
         Text::Question(text) => (text, styles.dim),
     };
     draw_text(scene, area, buffer, &lead, text);
-}
-
-/// Draws the worst current problem, unless a pane lists it, and below it the last event.
-fn draw_status(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
-    let theme = scene.theme();
-    let styles = theme.styles;
-    let width = area.width.saturating_sub(MARGINS);
-    let mut put = |row, (mark, tone), message: &str, style| {
-        let message = text::visible(message);
-        let cut = text::fit(&message, width, theme.glyphs.ellipsis);
-        let shown = text::clauses_in(&message, width).unwrap_or(&cut);
-        text::put(buffer, area, (1, row), mark, tone);
-        text::put(buffer, area, (4, row), shown, style);
-    };
-
-    if let Some(problem) = worst_problem(scene).filter(|_| !scene.shows_events()) {
-        put(
-            0,
-            (theme.glyphs.alert, styles.tone.warn),
-            &problem,
-            styles.text.plain,
-        );
-    }
-    let mark = (theme.glyphs.selected, styles.text.subject);
-    match latest_event(scene) {
-        Some(event) => put(1, mark, &event, styles.text.plain),
-        None if question(scene).is_empty() => put(1, mark, "no event yet", styles.text.dim),
-        None => put(1, mark, &question(scene), styles.text.dim),
-    }
-}
-
-/// The headline of the most harmful active warning. One that the run began with comes last, so
-/// that it hides no incident.
-fn worst_problem(scene: &Scene<'_>) -> Option<String> {
-    let warnings = scene.session.insight().warnings();
-    let active = warnings.all().iter().enumerate().filter_map(|(index, it)| {
-        let rank = (it.first <= STARTED, Symptom::Warning(it.kind()?).class());
-        (it.standing == Standing::Active && !scene.is_secret()).then_some((rank, index))
-    });
-    let worst = active.min().map(|(_, index)| index);
-
-    let state = State {
-        rank: worst.is_some().into(),
-        kind: worst,
-        value: worst.map(|it| warnings.headline(it).to_owned()),
-    };
-    scene.hold(Part::Problem, state)
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.
@@ -221,6 +171,12 @@ enum Text {
     Question(String),
 }
 
+/// Whether the band is there for a narration, a presenter or a script.
+fn has_captions(scene: &Scene<'_>, width: u16) -> bool {
+    let model = scene.model;
+    (scene.session.is_narrated() && !model.view().hides_captions) || reserved_rows(model, width) > 0
+}
+
 /// The caption that the band shows, or the headline of the end card in its place.
 pub(crate) fn shown(scene: &Scene<'_>, width: u16) -> Option<String> {
     let model = scene.model;
@@ -232,8 +188,7 @@ pub(crate) fn shown(scene: &Scene<'_>, width: u16) -> Option<String> {
                 .clone(),
         );
     }
-    let is_narrated = scene.session.is_narrated() && !model.view().hides_captions;
-    match (is_narrated || reserved_rows(model, width) > 0).then(|| current_text(scene))? {
+    match has_captions(scene, width).then(|| current_text(scene))? {
         Text::Caption(text) => Some(text).filter(|it| !it.is_empty()),
         Text::Event(_) | Text::Question(_) => None,
     }
@@ -271,7 +226,7 @@ fn current_text(scene: &Scene<'_>) -> Text {
     match latest {
         Some((at, caption)) if is_current(scene, at) => Text::Caption(caption.say.clone()),
         Some((at, _)) => match cues.last().filter(|cue| at < cue.at) {
-            Some(cue) => Text::Event(timed(scene, cue)),
+            Some(cue) => Text::Event(timed(scene, cue.at, &cue.words(scene))),
             None => Text::Question(question(scene)),
         },
         None => {
@@ -281,19 +236,38 @@ fn current_text(scene: &Scene<'_>) -> Text {
     }
 }
 
-/// The latest fault or consequence, with its time. It takes the place of a caption once the user
-/// has changed the run.
+/// The latest fault, consequence or recovery, with its time. A run's start-up and its end are not
+/// notable.
 pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
-    cue::so_far(scene).last().map(|cue| timed(scene, cue))
+    let past = || scene.changes().iter().filter(|it| it.from <= scene.now());
+    let first = past().map(|it| it.from).find(|&it| it > SimTime::ZERO);
+    let is_notable = |cue: &&Cue<'_>| match cue.what {
+        What::Fact(Fact::Ended) => false,
+        What::Fact(
+            Fact::GroupStable { .. } | Fact::LeaderChanged { .. } | Fact::ControllerChanged { .. },
+        ) => STARTED < cue.at || first.is_some_and(|it| it <= cue.at),
+        _ => true,
+    };
+    let cues = cue::so_far(scene);
+    let cue = cues.iter().rfind(is_notable);
+
+    let ends = past().filter_map(|it| Some((it.to?, it)));
+    let ended = ends
+        .filter(|&(at, _)| at <= scene.now())
+        .max_by_key(|&(at, _)| at);
+    match ended.filter(|&(at, _)| cue.is_none_or(|it| it.at < at)) {
+        Some((at, change)) => Some(timed(scene, at, &format!("ended: {}", change.labels[0]))),
+        None => cue.map(|it| timed(scene, it.at, &it.words(scene))),
+    }
 }
 
-fn timed(scene: &Scene<'_>, cue: &Cue<'_>) -> String {
+fn timed(scene: &Scene<'_>, at: SimTime, event: &str) -> String {
     let time = if scene.model.is_on_call() {
-        crate::tui::style::clock::wall(scene.session, cue.at)
+        crate::tui::style::clock::wall(scene.session, at)
     } else {
-        format!("{:.1}s", cue.at.as_seconds())
+        format!("{:.1}s", at.as_seconds())
     };
-    format!("{time} {}", cue.words(scene))
+    format!("{time} {event}")
 }
 
 /// The scenario's question, unless it would identify an incident whose name is hidden.

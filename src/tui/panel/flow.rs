@@ -24,6 +24,7 @@ use super::metrics::{self, Metrics};
 use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, connection};
 use crate::insight::pipeline::Pipeline;
+use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
@@ -34,7 +35,7 @@ use crate::tui::state::steady::{Part, State};
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
-use crate::tui::style::theme::Charset;
+use crate::tui::style::theme::{Charset, Theme};
 use crate::tui::widget::bar::{self, StackedBar};
 use crate::tui::widget::legend;
 use rows::Row;
@@ -131,31 +132,65 @@ impl<'a> FlowPane<'a> {
     }
 }
 
-/// The followed producer's pipeline, which is empty while it has no client.
-fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
+/// Whether an obstacle may be shown. A blind rehearsal shows only what the cluster pane and the
+/// client's own buffer do.
+pub(super) fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
     use Obstacle::{Broker, Linger, NoLeader, NoMetadata, Unpolled};
-    let mut pipeline = Pipeline::of(scene.producer()?, scene.session.simulation());
-    // A blind rehearsal shows only what the cluster pane and the client's own buffer do.
-    let is_visible = |it: &Obstacle| {
-        !scene.is_secret() || matches!(it, NoLeader(_) | Broker(_) | Linger | NoMetadata | Unpolled)
-    };
+    !scene.is_secret()
+        || matches!(
+            obstacle,
+            NoLeader(_) | Broker(_) | Linger | NoMetadata | Unpolled
+        )
+}
+
+/// A producer's pipeline with the obstacles that may be shown. It is empty without a client.
+pub(super) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pipeline {
+    let mut pipeline = Pipeline::of(producer, scene.session.simulation());
     pipeline
         .bottlenecks
-        .retain(|it| it.is_flagged && is_visible(&it.obstacle));
+        .retain(|it| it.is_flagged && is_visible(scene, it.obstacle));
     for route in &mut pipeline.routes {
-        let obstacle = route.obstacle.filter(is_visible);
-        let state = State {
-            rank: status::rank(obstacle),
-            kind: obstacle.as_ref().map(std::mem::discriminant),
-            value: obstacle,
-        };
-        route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
+        route.obstacle.take_if(|it| !is_visible(scene, *it));
     }
     if fill::absence(Some(&pipeline.view)).is_some() {
         pipeline.routes.clear();
         pipeline.bottlenecks.clear();
     }
+    pipeline
+}
+
+/// The followed producer's pipeline, whose obstacles stay long enough to be read.
+fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
+    let mut pipeline = visible_pipeline(scene, scene.producer()?);
+    for route in &mut pipeline.routes {
+        let state = State {
+            rank: status::rank(route.obstacle),
+            kind: route.obstacle.as_ref().map(std::mem::discriminant),
+            value: route.obstacle,
+        };
+        route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
+    }
     Some(pipeline)
+}
+
+/// The requests in flight: `●●●··`, or a count where the limit is high.
+pub(super) fn slots(theme: &Theme, used: u32, limit: u32) -> Vec<Span<'static>> {
+    let styles = theme.styles.buffer;
+    let cells = usize::from(SLOTS);
+    if limit > SLOTS.into() {
+        let count = match limit {
+            ..100 => format!("{used}/{limit}"),
+            _ => number::short(used.into()),
+        };
+        return vec![Span::styled(format!("{count:>cells$}"), styles.in_flight)];
+    }
+    let used = used.min(limit) as usize;
+    let limit = limit as usize;
+    vec![
+        Span::styled(theme.glyphs.now.repeat(used), styles.in_flight),
+        Span::styled(theme.glyphs.free.repeat(limit - used), styles.free),
+        Span::raw(" ".repeat(cells - limit)),
+    ]
 }
 
 /// The status line alone, for plain mode.
@@ -464,7 +499,8 @@ impl<'a> Picture<'a> {
             let view = &self.pipeline.view;
             if self.slots > 0 {
                 let connection = route.leader.and_then(|it| connection(view, it));
-                spans.extend(self.slots(connection.map_or(0, |it| it.in_flight)));
+                let used = connection.map_or(0, |it| it.in_flight);
+                spans.extend(slots(theme, used, self.pipeline.in_flight_max));
             }
             if self.rate > 0 {
                 let rates = self.scene.session.insight().sampler().ack_rates();
@@ -485,32 +521,11 @@ impl<'a> Picture<'a> {
                 let id = names::broker(config, leader);
                 spans.push(Span::styled(format!("{id} "), styles.text.strong));
             }
-            let label = |it| Span::styled(format!("{}{it}", glyphs.alert), tone);
-            spans.extend(status::route_label(self.scene, route).map(label));
+            let label = |it| status::route_label(self.scene, it, route.leader);
+            let label = route.obstacle.map(label);
+            spans.extend(label.map(|it| Span::styled(format!("{}{it}", glyphs.alert), tone)));
         }
         text::put_line(buffer, line, 0, &Line::from(spans));
-    }
-
-    /// `●●●··`, or a count where the limit is high.
-    fn slots(&self, used: u32) -> Vec<Span<'static>> {
-        let theme = self.scene.theme();
-        let limit = self.pipeline.in_flight_max;
-        let styles = theme.styles.buffer;
-        let cells = usize::from(SLOTS);
-        if limit > SLOTS.into() {
-            let count = match limit {
-                ..100 => format!("{used}/{limit}"),
-                _ => number::short(used.into()),
-            };
-            return vec![Span::styled(format!("{count:>cells$}"), styles.in_flight)];
-        }
-        let used = used.min(limit) as usize;
-        let limit = limit as usize;
-        vec![
-            Span::styled(theme.glyphs.now.repeat(used), styles.in_flight),
-            Span::styled(theme.glyphs.free.repeat(limit - used), styles.free),
-            Span::raw(" ".repeat(cells - limit)),
-        ]
     }
 
     /// The glyph, name and style of each state, in the order of [`Row::counts`]. No glyph has the

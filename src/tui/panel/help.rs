@@ -20,9 +20,9 @@ use crate::tui::state::view::action::Action;
 use crate::tui::state::view::{Help, TimeSource};
 use crate::tui::style::text;
 
-type MainKeys = [(&'static [InputMsg], &'static str); 10];
+type MainKeys<const N: usize> = [(&'static [InputMsg], &'static str); N];
 
-static MAIN_KEYS: MainKeys = [
+static MAIN_KEYS: MainKeys<12> = [
     (
         &[
             InputMsg::Msg(Msg::TogglePause),
@@ -32,13 +32,18 @@ static MAIN_KEYS: MainKeys = [
         "pause, slower, faster",
     ),
     (
+        &[BACK, InputMsg::Action(Action::SeekAhead)],
+        "go back or forward in time",
+    ),
+    (
         &[InputMsg::Action(Action::Controls)],
-        "tune the producer: see what a setting changes",
+        "tune the producer now; Tab there compares before and after",
     ),
     (
         &[InputMsg::Action(Action::Menu)],
-        "disrupt or repair: kill a broker, cut a link",
+        "disrupt or repair: kill a broker, cut a link, add partitions",
     ),
+    (&[UNDO], "undo the last change"),
     (
         &[InputMsg::Msg(Msg::AskWhy)],
         "why: the causes of what the focused pane shows",
@@ -52,7 +57,7 @@ static MAIN_KEYS: MainKeys = [
             InputMsg::Msg(Msg::Scroll(Scroll::Up)),
             InputMsg::Msg(Msg::Scroll(Scroll::Down)),
         ],
-        "select a row",
+        "select a row; Enter opens it",
     ),
     (
         &[
@@ -64,11 +69,11 @@ static MAIN_KEYS: MainKeys = [
     (&[START, END], "rewind to the start; seek to the end"),
     (
         &[InputMsg::Msg(Msg::OpenPrompt)],
-        "type a command, or one of Kafka's tools",
+        "type a command, such as `save shot.png` or `save demo.gif`",
     ),
     (&[InputMsg::Msg(Msg::Quit)], "quit"),
 ];
-static REHEARSAL_KEYS: MainKeys = [
+static REHEARSAL_KEYS: MainKeys<10> = [
     (
         &[
             InputMsg::Msg(Msg::TogglePause),
@@ -96,9 +101,13 @@ static REHEARSAL_KEYS: MainKeys = [
     (&[InputMsg::Msg(Msg::OpenFilter)], "filter its rows"),
     (&[InputMsg::Msg(Msg::Quit)], "quit"),
 ];
+const BACK: InputMsg = InputMsg::Action(Action::SeekBack);
+const UNDO: InputMsg = InputMsg::Action(Action::Undo);
 const START: InputMsg = InputMsg::Msg(Msg::Seek(Target::Moment(Moment::START)));
 /// The first keys of the rows that do not apply to real clients.
-static NEEDS_REPLAY: [InputMsg; 3] = [
+static NEEDS_REPLAY: [InputMsg; 5] = [
+    BACK,
+    UNDO,
     InputMsg::Msg(Msg::TogglePause),
     InputMsg::Action(Action::Controls),
     START,
@@ -162,12 +171,12 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
     let styles = model.theme.styles.text;
     let (keys, heading, commands) = match model.rehearsing {
         Rehearsing::Briefing | Rehearsing::UnderWay => (
-            &REHEARSAL_KEYS,
+            &REHEARSAL_KEYS[..],
             "Commands to start with",
             &REHEARSAL_COMMANDS[..],
         ),
         Rehearsing::Not | Rehearsing::Decided => {
-            (&MAIN_KEYS, "Faults to try at the prompt", &FAULTS[..])
+            (&MAIN_KEYS[..], "Faults to try at the prompt", &FAULTS[..])
         }
     };
     let entry = |(actions, help): &(&[InputMsg], &str)| {

@@ -137,7 +137,8 @@ impl<'a> LogPane<'a> {
         let cluster = Cluster::read(scene);
         let ranked = ranked(scene, &cluster);
         let view = scene.model.view();
-        let selected = view.selected.filter(|_| scene.model.focus == Pane::Markers);
+        let selected = view.selected.or(view.partition.map(RowKey::Partition));
+        let selected = selected.filter(|_| scene.model.focus == Pane::Markers);
         let is_selected = |ranked: &Ranked| Some(RowKey::Partition(ranked.index)) == selected;
         let selected = ranked.iter().position(is_selected);
         let moves = selected.map(|_| view.log_moves.as_slice());

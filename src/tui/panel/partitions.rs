@@ -6,6 +6,7 @@ pub(super) mod by_topic;
 mod columns;
 pub(super) mod heat_map;
 pub(crate) mod key_map;
+pub(crate) mod lanes;
 mod notes;
 mod read;
 mod scale;

@@ -20,6 +20,8 @@ use crate::tui::widget::chart::{Chart, Layer, Shape, nice_top, peak, plot_column
 const ADDRESSES_SHOWN: usize = 3;
 /// The shortest time that the axis of a queue time shows, in seconds.
 const QUEUE_TOP_MIN: f64 = 0.1;
+/// What pane 1 can show, the better first.
+pub(super) const BUFFER_GAUGES: [Gauge; 2] = [Gauge::BufferFill, Gauge::EstimatedQueueTime];
 
 #[derive(Debug)]
 pub(super) struct RealBuffer<'a> {
@@ -35,28 +37,20 @@ impl<'a> RealBuffer<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, pane: Pane) -> Option<Self> {
         let real = scene.session.real_clients()?;
         let gauges: &[Gauge] = match pane {
-            Pane::Fill => &[Gauge::BufferFill, Gauge::EstimatedQueueTime],
+            Pane::Fill => &BUFFER_GAUGES,
             Pane::Wait => &[Gauge::WaitRatio],
             _ => return None,
         };
-        let is_real = scene.is_real_producer()
-            && matches!(scene.pane_view(pane), View::Standard | View::Flow);
-        let reported = gauges
-            .iter()
-            .copied()
-            .find(|it| real.last_at(*it).is_some());
-        is_real.then_some(Self {
+        let gauge = gauge(scene, gauges);
+        let is_shown = scene.is_real_producer()
+            && matches!(scene.pane_view(pane), View::Standard | View::Flow)
+            && !(gauge.is_some() && scene.shows_lanes(pane));
+        is_shown.then_some(Self {
             scene,
             real,
-            gauge: reported,
+            gauge,
             pane,
         })
-    }
-
-    fn current(&self, gauge: Gauge) -> String {
-        self.real
-            .value(gauge)
-            .map_or_else(|| "unknown".to_owned(), label(gauge))
     }
 
     fn explanation(&self) -> String {
@@ -78,28 +72,56 @@ impl<'a> RealBuffer<'a> {
             _ => "No client has pushed a wait ratio (KIP-714). Only Java's has one.".to_owned(),
         }
     }
+}
 
-    fn heading(&self, gauge: Gauge) -> Line<'static> {
-        let styles = self.scene.theme().styles;
-        let (name, source) = match gauge {
-            Gauge::BufferFill => ("used", "pushed"),
-            Gauge::WaitRatio => ("reported", "pushed"),
-            Gauge::EstimatedQueueTime => ("estimated queue time", "batch"),
-        };
-        let now = self.scene.now();
-        let age = now
-            .since(self.real.last_at(gauge).unwrap_or(now))
-            .as_seconds();
-        let style = self
-            .real
-            .value(gauge)
-            .map_or(styles.tone.warn, |_| styles.text.dim);
-        let last = self.real.value(gauge).map_or("last ", |_| "");
-        Line::from(vec![
-            Span::styled(format!("{name} "), styles.text.dim),
-            Span::styled(self.current(gauge), styles.text.strong),
-            Span::styled(format!(", {last}{source} {age:.0} s ago"), style),
-        ])
+/// The first of these gauges that real clients have provided, if the scene shows those clients.
+pub(super) fn gauge(scene: &Scene<'_>, gauges: &[Gauge]) -> Option<Gauge> {
+    let real = scene
+        .session
+        .real_clients()
+        .filter(|_| scene.is_real_producer())?;
+    gauges
+        .iter()
+        .copied()
+        .find(|it| real.last_at(*it).is_some())
+}
+
+fn current(real: &RealClients, gauge: Gauge) -> String {
+    real.value(gauge)
+        .map_or_else(|| "unknown".to_owned(), label(gauge))
+}
+
+/// A gauge's name with its value, and how old that is.
+pub(super) fn heading(scene: &Scene<'_>, real: &RealClients, gauge: Gauge) -> [Line<'static>; 2] {
+    let styles = scene.theme().styles;
+    let (name, source) = match gauge {
+        Gauge::BufferFill => ("used", "pushed"),
+        Gauge::WaitRatio => ("reported", "pushed"),
+        Gauge::EstimatedQueueTime => ("estimated queue time", "batch"),
+    };
+    let value = Line::from(vec![
+        Span::styled(format!("{name} "), styles.text.dim),
+        Span::styled(current(real, gauge), styles.text.strong),
+    ]);
+
+    let now = scene.now();
+    let age = now.since(real.last_at(gauge).unwrap_or(now)).as_seconds();
+    let (last, style) = match real.value(gauge) {
+        Some(_) => ("", styles.text.dim),
+        None => ("last ", styles.tone.warn),
+    };
+    [
+        value,
+        Span::styled(format!("{last}{source} {age:.0} s ago"), style).into(),
+    ]
+}
+
+/// The top of a gauge's scale, given its highest value.
+pub(super) fn top(gauge: Gauge, peak: f64) -> f64 {
+    match gauge {
+        Gauge::BufferFill => 1.0,
+        Gauge::WaitRatio => wait::top_for(peak),
+        Gauge::EstimatedQueueTime => nice_top(peak.max(QUEUE_TOP_MIN)),
     }
 }
 
@@ -116,7 +138,7 @@ impl Panel for RealBuffer<'_> {
         let theme = self.scene.theme();
         match self.gauge {
             Some(gauge @ (Gauge::BufferFill | Gauge::WaitRatio)) => {
-                Line::styled(self.current(gauge), theme.styles.frame.value)
+                Line::styled(current(self.real, gauge), theme.styles.frame.value)
             }
             _ => theme.dim("unknown").into(),
         }
@@ -136,15 +158,14 @@ impl Panel for RealBuffer<'_> {
             let lines = text::wrap(&self.explanation(), area.width);
             return text::put_lines(buffer, area, &text::styled(lines, theme.styles.text.dim));
         };
-        text::put_line_cut(buffer, area, 0, &self.heading(gauge), theme.glyphs.ellipsis);
+        let [mut line, age] = heading(self.scene, self.real, gauge);
+        line.push_span(theme.dim(", "));
+        line.extend(age);
+        text::put_line_cut(buffer, area, 0, &line, theme.glyphs.ellipsis);
         let series = self.real.series(gauge);
         let area = below(area, 1);
         let samples = |cells| self.scene.samples_of(series, cells);
-        let top = match gauge {
-            Gauge::BufferFill => 1.0,
-            Gauge::WaitRatio => wait::axis_top([&samples(area.width), &[]]),
-            Gauge::EstimatedQueueTime => nice_top(peak(&samples(area.width)).max(QUEUE_TOP_MIN)),
-        };
+        let top = top(gauge, peak(&samples(area.width)));
         let layer = Layer {
             samples: samples(plot_columns(area, Chart::label_width(top, label(gauge)))),
             shape: Shape::Line,

@@ -104,7 +104,7 @@ pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
 }
 
 /// 1, unless a value needs more. A wait that straddles two samples can add a few percent.
-fn top_for(largest: f64) -> f64 {
+pub(super) fn top_for(largest: f64) -> f64 {
     if largest <= 1.05 {
         1.0
     } else {

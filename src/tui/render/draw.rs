@@ -3,8 +3,10 @@
 
 mod console;
 pub(crate) mod dialog;
+mod menu;
 mod overlay;
 mod slot;
+mod tuner;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -52,14 +54,28 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     let focused = if scene.model.is_at_console() {
         Some(plan.console)
     } else {
-        plan.focused(scene.model).map(|slot| slot.outline)
+        // A highlighted border would cut through lanes that belong together.
+        let has_border = |_: &&Slot| !scene.shows_lanes(scene.model.focus);
+        plan.focused(scene.model)
+            .filter(has_border)
+            .map(|slot| slot.outline)
     };
-    draw_slots(buffer, &dashboard.slots, plan.console, focused, scene);
+    let summary = plan.summary(scene);
+    draw_slots(
+        buffer,
+        &dashboard.slots,
+        &[plan.console, summary],
+        focused,
+        scene,
+    );
+    if !summary.is_empty() {
+        panel::lanes::summary::draw(scene, summary, buffer);
+    }
     if plan.console.is_empty() {
         slot::draw_bottom(buffer, &dashboard.slots, scene);
     }
     if let Some(other) = &other {
-        draw_slots(buffer, &plan.beside, Rect::ZERO, None, other);
+        draw_slots(buffer, &plan.beside, &[], None, other);
         slot::draw_bottom(buffer, &plan.beside, other);
         draw_captions(buffer, &plan, scene, other);
     }
@@ -72,6 +88,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         text::put_line_cut(buffer, band, row, &line, scene.theme().glyphs.ellipsis);
     }
     match scene.model.end_card() {
+        _ if scene.model.is_tuning() => {}
         Some(_) => panel::end_card::draw(scene, plan.band, buffer),
         None => caption::draw(scene, plan.band, buffer),
     }
@@ -79,7 +96,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     for (row, line) in (0..).zip(panel::lesson::band(scene, task.width)) {
         text::put_line_cut(buffer, task, row, &line, scene.theme().glyphs.ellipsis);
     }
-    dialog::draw(scene, dashboard.body, buffer);
+    dialog::draw(scene, &plan, buffer);
     if let Some(overlay) = Overlay::read(scene, dashboard.body) {
         overlay.draw(scene.theme(), buffer);
     }
@@ -88,18 +105,18 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     footer.cursor(dashboard.footer)
 }
 
-/// Draws the panes of one branch, and the border of the console below them.
+/// Draws the panes of one branch, and the borders of the `others` beside them.
 fn draw_slots(
     buffer: &mut Buffer,
     slots: &[Slot],
-    console: Rect,
+    others: &[Rect],
     focused: Option<Rect>,
     scene: &Scene<'_>,
 ) {
     let outlines: Vec<Rect> = slots
         .iter()
         .map(|slot| slot.outline)
-        .chain([console])
+        .chain(others.iter().copied())
         .collect();
     Grid::new(scene.theme(), &outlines, focused).render(buffer.area, buffer);
     for slot in slots {
@@ -173,13 +190,7 @@ pub fn copied(scene: &Scene<'_>) -> String {
     let pane = || {
         let slot = plan.focused(scene.model)?;
         let mut buffer = Buffer::empty(slot.outline);
-        draw_slots(
-            &mut buffer,
-            std::slice::from_ref(slot),
-            Rect::ZERO,
-            None,
-            scene,
-        );
+        draw_slots(&mut buffer, std::slice::from_ref(slot), &[], None, scene);
         scene.theme().finish(&mut buffer);
         Some(text::of_buffer(&buffer))
     };

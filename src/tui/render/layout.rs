@@ -2,17 +2,18 @@
 //! arithmetic saturates, so a rectangle may be empty but never out of bounds.
 //!
 //! ```text
-//! 80×24                     120×36                       200×60
-//! header                    header                       header
-//! ┌ fill ────────────────┐  ┌ fill ───────────────────┐  ┌ fill ──────────────┬ activity ┐
-//! │                      │  │ flow          history   │  │ flow     history   ├ cluster ─┤
-//! ├ wait ─────┬ load ────┤  ├ wait ────┬ load ────────┤  ├ wait ───┬ load ────┼ expect. ─┤
-//! │           │          │  ├ markers ─┴──────────────┤  │         │          ├ summary ─┤
-//! ├ markers ──┴──────────┤  ├ summary ───┬ activity ──┤  ├ markers ┴──────────┤          │
-//! └ summary ─────────────┘  └────────────┴────────────┘  └────────────────────┴──────────┘
-//! footer                    footer                       footer
+//! narrower than 160         wide
+//! header                    header
+//! ┌ now ─────┬ time ─────┐  ┌ now ─────┬ time ────┬ activity ┐
+//! ├ fill ────────────────┤  ├ fill ───────────────┼ cluster ─┤
+//! ├ wait ────────────────┤  ├ wait ───────────────┼ expect. ─┤
+//! ├ load ────────────────┤  ├ load ───────────────┼ ledger ──┤
+//! ├ markers ─────────────┤  ├ markers ────────────┤          │
+//! └──────────────────────┘  └─────────────────────┴──────────┘
+//! footer                    footer
 //! ```
 
+pub(crate) mod lanes;
 pub(crate) mod on_call;
 pub(crate) mod overview;
 
@@ -31,8 +32,8 @@ const PANE_WIDTH_MIN: u16 = 38;
 const PANE_HEIGHT_MIN: u16 = 8;
 /// From this width on, the flow view gets more than half of a preset's row.
 const WIDTH_FLOW: u16 = 100;
-/// Lines above the panes.
-const HEADER_LINES: u16 = 2;
+/// Lines above the panes, if the second is the timeline.
+pub(crate) const HEADER_LINES: u16 = 2;
 
 /// The number of rows that a run has for each pane, which decides how lines are allotted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,8 +104,17 @@ pub const fn is_large_enough(area: Rect) -> bool {
 
 /// Lays out header, body and footer in `area`. `divide` splits the body into slots.
 pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
+    with_header(area, HEADER_LINES, divide)
+}
+
+/// [`dashboard`] with a header of this height.
+pub(crate) fn with_header(
+    area: Rect,
+    lines: u16,
+    divide: impl FnOnce(Rect) -> Vec<Slot>,
+) -> Dashboard {
     let header = Rect {
-        height: HEADER_LINES.min(area.height),
+        height: lines.min(area.height),
         ..area
     };
     let footer_y = area.bottom().saturating_sub(1).max(header.bottom());
@@ -128,7 +138,10 @@ pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboar
 
 /// The slots of the overview layout in `body`, with one for every pane.
 pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
-    overview::slots(body, wants, Usage::of(wants, Pane::Warnings))
+    let mut usage = Usage::of(wants, Pane::Warnings);
+    usage.content.markers = Some(wants.lanes);
+    usage.content.partitions = wants.partitions;
+    overview::slots(body, wants, usage)
 }
 
 /// The slots of a preset, with as many rows and panes as fit. The first row is twice as high as the

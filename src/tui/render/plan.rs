@@ -1,8 +1,8 @@
 //! Computes the areas of one dashboard frame: pane slots, console, captions and, in a forked run,
 //! both branches and the summary of their differences.
 //!
-//! Two branches are side by side if each has room for a dashboard, or for the expanded pane.
-//! Otherwise only the focused branch is drawn, and the summary describes the other.
+//! The overview pairs the lanes of two branches. In other layouts they are side by side if each has
+//! room for its panes. Otherwise only the focused one is drawn, and a line describes the other.
 
 mod wants;
 
@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
 use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
-use crate::tui::render::layout::overview::{self, RunKind, Usage};
+use crate::tui::render::layout::overview::{self, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Detail, Model};
@@ -22,6 +22,8 @@ const WIDTH_BOTH: u16 = 200;
 const HEIGHT_BOTH: u16 = 36;
 /// From this width on, there are two panes side by side.
 const WIDTH_PANES: u16 = 100;
+/// The lines of a producer's controls, which take the place of the captions.
+const TUNER_LINES: u16 = 2;
 
 /// The areas of all parts of one frame.
 #[derive(Debug)]
@@ -65,22 +67,22 @@ impl Plan {
         } else {
             caption::height(model, scene.session, area.width)
         };
-        let above = |lines| Rect {
-            height: area.height.saturating_sub(lines),
+        // The overview has a line for the last event, and a time axis instead of the timeline.
+        let is_overview = scene.is_default_layout();
+        if is_overview && !usage.content.has_playbook && differences + task == 0 {
+            captions = captions.max(1);
+        }
+        if model.is_tuning() {
+            captions = captions.max(TUNER_LINES);
+        }
+        let header = if is_overview { 1 } else { layout::HEADER_LINES };
+
+        let upper = Rect {
+            height: area.height.saturating_sub(differences + captions + task),
             ..area
         };
-        let body = layout::dashboard(above(captions), |_| Vec::new()).body;
-        if overview::is_compact(body)
-            && scene.is_default_layout()
-            && usage.run != RunKind::Rehearsal
-            && differences + task == 0
-        {
-            captions = captions.max(caption::STATUS_ROWS);
-        }
-
-        let upper = above(differences + captions + task);
         let mut console = Rect::ZERO;
-        let mut dashboard = layout::dashboard(upper, |body| {
+        let mut dashboard = layout::with_header(upper, header, |body| {
             let panes;
             [panes, console] = layout::with_console(body, console_lines(model, body.height));
             shown(model, panes, wants)
@@ -110,11 +112,19 @@ impl Plan {
             console,
         };
         match (model.fork, other) {
-            (Some(focus), Some(other)) => {
+            (Some(focus), Some(other)) if !is_overview => {
                 plan.with_branches(model, focus, [wants, (other.wants(), usage)])
             }
             _ => plan,
         }
+    }
+
+    /// The outline of the overview's summary; empty in any other layout.
+    pub(crate) fn summary(&self, scene: &Scene<'_>) -> Rect {
+        if !scene.is_default_layout() {
+            return Rect::ZERO;
+        }
+        layout::lanes::summary(self.dashboard.body, &self.dashboard.slots)
     }
 
     /// The slot of the focused pane.

@@ -12,6 +12,7 @@ use std::fmt;
 use crate::command::screen::Branch;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
+use crate::insight::history::History;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
 use crate::insight::metrics::series::{Bucket, Series};
@@ -38,7 +39,6 @@ use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::Sample;
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
-pub(super) use views::FLEET_MIN;
 
 /// The maximum number of partitions whose rates are sampled for panes.
 const PARTITIONS_SAMPLED_MAX: usize = 128;
@@ -81,6 +81,7 @@ impl fmt::Debug for Scene<'_> {
 /// Requests the extra time series that panes show. Sampling does not affect the run. Beyond the
 /// session's series limit, panes show a dash.
 pub fn ask_for_series(session: &mut Session) {
+    session.record_lanes();
     for topic in 0..session
         .simulation()
         .config()
@@ -193,12 +194,14 @@ impl<'a> Scene<'a> {
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
-    /// Whether a slot shows the live summary. The ledger takes its place while that has the focus.
-    pub(crate) fn shows_summary(&self, slot: &Slot) -> bool {
-        slot.panes == [Pane::Ledger]
-            && self.model.focus != Pane::Ledger
-            && self.is_default_layout()
-            && !self.is_secret()
+    /// Whether lanes are paired with those of another run.
+    pub(crate) const fn is_comparison(&self) -> bool {
+        self.beside.is_some()
+    }
+
+    /// The recorded history; `None` for a session that no dashboard has been given.
+    pub(crate) fn history(&self) -> Option<&'a History> {
+        self.session.insight().lanes.as_deref()
     }
 
     /// Whether the layout is the overview, and not a preset's, a scenario's or an expanded pane.
@@ -263,6 +266,7 @@ impl<'a> Scene<'a> {
             _ if self.pane_view(pane) == View::Activity => "Activity",
             _ if self.pane_view(pane) == View::Runbook => "Runbook",
             _ if self.pane_view(pane) == View::Metrics => "Metrics",
+            Content::Consumers => "Consumers",
             Content::Playbook if self.model.is_on_call() => "Playbook",
             Content::Playbook => "Play",
             _ => pane.short_name(),

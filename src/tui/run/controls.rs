@@ -1,14 +1,20 @@
-//! Tries the edits of the producer controls: replays the run with them as a what-if, or checks that
-//! they can be deployed.
+//! Tries the edits of the producer controls: replays the run with them as a what-if, deploys them,
+//! or checks that they can be deployed.
 
-use super::Run;
 use super::what_if::{self, Base};
+use super::{Loader, Run, move_session, perform};
 use crate::command::{self, CommandProblem};
+use crate::sim::time::SimSpan;
 use crate::tui::state::dialog::{Controls, Edited, Kind, Mode};
-use crate::tui::state::msg::Trouble;
+use crate::tui::state::model::Notice;
+use crate::tui::state::msg::{Effect, Trouble};
 use crate::tui::state::update::dialog::{DialogMsg, deploy_obstacle};
 
-pub(super) fn try_edits(run: &mut Run) -> Option<DialogMsg> {
+/// A step of a setting replaces the previous one if it follows this soon, so that stepping through
+/// values restarts a client only once.
+const STEPPING: SimSpan = SimSpan::from_seconds(1);
+
+pub(super) fn try_edits(run: &mut Run, load: &Loader<'_>) -> Option<DialogMsg> {
     let Kind::Controls(mut controls) = run.model.view().dialog.as_ref()?.kind.clone() else {
         return None;
     };
@@ -23,6 +29,11 @@ pub(super) fn try_edits(run: &mut Run) -> Option<DialogMsg> {
         }
         match controls.mode {
             Mode::WhatIf => run.model.what_if_obstacle(&run.session).map_or(Ok(()), Err),
+            Mode::Live if controls.edits.is_empty() => Ok(()),
+            Mode::Live => match deploy(run, &controls, load) {
+                Ok(()) => return Some(DialogMsg::Applied),
+                Err(error) => Err(error),
+            },
             Mode::Apply => check_deploy(run, &controls).map_err(Trouble::new),
         }
     };
@@ -30,6 +41,49 @@ pub(super) fn try_edits(run: &mut Run) -> Option<DialogMsg> {
         has_replayed: controls.has_replayed,
         error: result.err().map(|it| it.text),
     })
+}
+
+/// Runs the command of the edits, as if it were typed.
+fn deploy(run: &mut Run, controls: &Controls, load: &Loader<'_>) -> Result<(), Trouble> {
+    let now = run.session.now();
+    let is_same_setting = matches!(
+        (&controls.edits[..], controls.applied.last()),
+        ([edit], Some(applied)) if edit.control.key == applied.control.key
+    );
+    let replaces = run.session.last_change().is_some_and(|it| {
+        is_same_setting
+            && controls.last_change.as_ref() == Some(&it)
+            && now.since(it.at) < STEPPING
+            && run.session.is_quick_to_undo(&it)
+    });
+    // Partitions cannot be removed, so a smaller count is valid only without the previous step.
+    let grows_topic = controls
+        .edits
+        .iter()
+        .any(|it| it.control.grown_topic().is_some());
+    if !(replaces && grows_topic) {
+        check_deploy(run, controls).map_err(Trouble::new)?;
+    }
+
+    if replaces {
+        move_session(run, |session| {
+            session.undo_last_change();
+            let _reached = session.advance_to(now, u64::MAX);
+        });
+        let is_original = |it: &Edited| it.value == it.control.scale.canonical(&it.original);
+        if grows_topic && controls.edits.iter().all(is_original) {
+            return Ok(());
+        }
+    }
+
+    let name = run.session.names().producer_name(controls.producer);
+    let command = controls.command(name, &controls.changes());
+    // The prompt's history is for what was typed.
+    let _remember = perform(run, load, Effect::Command(command));
+    match &run.model.notice {
+        Some(Notice::Failed(error)) => Err(error.clone()),
+        _ => Ok(()),
+    }
 }
 
 fn replay(run: &mut Run, controls: &Controls) -> Result<(), Trouble> {

@@ -106,6 +106,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
         Line::Help(search) => Msg::HelpOn(search),
         Line::Goto(time) => seek_target(run, Target::Moment(time)),
         Line::Save(file) => return super::save::request(run, file),
+        Line::Undo => return super::undo::last_change(run),
         Line::Fork => fork::split(run),
         Line::Drop(branch) => fork::drop_branch(run, branch),
         Line::Config(search) => Msg::Answered(open_controls(run, search)),

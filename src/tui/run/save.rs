@@ -13,7 +13,7 @@ use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::view::SaveRequest;
 
 /// Formats that a user may expect of a demo. A scenario of such a name would mislead.
-const OTHER_MEDIA: [&str; 5] = ["png", "svg", "mp4", "webm", "webp"];
+const OTHER_MEDIA: [&str; 5] = ["jpg", "jpeg", "mp4", "webm", "webp"];
 
 pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Message {
     let request = SaveRequest { file };
@@ -32,6 +32,12 @@ impl Run {
                 "that needs a person at the dashboard, and no real clients",
             ));
         }
+        if request.screenshot().is_some() {
+            return Err(Trouble::with_hint(
+                "there is no screen to save here",
+                "`kdrill shot` writes a screenshot of a scenario",
+            ));
+        }
         let file = request.file.as_deref();
         if let Some(format) = OTHER_MEDIA
             .iter()
@@ -39,7 +45,7 @@ impl Run {
         {
             return Err(Trouble::with_hint(
                 &format!("`save` cannot write a .{format} file"),
-                "the supported extensions are toml, cast, gif and keys",
+                "the supported extensions are toml, png, svg, cast, gif and keys",
             ));
         }
         match self.session.save(file) {

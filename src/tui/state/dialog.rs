@@ -1,5 +1,5 @@
 //! The state of the dashboard's two dialogs, the producer controls and the action menu. Each is a
-//! searchable list over the lower panes, while the run continues.
+//! searchable list, which is open while the run continues.
 //!
 //! A dialog takes the keys that it knows; all others keep their meaning on the dashboard.
 
@@ -7,11 +7,12 @@ pub(crate) mod controls;
 pub(crate) mod menu;
 pub(crate) mod steps;
 
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::command;
 use crate::command::prompt::table::Change;
 use crate::session::Session;
+use crate::session::undo::TypedChange;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::LineEdit;
@@ -41,6 +42,10 @@ pub(crate) struct Controls {
     pub(crate) producer: ProducerIndex,
     pub(crate) mode: Mode,
     pub(crate) edits: Vec<Edited>,
+    /// The edits that [`Mode::Live`] has deployed, the latest last.
+    pub(crate) applied: Vec<Edited>,
+    /// The command that deployed the last of them.
+    pub(crate) last_change: Option<TypedChange>,
     /// Why the edits cannot be applied.
     pub(crate) error: Option<String>,
     /// Whether the run is a what-if of these edits.
@@ -53,6 +58,8 @@ pub(crate) enum Mode {
     WhatIf,
     /// Enter deploys all changes together.
     Apply,
+    /// Every change is deployed at once.
+    Live,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -74,7 +81,9 @@ impl Dialog {
 
     /// The message of a key that means something else here than on the dashboard.
     pub(crate) fn meaning(event: &KeyEvent) -> Option<Msg> {
-        Some(match Key::from(event).code {
+        let key = Key::from(event);
+        Some(match key.code {
+            _ if key.modifiers.contains(KeyModifiers::SHIFT) => return None,
             KeyCode::Up => Msg::Scroll(Scroll::Up),
             KeyCode::Down => Msg::Scroll(Scroll::Down),
             KeyCode::PageUp => Msg::Scroll(Scroll::PageUp),
@@ -101,11 +110,19 @@ impl Dialog {
             ],
             Kind::Controls(controls) if controls.mode == Mode::WhatIf => &[
                 ("Left Right", "change"),
+                ("Up Down", "setting"),
                 ("Tab", "apply now"),
                 ("/", "search"),
-                (":", "type a value"),
                 ("Esc", "close"),
-                ("Up Down", "select"),
+                (":", "type a value"),
+            ],
+            Kind::Controls(controls) if controls.mode == Mode::Live => &[
+                ("Left Right", "change"),
+                ("Up Down", "setting"),
+                ("Tab", "what if"),
+                ("/", "search"),
+                ("Esc", "close"),
+                (":", "type a value"),
             ],
             Kind::Controls(_) => &[
                 ("Left Right", "change"),
@@ -114,7 +131,7 @@ impl Dialog {
                 ("/", "search"),
                 ("Esc", "cancel"),
                 (":", "type a value"),
-                ("Up Down", "select"),
+                ("Up Down", "setting"),
             ],
         }
     }
@@ -134,7 +151,8 @@ impl Dialog {
 
 impl Controls {
     pub(crate) fn edited(&self, key: &str) -> Option<&Edited> {
-        self.edits.iter().find(|it| it.control.key == key)
+        let mut all = self.edits.iter().chain(&self.applied);
+        all.find(|it| it.control.key == key)
     }
 
     /// The edited value of a setting, or else its current one.
@@ -152,15 +170,15 @@ impl Controls {
     pub(crate) fn command(&self, name: &str, changes: &[Change]) -> String {
         let verb = match (self.mode, changes) {
             // A new rate needs no restart.
-            (Mode::Apply, [(key, rate)]) if key == "rate" => {
+            (Mode::Apply | Mode::Live, [(key, rate)]) if key == "rate" => {
                 return command::join(&["rate", name, rate]);
             }
-            (Mode::Apply, [(path, count)]) if grown(path).is_some() => {
+            (Mode::Apply | Mode::Live, [(path, count)]) if grown(path).is_some() => {
                 let topic = grown(path).unwrap_or_default();
                 let arguments = command::join(&["--topic", topic, "--partitions", count]);
                 return format!("kafka-topics.sh {} --alter {arguments}", menu::BOOTSTRAP);
             }
-            (Mode::Apply, _) => "deploy",
+            (Mode::Apply | Mode::Live, _) => "deploy",
             (Mode::WhatIf, _) => "what-if",
         };
         let changes: Vec<_> = changes

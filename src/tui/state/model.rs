@@ -19,6 +19,7 @@ use crate::tui::state::pane::{PANES, Pane};
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings};
 use crate::tui::state::view::Help;
+use crate::tui::state::view::selection::RowKey;
 use crate::tui::state::zoom::Zoom;
 use crate::tui::style::theme::Theme;
 
@@ -297,7 +298,11 @@ impl Model {
     /// Moves the focus.
     pub(super) fn focus_on(&mut self, pane: Pane) {
         if self.focus != pane {
-            self.view_mut().selected = None;
+            let selected = self.view_mut().selected.take();
+            self.view_mut().partition = match selected {
+                Some(RowKey::Partition(it)) if self.has_direct_controls() => Some(it),
+                _ => None,
+            };
             self.view_mut().rows.clear();
         }
         self.focus = pane;

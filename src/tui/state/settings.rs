@@ -4,7 +4,7 @@
 pub mod describe;
 pub mod file;
 
-use ratatui::style::Style;
+use ratatui::style::{Color, Style};
 
 use crate::tui::keys::bindings::Keymap;
 use crate::tui::state::checklist::Checklist;
@@ -44,6 +44,8 @@ pub struct Settings {
     /// Overrides of the theme's styles, by name.
     pub styles: Vec<(&'static str, Style)>,
     terminal: (Colors, Charset),
+    /// Whether the background is known to be light, which a theme for any background must respect.
+    pub(crate) is_on_light: bool,
     /// Scenarios may not change the preset.
     is_preset_forced: bool,
     pub(crate) view: ViewState,
@@ -69,6 +71,7 @@ impl Settings {
             layouts: Layouts::default(),
             styles: Vec::new(),
             terminal: (colors, charset),
+            is_on_light: false,
             is_preset_forced: false,
             view: ViewState::default(),
             checklist: None,
@@ -119,6 +122,7 @@ impl Settings {
             front_end: self.view.front_end,
             opens_end_card: self.view.opens_end_card,
             is_attended: self.view.is_attended,
+            controls: self.view.controls,
             ..ViewState::default()
         };
     }
@@ -130,6 +134,12 @@ impl Settings {
             .theme
             .styles(self.colors.unwrap_or(colors), &self.styles);
         Theme::new(&styles, self.charset.unwrap_or(charset), self.marker)
+    }
+
+    /// The background of a fault's band, if the terminal has a colour that is faint enough.
+    pub(crate) fn shade(&self) -> Option<Color> {
+        let colors = self.colors.unwrap_or(self.terminal.0);
+        self.theme.shade(colors, self.is_on_light)
     }
 
     /// The value of a setting: one of its [`Setting::values`].

@@ -48,10 +48,6 @@ pub(crate) enum Part {
     Warning(usize),
     Headline(usize),
     Comparison,
-    /// A row of the live summary, by its position.
-    Summary(usize),
-    /// The worst current problem.
-    Problem,
 }
 
 /// One state of a part. Its value, such as a note's text with its numbers, may change freely.

@@ -75,6 +75,8 @@ pub(crate) enum Task {
     TryEdits,
     /// Begin the what-if with this index among the offers of the open explanation.
     AcceptOffer(usize),
+    /// Undo the last change of any kind.
+    Undo,
     UndoWhatIf,
     ListDifferences,
     /// Describe the finished run, which may need replays.

@@ -14,8 +14,9 @@ use crate::insight::triage::Symptom;
 use crate::os::output::has_extension;
 use crate::rehearsal::Review;
 use crate::session::replay::offers::Offer;
+use crate::session::undo::TypedChange;
 use crate::sim::config::Peer;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::console::Console;
 use crate::tui::state::dialog::Dialog;
@@ -67,6 +68,8 @@ pub(crate) struct ViewState {
     pub(crate) logs: LogsView,
     /// What the user did to the log view of the selected partition, in order.
     pub(crate) log_moves: Vec<LogMove>,
+    /// The partition that was selected when another pane took the focus. The log view opens on it.
+    pub(crate) partition: Option<PartitionIndex>,
     pub(crate) shift: Shift,
     /// Set in a rehearsal that a person plays.
     pub(crate) console: Option<Console>,
@@ -108,6 +111,7 @@ pub(crate) struct ViewState {
     /// Whether a person operates the dashboard, now or in a saved session that is being rendered.
     /// The tour then holds time, and the front end writes the files.
     pub(crate) is_attended: bool,
+    pub(crate) controls: ControlSet,
     /// Set until the front end has answered it.
     pub(crate) save: Option<SaveRequest>,
     /// What the end of the tour restores.
@@ -123,6 +127,16 @@ pub(crate) struct ViewState {
     pub(crate) front_end: Option<Mode>,
 }
 
+/// What the arrow keys, `t`, `u`, `d` and Enter do.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ControlSet {
+    /// As in the releases before 0.8, for key scripts that declare nothing and for library users.
+    #[default]
+    Released,
+    /// The arrows seek, tuning acts at once, and any change can be undone.
+    Direct,
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct SaveRequest {
     /// `None` generates the name of a scenario file.
@@ -132,8 +146,17 @@ pub(crate) struct SaveRequest {
 impl SaveRequest {
     /// The file, if its extension is that of a recording or a key script.
     pub(crate) fn demo(&self) -> Option<&Path> {
+        self.file_with(&["cast", "gif", "keys"])
+    }
+
+    /// The file, if its extension is that of an image.
+    pub(crate) fn screenshot(&self) -> Option<&Path> {
+        self.file_with(&["png", "svg"])
+    }
+
+    fn file_with(&self, extensions: &[&str]) -> Option<&Path> {
         let file = self.file.as_deref()?;
-        ["cast", "gif", "keys"]
+        extensions
             .iter()
             .any(|it| has_extension(file, it))
             .then_some(file)
@@ -182,6 +205,8 @@ pub(crate) struct WhatIf {
     pub(crate) relation: Relation,
     /// Those of the previous run, the worst first.
     pub(crate) problems: Vec<Symptom>,
+    /// The last typed change before it. Any other was typed later, and is undone first.
+    pub(crate) last_change: Option<TypedChange>,
 }
 
 /// How a what-if relates to the run before it.

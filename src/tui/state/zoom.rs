@@ -61,6 +61,11 @@ impl Zoom {
         }
     }
 
+    /// How far an arrow key seeks: a round time, of which the axis has at most a hundred.
+    pub(crate) fn step(self, run: SimSpan) -> SimSpan {
+        SimSpan::from_nanos(nice_step(self.span(run).as_nanos() / 100))
+    }
+
     /// What the axis shows at `now` of a run that lasts until `end`.
     pub fn window(self, now: SimTime, end: SimTime) -> TimeWindow {
         let run = end.since(SimTime::ZERO);

@@ -111,6 +111,24 @@ impl ThemeName {
         }
         styles
     }
+
+    /// A tint of the background. Many terminals with 256 colours are white by default, so a theme
+    /// for any background has one only with 24-bit colour.
+    pub(crate) const fn shade(self, colors: Colors, is_on_light: bool) -> Option<Color> {
+        let is_light = match self {
+            Self::Light => true,
+            Self::Dark | Self::HighContrast => false,
+            Self::Terminal | Self::ColorBlind if matches!(colors, Colors::True) => is_on_light,
+            Self::Terminal | Self::ColorBlind | Self::Mono => return None,
+        };
+        match (colors, is_light) {
+            (Colors::True, false) => Some(Color::Rgb(0x33, 0x23, 0x29)),
+            (Colors::True, true) => Some(Color::Rgb(0xfb, 0xe9, 0xe9)),
+            (Colors::Indexed, false) => Some(Color::Indexed(236)),
+            (Colors::Indexed, true) => Some(Color::Indexed(255)),
+            (Colors::Sixteen | Colors::None, _) => None,
+        }
+    }
 }
 
 impl Colors {

@@ -87,7 +87,10 @@ fn metric_and_true_value_curves_differ_in_shape_with_every_chart_marker() {
 
 #[test]
 fn a_free_bytes_alert_draws_its_threshold_on_the_used_bytes_chart() {
-    Stage::rehearsal(MEDIUM).at(10.0).shows("╌╌╌ warn 24.0 MiB");
+    Stage::rehearsal(MEDIUM)
+        .at(10.0)
+        .type_in("1e")
+        .shows("╌╌╌ warn 24.0 MiB");
 }
 
 #[test]

@@ -51,10 +51,7 @@ fn the_timeline_shows_a_takeover_in_every_lane() {
 #[test]
 fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
     let screen = shot("zombie --at 20s --pane markers --ascii --colors none");
-    assert_in_order(
-        row(&screen, "fares-2"),
-        "* && blocked && blocked, 1 offset behind",
-    );
+    assert_in_order(row(&screen, "fares-2"), "* && readers wait && readers wait");
     // The log starts at 40.
     assert!(screen.contains("is blocked at offset 40"), "{screen}");
     assert!(row(&screen, "b").contains("not started"), "{screen}");

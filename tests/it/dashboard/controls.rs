@@ -85,7 +85,7 @@ fn an_arrow_replays_the_run_and_compares_it_with_the_previous_one() {
     differences(&stage)
         .lists("buffer full at 7.")
         .shows(" s → 15.");
-    let stage = stage.shows(":what-if trips buffer.memory=67108864");
+    let stage = stage.shows("buffer.memory <  64 MiB  > was 32 MiB");
     assert_eq!(
         stage.run.session.digest(),
         digest("full-buffer", &[DOUBLE], &[], 20.0)
@@ -199,7 +199,7 @@ fn apply_now_deploys_all_changes_together_and_says_what_it_waits_for() {
         .press(&[Esc]);
     let stage = stage
         .command("goto 19s")
-        .shows("of 64.0 MiB")
+        .shows("of 64 MiB")
         .lacks("closing");
     assert_eq!(
         stage.run.session.digest(),
@@ -277,7 +277,7 @@ fn any_other_setting_can_be_searched_for() {
         .lacks("retry.backoff.ms");
     let stage = stage.find("retry.backoff.ms").press(&[Right]);
     let stage = stage
-        .shows(":what-if trips retry.backoff.ms=200")
+        .shows("what if retry.backoff.ms=200")
         .shows("no difference so far");
     // `:` leaves the command at the prompt, for a value between the steps.
     let stage = stage.type_in(":5").press(&[Enter]);
@@ -386,7 +386,7 @@ fn a_what_if_is_saved_from_a_text_that_has_its_own_overrides() {
 #[test]
 fn a_what_if_can_be_forked_or_kept_as_the_only_run() {
     let what_if = || stage("full-buffer", 1.0).command("what-if linger.ms=50");
-    what_if().type_in("F").shows("branch B").shows("B-A");
+    what_if().type_in("F").shows("branch B").shows("A → B");
     let kept = what_if().command("drop a").lacks("Watch the difference");
     // The header still names the changed value, and the line of differences is gone.
     assert_eq!(kept.text().matches("what if linger.ms=50").count(), 1);
@@ -544,7 +544,7 @@ fn completion_and_help_know_the_settings() {
         .shows("buffer.memory=67108864");
     open()
         .command("config linger")
-        .shows("Controls: trips")
+        .shows("what if trips  linger.ms <")
         .lacks("batch.size");
     open()
         .command("help linger")

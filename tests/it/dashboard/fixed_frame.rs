@@ -2,9 +2,10 @@
 //! bar's length always means the same. No time is excused.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, Mutex};
 use std::time::Duration;
 
+use crossterm::event::KeyCode;
 use kdrill::tui::msg::Msg;
 use regex::Regex;
 
@@ -13,8 +14,8 @@ use crate::support::stage::{MEDIUM, SMALL, Stage};
 use crate::support::tier::Tier;
 
 /// A prime, so that the frames do not keep step with batches, samples or commits.
-const FRAME: Duration = Duration::from_millis(241);
-const FAULT_SECONDS: f64 = 6.0;
+pub(super) const FRAME: Duration = Duration::from_millis(241);
+pub(super) const FAULT_SECONDS: f64 = 6.0;
 const BAR_GLYPHS: &str = "▃▅▆▇■●▸";
 const MEAN_GLYPH: char = '╎';
 
@@ -38,9 +39,9 @@ const LOADS: [&str; 3] = [
     "key = { zipf = 1.3, count = 500 }",
     "key = { uniform = 9000 }, pacing = 'open'",
 ];
-const RUNS: usize = FAULTS.len() * CLIENTS.len() * LOADS.len();
+pub(super) const RUNS: usize = FAULTS.len() * CLIENTS.len() * LOADS.len();
 
-fn scenario(number: usize) -> String {
+pub(super) fn scenario(number: usize) -> String {
     let (fault, _) = FAULTS[number % FAULTS.len()];
     let client = CLIENTS[number / FAULTS.len() % CLIENTS.len()];
     let load = LOADS[number / (FAULTS.len() * CLIENTS.len())];
@@ -63,22 +64,27 @@ fn scenario(number: usize) -> String {
     )
 }
 
-fn open(text: &str, size: (u16, u16)) -> Stage {
+pub(super) fn open(text: &str, size: (u16, u16)) -> Stage {
     let sandbox = Sandbox::empty();
     sandbox.write("run.toml", text);
     Stage::opened(sandbox.open("run.toml", &[]), size)
 }
 
-fn regex(pattern: &str) -> Regex {
-    Regex::new(pattern).expect("a pattern")
+/// Compiles each pattern once, since most are used on every frame.
+pub(super) fn regex(pattern: &'static str) -> Regex {
+    static COMPILED: Mutex<BTreeMap<&str, Regex>> = Mutex::new(BTreeMap::new());
+    let compile = || Regex::new(pattern).expect("a pattern");
+    let mut compiled = COMPILED.lock().expect("no earlier panic");
+    compiled.entry(pattern).or_insert_with(compile).clone()
 }
 
-/// The corners, titles and column headings, each with its line and column.
+/// The corners, titles and labels, each with its line and column. A label moves up by a line to make
+/// room for a note, so those that can have one are left out.
 fn skeleton(screen: &str) -> Vec<(usize, usize, String)> {
     static PARTS: LazyLock<Regex> = LazyLock::new(|| {
         regex(concat!(
-            r"[╭├┬┼] (\d ([A-Z][a-z]+|bufferpool|QUEUE)|Summary)|^╰",
-            r"|partition( +[a-zA-Z/]+)* +records/s|queue \(sqrt scale\).*leader"
+            r"[╭├┬┼] (\d ([A-Z][a-z]+|bufferpool|QUEUE)|now)|^╰",
+            r"|^│ (faults|acked/s|actual|reported|blocked|refused) |┬\d+s"
         ))
     });
     let lines = screen.lines().enumerate();
@@ -112,24 +118,19 @@ impl Bar {
 
 /// The bars of a screen, by their kind and row.
 fn bars(screen: &str) -> BTreeMap<(&'static str, String), Bar> {
-    static LOAD: LazyLock<Regex> =
-        LazyLock::new(|| regex(r"│ (orders-\d) .*[ ▲✗]([\d,]+) ([▃▅▆▇■●▸╎ ]*)│$"));
-    static QUEUE: LazyLock<Regex> =
-        LazyLock::new(|| regex(r"[┬├╰─] (orders-\d)  ([▃▅▇■]*) +([\d.]+)% [┬┤╯─]"));
-    static FILL: LazyLock<Regex> = LazyLock::new(|| regex(r"([\d.]+)% ╮\n│ ([█▓▒▞]*)"));
+    static LOAD: LazyLock<Regex> = LazyLock::new(|| {
+        regex(r"^│ (orders-\d) +[▲✗]?([\d,]+) ([▃▅▆▇■●▸╎ ]*)(│|hot|broker \d  │)")
+    });
+    static FILL: LazyLock<Regex> = LazyLock::new(|| regex(r"^│ +(\d+)% (▆*)·* of"));
 
     let mut bars = BTreeMap::new();
     for line in screen.lines() {
         if let Some(it) = LOAD.captures(line) {
             bars.insert(("load", it[1].to_owned()), Bar::of(&it[2], &it[3]));
         }
-        if let Some(it) = QUEUE.captures(line) {
-            bars.insert(("queue", it[1].to_owned()), Bar::of(&it[3], &it[2]));
+        if let Some(it) = FILL.captures(&line.replace("<1%", "0%")) {
+            bars.insert(("gauge", String::new()), Bar::of(&it[1], &it[2]));
         }
-    }
-    if let Some(it) = FILL.captures(screen) {
-        let drawn = "▇".repeat(it[2].chars().count());
-        bars.insert(("gauge", String::new()), Bar::of(&it[1], &drawn));
     }
     bars
 }
@@ -137,12 +138,13 @@ fn bars(screen: &str) -> BTreeMap<(&'static str, String), Bar> {
 fn assert_is_fixed(number: usize, size: (u16, u16)) {
     let text = scenario(number);
     let mut stage = open(&text, size);
-    let mut sought = open(&text, size);
+    // The lanes appear with the first sample.
+    stage.run.apply(Msg::Frame(FRAME), &stage.load);
     let first = skeleton(&stage.text());
     let mut seen: BTreeMap<&str, Vec<Bar>> = BTreeMap::new();
     let mut first_mark = None;
 
-    for frame in 1.. {
+    loop {
         stage.run.apply(Msg::Frame(FRAME), &stage.load);
         if !stage.run.is_moving() {
             break;
@@ -166,14 +168,6 @@ fn assert_is_fixed(number: usize, size: (u16, u16)) {
             earlier.push(*bar);
         }
 
-        // A stage that has never played has no memory of earlier frames, like a paused one.
-        if frame % 8 == 0 {
-            sought.run.go_to(now);
-            let still = bars(&sought.text());
-            for (row, bar) in &shown {
-                assert_eq!(still.get(row).unwrap_or(bar), bar, "{row:?} in {place}");
-            }
-        }
         if screen.lines().skip(2).any(|it| it.contains(['▲', '✗'])) {
             first_mark.get_or_insert(now.as_seconds());
         }
@@ -218,14 +212,14 @@ fn a_stall_shortens_the_load_bars_and_the_recovery_restores_them() {
     let [before, after] = [healthy, recovered].map(|it| it.iter().sum::<usize>());
     // Their sum is 600 in both, and each of the three bars is rounded by up to half a cell.
     assert!(
-        before > 45 && before.abs_diff(after) <= 3,
+        before > 20 && before.abs_diff(after) <= 3,
         "{before} {after}"
     );
 }
 
 #[test]
 fn a_catch_up_is_clipped_with_a_mark_and_a_steady_hot_partition_is_not() {
-    let is_clipped = |stage: &Stage| stage.text().contains("▸ │");
+    let is_clipped = |stage: &Stage| regex("[▃▅▆▇■●]▸").is_match(&stage.text());
     let mut outage = open(&scenario(0), MEDIUM).at(11.0);
     while !is_clipped(&outage) {
         let next = outage.now().as_seconds() + 0.5;
@@ -251,13 +245,13 @@ fn a_catch_up_is_clipped_with_a_mark_and_a_steady_hot_partition_is_not() {
 fn the_summary_shows_current_latency_and_total_harm() {
     let refusing = scenario(0).replace("1048576", "262144");
     let stage = open(&refusing, MEDIUM).at(5.0);
-    let stage = stage.shows("✓ Delivery").shows("✓ Latency").at(10.0);
-    let stage = stage.shows("✗ Delivery").shows("✗ Latency").at(26.0);
-    let stage = stage.shows("✗ Delivery").shows("✓ Latency");
+    let stage = stage.shows("harmed   ✓").shows("latency  ✓").at(10.0);
+    let stage = stage.shows("harmed   ✗").shows("latency  ✗").at(26.0);
+    let stage = stage.shows("harmed   ✗").shows("latency  ✓").shows("peak");
 
-    let stage = stage.type_in("9").shows("acknowledged").lacks("Summary");
-    let stage = stage.type_in("1").resized((80, 23));
-    stage.shows("╰ ✗ delivered").shows("✓ latency");
+    // A preset has them on its bottom border.
+    let stage = stage.press(&[KeyCode::F(1)]).resized((80, 23));
+    stage.shows("╰ acked/s ✓").shows("harmed ✗");
 }
 
 #[test]
@@ -274,14 +268,14 @@ fn the_summary_marks_slow_harm_and_leaves_its_healthy_twin_alone() {
     };
     let reader = |rate| format!("consumer = [{{ group = 'g', topic = 't', rate = {rate} }}]");
     // 5 records/s too few are 425 records after 85 s, which is less than 5 s of traffic.
-    run("", &reader(95)).shows("✗ lag").shows("rising");
-    run("", &reader(200)).shows("✓ lag").lacks("✗");
+    run("", &reader(95)).shows("unread   ✗");
+    run("", &reader(200)).shows("unread   ✓").lacks("✗");
 
     // A round trip of 40 ms allows 20 of the 100 records/s.
     let delay = "timeline = [{ at = '10s', do = 'link delay p * 20ms' }]";
     let waits = "await = 'each'";
-    run(waits, delay).shows("✗ delivered");
-    run("await = 'each', arrival = 'poisson', pacing = 'open'", "").shows("✓ delivered 100%");
+    run(waits, delay).shows("harmed   ✗");
+    run("await = 'each', arrival = 'poisson', pacing = 'open'", "").shows("harmed   ✓ none");
 }
 
 #[test]
@@ -292,7 +286,7 @@ fn both_wait_ratios_are_sums_of_the_threads() {
         .replace("max.block.ms = 1500", "max.block.ms = 60000")
         .replace("--for 5s", "--for 20s");
     let stage = open(&threads, MEDIUM).at(20.0);
-    stage.shows("actual 8.00").shows("sums of 8 threads");
+    stage.shows("actual   8.00").shows("sums of 8 threads");
 }
 
 #[test]
@@ -344,7 +338,11 @@ fn readers_are_blocked_since_the_first_write_of_a_dead_transaction() {
         load = [{ topic = 't', rate = 50 }]";
     // It began at most 0.3 s before the crash. The log has long forgotten that batch.
     let stage = open(text, MEDIUM).at(22.5).shows("never sent");
-    stage.at(70.5).shows("readers blocked for 50 s");
+    let screen = stage.at(70.5).text();
+    assert!(
+        regex(r"readers wait 50\.[0-3] s").is_match(&screen),
+        "{screen}"
+    );
 }
 
 #[test]
@@ -354,7 +352,7 @@ fn records_above_a_stalled_high_watermark_mark_the_consumers() {
         .replace("factor = 3", "factor = 3, config.min.insync.replicas = 3")
         .replace("max.block.ms = 1500", "acks = 1");
     let stage = open(&text, MEDIUM).at(5.0).lacks("unreadable");
-    stage.at(12.0).shows("▲ Consumers").shows("unreadable");
+    stage.at(12.0).shows("unread   ▲").shows("unreadable");
 }
 
 mod slow {

@@ -156,7 +156,7 @@ fn a_service_opens_into_producers_that_can_be_explained_and_pinned() {
 
 #[test]
 fn a_topic_opens_into_all_its_partitions_with_the_worst_first() {
-    let stage = after(CUT, 1.0).at(2.0).type_in("3").shows("3 topics");
+    let stage = after(CUT, 1.0).at(2.0).type_in("3e").shows("3 topics");
     let mut stage = stage.press(&[PageDown, ENTER, Down]).shows("▸trips-47");
     // Partition 143 of the run has no series. Four producers send it 20 records/s each.
     // Two seconds of them are too few to flag it as hot.
@@ -277,7 +277,7 @@ fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
     // acme hashes to partition 12, which the range assignor gives to the thirteenth member.
     Sandbox::of("import")
         .run(
-            "shot multi-tenant-one-hash --at key --size 120x36 --preset overview",
+            "shot multi-tenant-one-hash --at key --size 120x36 --preset overview --pane consumers",
             0,
         )
         .has("13 events 12 lag");
@@ -291,12 +291,15 @@ fn panes_show_their_key_text_without_truncation() {
         ("serializer-drift --at key --size 80x24", "4 keys │"),
         ("expired-certificate --at key", "certificate expired"),
         (
-            "grow-latest --at key --preset overview",
+            "grow-latest --at key --preset overview --pane consumers",
             "skipped in added partitions",
         ),
         // The buffer fills at the same time as in `max-block-2s`, and the links stay cut.
-        ("max-block-2s-pause --at key", "full since 26.0s"),
-        ("max-block-2s-pause --at key", "constant waits"),
+        (
+            "max-block-2s-pause --at key --pane fill",
+            "full since 26.0s",
+        ),
+        ("max-block-2s-pause --at key --pane wait", "constant waits"),
     ] {
         let command = format!("shot {shot}");
         let printed = Sandbox::empty().run(&command, 0).has(text);

@@ -1,6 +1,6 @@
 //! Tests the dashboard's flow view, the overview layout, and the scaling of charts.
 
-use crossterm::event::KeyCode::{Down, Enter};
+use crossterm::event::KeyCode::{Down, Enter, F};
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 
@@ -47,16 +47,22 @@ fn the_flow_marks_each_kind_of_bottleneck_for_both_clients() {
             ("broker slow 2 200ms", "2 ▲slow "),
             ("disk slow 2 256KiB/s", "2 ▲slow disk"),
         ] {
-            after(client, command, unicode()).shows(mark);
+            // The lane of the overview names the same obstacle for the same broker.
+            let (broker, obstacle) = mark.split_once(" ▲").unwrap();
+            let stage = after(client, command, unicode()).resized((120, 60));
+            let row = line(&stage, &format!("│ broker {broker} "));
+            assert!(row.contains(obstacle), "{row}");
+            stage.type_in("1e").shows(mark);
         }
-        let healthy = after(client, "rate app 2000", unicode()).shows("2,000/s  →");
+        let healthy = after(client, "rate app 2000", unicode()).lacks("▲");
+        let healthy = healthy.type_in("1e").shows("2,000/s  →");
         healthy.shows("→ broker 1").shows("→ broker 3").lacks("▲");
     }
 }
 
 #[test]
 fn the_rates_of_the_leaders_add_up_to_what_is_sent() {
-    let stage = after("java", "rate app 2000", unicode());
+    let stage = after("java", "rate app 2000", unicode()).type_in("1e");
     let rate = |broker| {
         let line = line(&stage, &format!("/s → broker {broker}"));
         let before = line.rsplit_once("/s → ").unwrap().0;
@@ -74,6 +80,8 @@ fn leaders_that_do_not_fit_share_a_row_and_the_faulty_one_stays_visible() {
         timeline = [{ at = "2s", do = "link cut app 27" }]
         producer = [{ name = "app", load = [{ topic = "events", rate = 900, key = { cycle = 900 } }] }]"#;
     let stage = Stage::of(written(text), (80, 24), unicode()).at(5.0);
+    assert!(line(&stage, "│ broker 27 ").contains("✗link cut"));
+    let stage = stage.shows("29 others").type_in("1e");
     stage.shows("27 ▲link cut").shows(" more");
 }
 
@@ -87,7 +95,7 @@ fn a_row_of_the_flow_can_be_explained() {
 }
 
 #[test]
-fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
+fn the_overview_has_the_main_panes_and_the_others_are_a_key_away() {
     let mut stage = Stage::new("full-buffer", SIZE).at(70.0);
     for title in [
         "1 Accumulator",
@@ -99,7 +107,7 @@ fn the_overview_has_six_panes_and_the_others_are_a_key_away() {
         stage = stage.shows(title);
     }
     let stage = stage
-        .shows("Delivery")
+        .shows("harmed")
         .lacks("…")
         .lacks("write rate")
         .lacks("has free memory");
@@ -120,18 +128,25 @@ fn idle_panes_leave_at_most_two_blank_rows_on_the_screen() {
 #[test]
 fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
     let stage = Stage::new("full-buffer", SIZE).at(70.0);
-    // 960 KiB of 32 MiB is 2.9%: two eighths of a row in a chart of seven to ten rows.
-    let bottom = line(&stage, " 0┤");
-    let area = bottom.split_once(" 0┤").unwrap().1;
-    assert!(area.contains("▂▂▂▂") && !area.contains('█'), "{bottom}");
     let load = line(&stage, "│ events-0");
-    let (_, rate) = load.rsplit_once(" 0 ").expect("no records per second");
-    assert!(rate.trim_start().starts_with('│'), "{load}");
+    let (_, bar) = load
+        .split_once("0 ")
+        .and_then(|it| it.1.split_once("0 "))
+        .expect("a rate of 0");
+    assert!(bar.trim_start().starts_with("broker"), "{load}");
+
+    // 960 KiB of 32 MiB is 2.9%, which is less than one of the chart's 34 rows or fewer.
+    let bottom = line(&stage.type_in("1e"), " 0┤");
+    let area = bottom.split_once(" 0┤").unwrap().1;
+    let (before_cut, _) = area.split_at(area.char_indices().nth(20).unwrap().0);
+    let is_thin = before_cut.contains(|it| ('▁'..'█').contains(&it));
+    assert!(is_thin && !before_cut.contains('█'), "{bottom}");
 }
 
 #[test]
 fn a_disk_at_its_configured_rate_is_not_called_slow() {
     let stage = Stage::new("slow-intake", SIZE).at(8.0).lacks("slow disk");
+    let stage = stage.type_in("1e").lacks("slow disk");
     let stage = stage.shows("▲disk busy").shows("disk at its write limit");
     let stage = stage.shows("; the application slows");
     stage.shows("to 50% while bufferpool-wait-ratio > 0.1");
@@ -182,7 +197,7 @@ fn the_end_of_a_planned_stop_or_failed_start_is_no_further_failure() {
 
 #[test]
 fn fault_marks_stay_on_the_time_axis() {
-    let screen = Stage::new("tour", SIZE).at(46.0).text();
+    let screen = Stage::new("tour", SIZE).at(46.0).press(&[F(1)]).text();
     let marked: Vec<_> = screen
         .lines()
         .skip(2)
@@ -250,6 +265,9 @@ mod slow {
                 let settings = Settings::new(Colors::None, charset);
                 let stage =
                     Stage::of(crate::support::embedded("dead-leader"), size, settings).at(76.0);
+                let stage = stage
+                    .shows("events-2 holds 100% of the buffer")
+                    .type_in("1e");
                 let stage = stage.shows("send() is blocked: events-2 holds 100% of the buffer");
                 let (bar, bar_end) = match charset {
                     Charset::Ascii => ("========", "x !no leader"),

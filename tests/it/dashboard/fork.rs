@@ -188,7 +188,9 @@ fn a_forked_dashboard_draws_at_any_terminal_size_without_a_panic() {
 
 #[test]
 fn the_comparison_rows_under_both_branches_label_a_and_b_identically() {
-    let text = filling((200, 60)).text();
+    let text = filling((200, 60))
+        .press(&[crossterm::event::KeyCode::F(1)])
+        .text();
     assert_eq!(
         text.matches("buffered -31.1 MiB  A 32.0 MiB, B 880 KiB")
             .count(),

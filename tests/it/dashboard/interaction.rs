@@ -164,7 +164,7 @@ fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> St
 
 #[test]
 fn a_click_focuses_a_pane_unless_shift_selects_text() {
-    let focus = |modifiers| pointed(modifiers, &[(Down(Left), 60, 12)]).run.model.focus;
+    let focus = |modifiers| pointed(modifiers, &[(Down(Left), 60, 19)]).run.model.focus;
     assert_eq!(focus(KeyModifiers::NONE), Pane::Partitions);
     assert_eq!(focus(KeyModifiers::SHIFT), Pane::Fill);
 }
@@ -181,7 +181,7 @@ fn a_mouse_drag_seeks_only_if_it_began_on_the_timeline() {
     let dragged_from = |row| {
         pointed(
             KeyModifiers::NONE,
-            &[(Down(Left), 20, row), (Drag(Left), 79, 9)],
+            &[(Down(Left), 40, row), (Drag(Left), 79, 9)],
         )
         .run
         .session
@@ -208,7 +208,7 @@ fn a_command_in_a_paused_run_is_seen_at_once() {
         .at(1.0)
         .type_in(" :broker kill 2")
         .press(&[ENTER])
-        .shows("2 ▲down");
+        .shows("✗down");
 }
 
 #[test]

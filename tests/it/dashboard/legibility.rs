@@ -1,7 +1,7 @@
 //! Tests that the dashboard can be read: whole error messages, words on the transaction timeline,
 //! and a comparison of producers that leads with the faulty one.
 
-use crossterm::event::KeyCode::Up;
+use crossterm::event::KeyCode::{F, Up};
 use kdrill::insight::event_log::Entry;
 use kdrill::scenario::library;
 use kdrill::sim::fact::{Exception, Fact};
@@ -22,7 +22,7 @@ use crate::support::{embedded, written};
 /// The insides of a half-width pane at 80 and at 120 columns, and of a wide and low one.
 const PANES: [(u16, u16); 4] = [(36, 12), (56, 8), (76, 6), (116, 4)];
 
-/// A lesson at its key moment, with the default views and no pinned producer.
+/// A lesson at its key moment, with the full views of the panes and no pinned producer.
 fn at_key(name: &str) -> Stage {
     let mut stage = Stage::narrated(name, MEDIUM);
     let run = &mut stage.run;
@@ -30,7 +30,7 @@ fn at_key(name: &str) -> Stage {
         assert!(run.session.now() < run.session.end(), "{name}: no key");
         run.go_to(run.session.now() + SimSpan::from_millis(100));
     }
-    let mut plain = Stage::new(name, MEDIUM);
+    let mut plain = Stage::new(name, MEDIUM).press(&[F(3)]);
     plain.run.session = stage.run.session;
     plain
 }
@@ -86,7 +86,7 @@ fn assert_latest_error_is_whole(name: &str, stage: &Stage) {
 
 /// Checks that every run of letters in the lanes is a word, and that the legend has every glyph.
 fn assert_timeline_is_in_words(name: &str, stage: &Stage) {
-    let words = "init epoch begin error open paused markers pending blocks read committed blocked \
+    let words = "init epoch begin error open paused markers pending read committed readers wait \
                  writes commits errors aborts COMMIT ABORT EXIT CRASH TIMEOUT FENCED";
     let letters = Regex::new("[A-Za-z]+").expect("a valid pattern");
     for (width, status) in [(76, 17), (116, 29)] {

@@ -29,9 +29,12 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
             "layout",
             r"[╭├┬┼] \d [A-Za-z]+|partition( +[a-zA-Z/]+)* +records/s",
         ),
-        ("rows", r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|  /\d+) "),
-        ("scales", r"[\d,]+ \w+/cell|[\d.,]+( \w+)?┤"),
-        ("notes", r"▲ ?(broker \d+ |[a-z<`][\w.():`-]* ?){1,5}"),
+        (
+            "rows",
+            r"[│┬├╰─] ([\w.…-]+-\d+|\+\d+ more|\d+ others|  /\d+) ",
+        ),
+        ("scales", r"[\d,]+ \w+/cell|[\d.,]+( \w+)?┤|0 to [\d.,]+"),
+        ("notes", r"[▲✗] ?(broker \d+ |[a-z<`][\w.():`-]* ?){1,5}"),
     ]
     .map(|(name, pattern)| (name, Regex::new(pattern).expect("a pattern")))
 });
@@ -170,20 +173,20 @@ fn a_stall_in_a_hidden_row_shows_within_two_seconds() {
         [[producer]]
         name = 'app'
         load = [{ topic = 'orders', rate = 3000, key = { uniform = 9000 } }]";
-    let first_row = Regex::new(r"│ orders-(\d+) ").expect("a pattern");
+    let marked_row = Regex::new(r"│ orders-(\d+) +[▲✗]").expect("a pattern");
     for size in SIZES {
         let mut stage = stage_of(scenario, size);
         let mut now = 0.0;
         while now + FRAME.as_secs_f64() < 10.0 + STEADY {
             now = stage.play();
-            assert_eq!(stage.text().contains("▲paused"), 10.0 <= now, "at {now} s");
+            assert_eq!(stage.text().contains("✗paused"), 10.0 <= now, "at {now} s");
         }
-        let number: usize = first_row.captures(&stage.text()).expect("a row")[1]
+        let number: usize = marked_row.captures(&stage.text()).expect("a row")[1]
             .parse()
             .expect("a number");
         let leader = stage.run.session.insight().partitions()[number].leader;
         assert_eq!(leader.map(|it| it.0), Some(2), "{}", stage.text());
-        stage.shows(" of 30");
+        stage.shows(" others ");
     }
 }
 

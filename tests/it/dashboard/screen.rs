@@ -102,7 +102,7 @@ fn a_typed_fault_is_confirmed_and_then_seen() {
         .type_in(":link cut trips 1")
         .press(&[ENTER]);
     assert!(stage.text().contains("✓ "), "{}", stage.text());
-    let text = stage.at(5.2).shows("1 ▲link cut").type_in("5").text();
+    let text = stage.at(5.2).shows("✗link cut").type_in("5").text();
     assert!(text.contains("━╳ 1: link cut"), "{text}");
 }
 
@@ -312,7 +312,7 @@ fn a_scenario_with_next_to_nothing_in_it_can_be_shown() {
     );
     let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
     let text = Stage::of(scenario, MEDIUM, settings).at(3.0).text();
-    assert!(text.contains("? Delivery") && !text.contains('▲'), "{text}");
+    assert!(text.contains("harmed   ?") && !text.contains('▲'), "{text}");
 }
 
 #[test]

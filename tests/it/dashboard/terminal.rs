@@ -325,7 +325,7 @@ fn a_challenge_is_solved_by_keys_alone_and_leads_to_the_next() {
         ("", "tenants"),
         ("3", "predicted:"),
         ("\r", "right."),
-        ("t", "Controls:"),
+        ("t", "Tab"),
         ("\x1b[C\x1b[C\r", "Solved."),
         ("\r", "Tempting,"),
         ("\r", "number"),

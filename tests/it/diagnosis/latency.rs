@@ -160,8 +160,7 @@ fn the_summary_marks_a_delayed_producer_and_the_wait_ratio_stays() {
                 0,
             );
             let screen = sandbox.read(&format!("{at}{size}.txt"));
-            let is_marked = screen.to_lowercase().contains("✗ latency")
-                || screen.to_lowercase().contains("▲ latency");
+            let is_marked = screen.contains("latency  ✗") || screen.contains("latency  ▲");
             assert_eq!(is_marked, is_late, "{screen}");
             assert!(screen.contains("2 bufferpool-wait-ratio"), "{screen}");
         }

@@ -36,9 +36,10 @@ narration = [
 ]
 "#;
 
-/// The words of a text, separated by single spaces, without frames and backticks.
+/// The words of a text, separated by single spaces, without frames and backticks. A dotted line
+/// stands for a shade in a terminal with few colours, so it is left out too.
 pub fn words(text: &str) -> String {
-    let text = text.replace('│', " ").replace('`', "");
+    let text = text.replace(['│', '┊'], " ").replace('`', "");
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -285,7 +286,7 @@ fn a_screenshot_finds_the_key_moment() {
     assert!(
         folder
             .stdout("shot silent.toml --at key")
-            .contains("▲no leader")
+            .contains("✗no leader")
     );
     for line in [
         "shot silent.toml --at key --set timeline=[]",

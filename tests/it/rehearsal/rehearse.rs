@@ -295,7 +295,10 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let session = Session::new(Arc::new(scenario));
     let mut run = run_of(session, settings);
     run.go_to(SimTime::from_seconds(25));
+    assert!(screen(&run).contains("faults   hidden") && !screen(&run).contains("cut"));
+    run.model.detail = kdrill::tui::model::Detail::Expanded;
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
+    run.model.detail = kdrill::tui::model::Detail::Dashboard;
     run.model.focus = kdrill::tui::pane::Pane::Cluster;
     assert!(screen(&run).contains("2:5 sent"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));

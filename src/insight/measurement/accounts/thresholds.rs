@@ -21,6 +21,12 @@ const SECONDS_MAX: f64 = 5.0;
 const SHARE_MIN: f64 = 0.01;
 const RECORDS_MIN: u64 = 10;
 
+/// The fill from which a buffer has a cost.
+pub(crate) const FILL_COST: f64 = 0.5;
+/// Consumers that are this many seconds behind have a cost, or a problem.
+pub(crate) const WAIT_COST: f32 = 5.0;
+pub(crate) const WAIT_PROBLEM: f32 = 20.0;
+
 /// Whether this many records are worth a remark beside those that were `sent`.
 pub(crate) const fn is_remarkable(records: u64, sent: u64) -> bool {
     sent < REMARK_PARTS * records

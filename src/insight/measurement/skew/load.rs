@@ -134,6 +134,10 @@ impl TopicLoad {
         self.hot.iter().find(|it| it.partition == partition)
     }
 
+    pub(crate) const fn is_current(&self) -> bool {
+        self.is_current
+    }
+
     /// The window as a phrase: `in the last 5 s`.
     pub(crate) fn window_text(&self) -> String {
         let from = self.window.0.as_seconds();

@@ -208,6 +208,14 @@ impl Series {
             (past * columns as u128 / u128::from(width)) as usize
         };
         let skipped = from.since(self.bucket_start(0)).as_nanos() / span.max(1);
+        // The first time after a column. It saves a division for each bucket.
+        let end_of = |column: usize| {
+            let past = ((column as u128 + 1) * u128::from(width)).div_ceil(columns as u128);
+            from.as_nanos().saturating_add(past as u64)
+        };
+        let is_narrow = span <= width / columns as u64;
+        let mut first = 0;
+        let mut first_end = end_of(0);
         for (start, bucket) in self
             .timed()
             .skip(usize::try_from(skipped).unwrap_or(usize::MAX))
@@ -215,14 +223,16 @@ impl Series {
             if to <= start {
                 break;
             }
-            let first = column_of(start.as_nanos());
-            let end = start.as_nanos().saturating_add(span - 1);
+            if first_end <= start.as_nanos() {
+                first = column_of(start.as_nanos());
+                first_end = end_of(first);
+            }
             // A bucket that is narrower than a column belongs to the column it begins in.
-            let last = if span <= width / columns as u64 {
-                first
-            } else {
-                column_of(end)
-            };
+            if is_narrow {
+                row[first].append(bucket);
+                continue;
+            }
+            let last = column_of(start.as_nanos().saturating_add(span - 1));
             for column in row.iter_mut().take(last.saturating_add(1)).skip(first) {
                 column.append(bucket);
             }

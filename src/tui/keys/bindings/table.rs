@@ -32,6 +32,13 @@ const fn ctrl(c: char) -> Key {
     }
 }
 
+const fn shift(code: KeyCode) -> Key {
+    Key {
+        code,
+        modifiers: KeyModifiers::SHIFT,
+    }
+}
+
 const fn alt(code: KeyCode) -> Key {
     Key {
         code,
@@ -86,6 +93,13 @@ bindings! {
         "stop seeking", "";
     Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
     Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
+    Dashboard Always   [key(KeyCode::Left)] "Left" Action::SeekBack, "go back in time",
+        "seek" as "Left Right";
+    Dashboard Always   [key(KeyCode::Right)] "Right" Action::SeekAhead, "go forward in time", "";
+    Dashboard Always   [shift(KeyCode::Left)] "Shift+Left" Action::AlwaysSeekBack,
+        "go back in time, also in the log view and while tuning", "";
+    Dashboard Always   [shift(KeyCode::Right)] "Shift+Right" Action::AlwaysSeekAhead,
+        "go forward in time, likewise", "";
     Dashboard Going    [char('N')] "N" Action::NextCaption,
         "skip to the next caption, or else to the next mark or the end", "skip";
     Dashboard Always   [char('E')] "E" Action::EndCard,
@@ -102,10 +116,10 @@ bindings! {
     Dashboard Rehearsal [char('b')] "b" Msg::OpenBriefing,
         "show the rehearsal briefing or debrief", "briefing";
     Dashboard Always   [char('t')] "t" Action::Controls,
-        "tune the producer: try a what-if, or apply a setting now", "tune";
+        "tune the producer: change a setting now, or try it as a what-if", "tune";
     Dashboard Always   [char('d')] "d" Action::Menu,
-        "disrupt or repair the selected row, or choose a target", "actions";
-    Dashboard Always   [char('u')] "u" Action::Undo, "undo the what-if", "undo";
+        "disrupt or repair the selected row, or choose a target", "faults";
+    Dashboard Always   [char('u')] "u" Action::Undo, "undo the last fault, command or what-if", "undo";
     Dashboard Always   [char('D')] "D" Action::Differences,
         "list all differences of the what-if", "";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
@@ -152,9 +166,12 @@ bindings! {
         "scenarios";
     Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker", "";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
-        "pin the next producer, or pan the log", "producer" as "Left Right";
+        "pan the log; in a rehearsal, pin the next producer", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
-        "pin the previous producer, or pan the log", "";
+        "pan the log; in a rehearsal, pin the previous producer", "";
+    Dashboard Always   [char('{')] "{" Action::PreviousProducer, "pin the previous producer",
+        "producer" as "{ }";
+    Dashboard Always   [char('}')] "}" Action::NextProducer, "pin the next producer", "";
     Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "focus the next pane", "focus";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
         "focus the previous pane", "";
@@ -189,7 +206,7 @@ bindings! {
         "seek to the previous mark (fault, command or loss)", "marks" as "[ ]";
     Dashboard Always   [char(']')] "]" Msg::Seek(Target::MarkAfter), "seek to the next mark", "";
     Dashboard Whole    [char('F')] "F" Msg::Fork,
-        "fork the run into two side-by-side branches", "fork";
+        "fork the run into two branches, and compare them", "fork";
     Dashboard Forked   [char('F')] "F" Msg::Fork, "", "";
     Dashboard Always   [char('s')] "s" Msg::Save,
         "save the run and its commands as a scenario", "save";
@@ -310,6 +327,8 @@ names! {
     "end" Msg::Seek(Target::Moment(Moment::End));
     "mark-before" Msg::Seek(Target::MarkBefore);
     "mark-after" Msg::Seek(Target::MarkAfter);
+    "seek-back" Action::SeekBack;
+    "seek-ahead" Action::SeekAhead;
     "command" Msg::OpenPrompt;
     "expand" Msg::Expand;
     "open" Action::Open;

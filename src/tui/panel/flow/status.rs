@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use ratatui::text::{Line, Span};
 
 use crate::compact::SortedSet;
+use crate::insight::accounts::thresholds::FILL_COST;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
@@ -74,7 +75,7 @@ fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
 }
 
 /// An outage takes the place of another obstacle at once. A mere sign of load must last to show.
-pub(super) fn rank(obstacle: Option<Obstacle>) -> u8 {
+pub(in crate::tui::panel) fn rank(obstacle: Option<Obstacle>) -> u8 {
     use Obstacle::{Disconnected, InFlightLimit, Replicas, Retries};
     match obstacle {
         None | Some(Disconnected | InFlightLimit | Replicas(_, None) | Retries) => 0,
@@ -109,6 +110,36 @@ fn bottleneck(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
     };
     let (text, statement) = scene.hold(Part::Bottleneck(producer), state);
     text.filter(|_| scene.is_first_to_say(Pane::Fill, statement))
+}
+
+/// What holds a producer up at this instant, from the longest form to the shortest. Its bottleneck
+/// is named only if its backlog `is_standing`, since a short one changes from frame to frame.
+pub(in crate::tui::panel) fn present(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    is_standing: bool,
+) -> Vec<String> {
+    let stall = present_stall(scene, pipeline);
+    let is_stalled = |it: &Stall| match it.kind {
+        Kind::Paused | Kind::Closing | Kind::LongWait => true,
+        Kind::Errors => is_standing,
+        // The waits were counted at the last sample, and the buffer may have drained since.
+        Kind::ShortWaits => is_standing && FILL_COST <= pipeline.view.fill().0,
+    };
+    let stall = stall.filter(is_stalled);
+    let is_closing = stall
+        .as_ref()
+        .is_some_and(|it| matches!(it.kind, Kind::Closing));
+    let first = pipeline
+        .bottlenecks
+        .first()
+        .filter(|_| is_standing && !is_closing);
+    let cause = first.and_then(|it| cause(scene, pipeline, it));
+
+    let symptom = stall.map(|it| it.text);
+    let both = symptom.as_ref().zip(cause.as_ref());
+    let whole = both.map(|(symptom, cause)| format!("{symptom}: {cause}"));
+    [whole, cause, symptom].into_iter().flatten().collect()
 }
 
 fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
@@ -362,7 +393,10 @@ fn route_of<'a>(pipeline: &'a Pipeline, bottleneck: &Bottleneck) -> Option<&'a R
 }
 
 /// The queue of a route that holds most of the buffer in use.
-fn holder<'a>(pipeline: &Pipeline, route: &'a Route) -> Option<&'a PartitionQueue> {
+pub(in crate::tui::panel) fn holder<'a>(
+    pipeline: &Pipeline,
+    route: &'a Route,
+) -> Option<&'a PartitionQueue> {
     let used: f64 = pipeline.routes.iter().map(Route::share).sum();
     route
         .queues
@@ -375,11 +409,15 @@ fn has_slowed_disk(scene: &Scene<'_>, broker: BrokerIndex) -> bool {
 }
 
 /// The label of a route's obstacle, of at most nine cells.
-pub(super) fn route_label(scene: &Scene<'_>, route: &Route) -> Option<&'static str> {
-    Some(match (route.obstacle?, route.leader) {
+pub(in crate::tui::panel) fn route_label(
+    scene: &Scene<'_>,
+    obstacle: Obstacle,
+    leader: Option<BrokerIndex>,
+) -> &'static str {
+    match (obstacle, leader) {
         (Obstacle::Disk, Some(leader)) if has_slowed_disk(scene, leader) => "slow disk",
-        (obstacle, _) => label(obstacle),
-    })
+        _ => label(obstacle),
+    }
 }
 
 const fn label(obstacle: Obstacle) -> &'static str {

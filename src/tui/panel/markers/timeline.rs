@@ -5,11 +5,12 @@
 //! a            init begin ●╌╌ paused ╌╌╌ABORT FENCED╌╌╌╌╌╌╌error··  fenced by b, epoch 0
 //! b                                     init···begin ●COMMIT······  idle, epoch 3
 //! txn.id fares ·····━━━━━━━━ open ━━━━━━ABORT··━━━━━━━COMMIT······  committed, epoch 3
-//! fares-2           ●░░░░░ blocked ░░░░░ABORT··●░░░░░░COMMIT······  not blocked
+//! fares-2           ●░░░ readers wait ░░ABORT··●░░░░░░COMMIT······  not blocked
 //!              0.1s─1s──────────────────31.1s──33s────34s──41s────  not to scale
 //! ```
 
 mod blocker;
+pub(in crate::tui::panel) mod lanes;
 mod row;
 mod scale;
 mod strip;
@@ -19,7 +20,7 @@ use std::cell::OnceCell;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
+use ratatui::text::Line;
 
 use super::NONE;
 use crate::compact::SortedSet;
@@ -175,21 +176,6 @@ impl<'a> Timeline<'a> {
         Line::styled(bars, theme.styles.buffer.ready)
     }
 
-    /// As much of a row's status as fits.
-    fn status(&self, row: &Row<'_>, width: u16) -> Line<'static> {
-        let mut items = row
-            .status(self.scene, &self.transactions, width)
-            .into_iter();
-        let mut line: Line<'_> = items.next().into_iter().collect();
-        for item in items {
-            if line.width() + 2 + item.width() > width.into() {
-                continue;
-            }
-            line.extend([Span::styled(", ", item.style), item]);
-        }
-        line
-    }
-
     /// Draws the axis, a legend of the glyphs on screen, and the footer. The legend may take the
     /// second row of the axis, and has the most important glyphs first if it still does not fit.
     fn draw_below(
@@ -262,9 +248,7 @@ impl<'a> Timeline<'a> {
 
     /// A script's calls are spelled out. The transactions of a load or a real client are routine.
     fn scale(&self, strips: &[Strip], bins: Bins) -> Scale {
-        let scene = self.scene;
-        let mut loads = scene.config().producers.iter().flat_map(|it| &it.loads);
-        if scene.session.is_live() || loads.any(|it| it.transaction.is_some()) {
+        if self.scene.has_routine_transactions() {
             return Scale::linear(bins);
         }
         Scale::fitting(strips, bins)
@@ -379,7 +363,8 @@ impl Panel for Timeline<'_> {
             );
             text::put_line(buffer, plot, y, &line);
             if status.width > 0 {
-                text::put_line_cut(buffer, status, y, &self.status(row, status.width), ellipsis);
+                let line = row.status_line(scene, &self.transactions, status.width);
+                text::put_line_cut(buffer, status, y, &line, ellipsis);
             }
         }
         if first < hidden {

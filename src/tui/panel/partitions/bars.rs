@@ -179,39 +179,12 @@ impl BarTable {
         let note_cells = self.note_cells(area.width);
         let area = right_of(area, area.width - self.space(area.width));
         let bar_cells = area.width - note_cells - u16::from(note_cells > 0);
-        let cell_of =
-            |value: f64| ((value / self.top * f64::from(bar_cells)).round() as u16).min(bar_cells);
-        let mean_cell = |row: &BarRow| {
-            let mean = row.mean.filter(|mean| *mean > 0.0)?;
-            // In the first cell, it would hide the whole of a short bar.
-            Some(cell_of(mean).max(1).min(bar_cells - 1))
-        };
+        let mean_cell = |row: &BarRow| row.mean_cell(self.top, bar_cells);
         self.draw_heading(theme, self.rows.first().and_then(mean_cell), area, buffer);
         let segments = self.rows.iter().flat_map(|row| &row.segments);
         let rest = segments.last().map_or(Fill::Whole, |_| Fill::Rest);
         for (line, row) in below(area, 1).rows().zip(&self.rows) {
-            let length = cell_of(row.value).max(u16::from(row.value > 0.0));
-            text::put_line(buffer, line, 0, &row.bar(theme, length, rest));
-            let mean = mean_cell(row);
-            if let Some(x) = mean {
-                text::put(
-                    buffer,
-                    line,
-                    (x, 0),
-                    mean_glyph(theme),
-                    theme.styles.text.strong,
-                );
-            }
-            if self.top < row.value {
-                let at = (bar_cells - 1, 0);
-                text::put(
-                    buffer,
-                    line,
-                    at,
-                    theme.glyphs.selected,
-                    theme.styles.text.strong,
-                );
-            }
+            text::put_line(buffer, line, 0, &row.bar(theme, rest, self.top, bar_cells));
             if let Some(note) = &row.note
                 && let Some(shown) = text::clauses_in(&note.text, note_cells)
             {
@@ -221,11 +194,27 @@ impl BarTable {
     }
 }
 
+/// The cells of a value, in a bar of `cells` that `top` fills.
+fn cells_of(value: f64, top: f64, cells: u16) -> u16 {
+    ((value / top * f64::from(cells)).round() as u16).min(cells)
+}
+
 impl BarRow {
-    fn bar(&self, theme: &Theme, length: u16, rest: Fill) -> Line<'static> {
-        let mut line = Line::default();
+    fn mean_cell(&self, top: f64, cells: u16) -> Option<u16> {
+        let mean = self.mean.filter(|mean| *mean > 0.0)?;
+        // In the first cell, it would hide the whole of a short bar.
+        Some(
+            cells_of(mean, top, cells)
+                .max(1)
+                .min(cells.saturating_sub(1)),
+        )
+    }
+
+    /// The bar in exactly `cells`, with the mean marked, and with an arrow if it is clipped.
+    pub(super) fn bar(&self, theme: &Theme, rest: Fill, top: f64, cells: u16) -> Line<'static> {
+        let length = cells_of(self.value, top, cells).max(u16::from(self.value > 0.0));
+        let mut glyphs = Vec::new();
         let mut sum = 0.0;
-        let mut start = 0;
         for &(fill, share) in self.segments.iter().chain([&(rest, 1.0)]) {
             sum += share;
             let end = (f64::min(sum, 1.0) * f64::from(length)).round() as usize;
@@ -233,10 +222,21 @@ impl BarRow {
                 Fill::Whole if self.is_hot => theme.styles.tone.warn,
                 _ => fill.style(theme),
             };
-            line.push_span(Span::styled(fill.glyph(theme).repeat(end - start), style));
-            start = end;
+            glyphs.resize(end, Span::styled(fill.glyph(theme), style));
         }
-        line
+        glyphs.resize(cells.into(), Span::raw(" "));
+
+        let strong = theme.styles.text.strong;
+        if let Some(cell) = self
+            .mean_cell(top, cells)
+            .and_then(|x| glyphs.get_mut(usize::from(x)))
+        {
+            *cell = Span::styled(mean_glyph(theme), strong);
+        }
+        if let Some(last) = glyphs.last_mut().filter(|_| top < self.value) {
+            *last = Span::styled(theme.glyphs.selected, strong);
+        }
+        glyphs.into()
     }
 }
 

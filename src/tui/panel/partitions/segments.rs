@@ -2,10 +2,10 @@
 //! otherwise by hot key.
 //!
 //! The engine counts neither per second. A producer's segment is its share of all records that the
-//! partition has stored, scaled by its current rate. A key's is estimated from its share of all
-//! records sent.
+//! partition has stored, scaled by its current rate. A key's is its share of the topic's latest
+//! records.
 
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use super::bars::{Fill, SEGMENTS_MAX};
 use crate::compact::Sort;
@@ -35,6 +35,16 @@ pub(super) enum Division {
     ByKey(Vec<KeyShare>),
     /// By all of its keys, which fill each bar.
     ByAllKeys(Vec<KeyShare>),
+}
+
+impl Division {
+    pub(super) const fn has_segments(&self) -> bool {
+        match self {
+            Self::None => false,
+            Self::ByProducer => true,
+            Self::ByKey(keys) | Self::ByAllKeys(keys) => !keys.is_empty(),
+        }
+    }
 }
 
 pub(super) struct KeyShare {
@@ -159,14 +169,16 @@ impl<'a> Segments<'a> {
         let mut shares = Vec::new();
         for (rank, key) in hottest.iter().enumerate() {
             let name = key_text(&key.key);
-            let share = key.records as f64 / total;
+            let history = self.scene.history().filter(|_| !self.shows_totals);
+            let recent = history.and_then(|it| it.partitions.key_share(topic, &key.key));
+            let share = recent.unwrap_or(key.records as f64 / total);
             let name = text::fit(&name, KEY_CELLS_MAX, self.scene.theme().glyphs.ellipsis);
             let percent = number::percent(share);
             if share < least {
                 if rank == 0 && FLAG_FACTOR / keys as f64 <= share {
                     self.remark = Some(format!("no hot key: the busiest, {name}, has {percent}"));
                 }
-                break;
+                continue;
             }
             let placing = load.current(simulation).placing;
             if let Some(partitions) = placing.destinations(&key.key, count)
@@ -252,6 +264,19 @@ impl<'a> Segments<'a> {
             .get(index)
             .map(|it| it.totals.records_acked);
         rate.unwrap_or(0.0) / total.unwrap_or(0).max(1) as f64
+    }
+
+    /// Legends for a title, from all segments to only the first; none if no bar is divided.
+    pub(super) fn brief_legends(&self) -> Vec<Line<'static>> {
+        let theme = self.scene.theme();
+        let item = |(index, (name, _)): (usize, &(String, String))| {
+            let fill = Fill::Segment(index);
+            let glyph = Span::styled(fill.glyph(theme), fill.style(theme));
+            vec![glyph, theme.dim(format!(" {}", text::visible(name)))]
+        };
+        let items: Vec<_> = self.labels.iter().enumerate().map(item).collect();
+        let legend = |count: usize| Line::from(items[..count].join(&Span::raw("  ")));
+        (1..=items.len()).rev().map(legend).collect()
     }
 
     /// The legend in lines of `width` cells; empty if no bar is divided.

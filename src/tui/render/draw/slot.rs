@@ -8,7 +8,8 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::names;
-use crate::tui::panel::{self, Panel, difference, summary, trend};
+use crate::tui::panel::lanes::summary;
+use crate::tui::panel::{self, Panel, difference, trend};
 use crate::tui::render::layout::{Slot, below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Direction;
@@ -21,14 +22,14 @@ use crate::tui::widget::frame::{Title, inside};
 
 /// Draws a slot's title and content. The caller has drawn its borders.
 pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
-    if scene.shows_summary(slot) {
-        return summary::draw(scene, slot.outline, buffer);
-    }
-
     let pane = scene.shown(slot);
     let area = content_area(scene, slot);
     let (panel, rows) = panel::read_rows(scene, pane, area);
     (&title(scene, slot, panel.as_ref(), &rows)).render(slot.outline, buffer);
+    if scene.shows_lanes(pane) {
+        return panel.draw(area, buffer);
+    }
+
     let height = panel.height(area);
     if trend::draw(scene, pane, below(area, height.saturating_add(1)), buffer) == 0 {
         panel.draw(area, buffer);
@@ -44,36 +45,48 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     }
 }
 
-/// Writes on the bottom border: the summary's main values unless a slot has them, and then the keys
-/// of the main panes that the layout leaves out.
+/// Writes the keys of the panes that the layout leaves out on the bottom border. Outside the
+/// overview, those are only the main ones, after the summary's values.
 pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
     let body = slots.iter().map(|slot| slot.outline).reduce(Rect::union);
     let Some(body) = body.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
         return;
     };
-    let mut border = Rect {
+    let border = Rect {
         width: body.width.saturating_sub(2),
         ..right_of(below(body, body.height.saturating_sub(1)), 1)
     };
-    if !scene.is_secret() && !slots.iter().any(|slot| scene.shows_summary(slot)) {
-        border = right_of(border, summary::draw_brief(scene, border, buffer));
-    }
 
     let theme = scene.theme();
     let mut line = Line::from(" ");
-    for pane in &Pane::MAIN {
+    let named: &[Pane] = if scene.is_default_layout() {
+        &Pane::ALL
+    } else {
+        &Pane::MAIN
+    };
+    let warnings = scene.session.insight().warnings().active().count();
+    for pane in named {
         if !slots.iter().any(|slot| slot.panes.contains(pane)) {
             line.push_span(Span::styled(
                 pane.digit().to_string(),
                 theme.styles.text.accent,
             ));
             line.push_span(theme.dim(format!(" {} ", scene.short_name(*pane))));
+            if *pane == Pane::Warnings && warnings > 0 && !scene.is_secret() {
+                line.push_span(theme.plain(format!("({warnings}) ")));
+            }
         }
+    }
+    if !scene.is_default_layout() {
+        let width = border.width.saturating_sub(line.width() as u16);
+        summary::draw_brief(scene, Rect { width, ..border }, buffer);
     }
     if line.spans.len() > 1
         && let Some(x) = border.width.checked_sub(line.width() as u16)
     {
-        text::put_line(buffer, right_of(border, x), 0, &line);
+        let area = right_of(border, x);
+        buffer.set_style(area, Style::reset());
+        text::put_line(buffer, area, 0, &line);
     }
 }
 
@@ -108,7 +121,8 @@ fn draw_selection(
 /// The inside of a slot, less a row for the fork comparison if there is room for one.
 pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
     let mut area = inside(slot.outline);
-    area.height -= u16::from(scene.model.fork.is_some() && area.height > 1);
+    let is_compared = scene.model.fork.is_some() && !scene.shows_lanes(scene.shown(slot));
+    area.height -= u16::from(is_compared && area.height > 1);
     area
 }
 
@@ -154,8 +168,11 @@ fn row_count(
     rows: &[RowKey],
     extent: Extent,
 ) -> Option<Span<'static>> {
-    // Lists of events have no total, and the log view shows one partition.
-    if matches!(pane, Pane::Warnings | Pane::Events) || scene.pane_view(pane) == View::Log {
+    // Lists of events have no total, the log view shows one partition, and lanes count the rest.
+    if matches!(pane, Pane::Warnings | Pane::Events)
+        || scene.pane_view(pane) == View::Log
+        || scene.shows_lanes(pane)
+    {
         return None;
     }
     // The tables of an operator on call have their count in their heading.

@@ -5,16 +5,14 @@
 
 use ratatui::layout::Rect;
 
+use super::lanes::{Content, MAIN_PERCENT, WIDTH_WIDE};
 use super::{LATENCY_LINES, LEDGER_LINES, Slot, Wants, columns, one, rows};
 use crate::compact::Sort;
 use crate::tui::state::pane::Pane;
 use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings};
 
-/// From this width on, a column on the right has the other panes.
-const WIDTH_WIDE: u16 = 160;
-/// From this size on, the summary and the activity have a row below the main panes.
+/// Below this width, the wait ratio and the activity need a larger share of a row.
 const WIDTH_FULL: u16 = 100;
-const BODY_HEIGHT_FULL: u16 = 27;
 /// The lines for notes below the brokers or the consumers.
 const NOTE_LINES: u16 = 3;
 /// Percent of the width for the wider of two panes.
@@ -26,47 +24,31 @@ pub(crate) struct Usage {
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
     pub(crate) shared: Pane,
-    pub(crate) run: RunKind,
+    /// What the overview has to show.
+    pub(crate) content: Content,
     /// The lines that the log view can fill; 0 unless it was asked for.
     pub(crate) log_lines: u16,
     /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
     pub(crate) load_lines: u16,
-    /// The rows of the live summary; 0 if its slot is sized for the ledger.
-    pub(crate) summary_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,
 }
 
-/// In a fleet or a rehearsal, pane 8 takes the summary's place.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RunKind {
-    Usual,
-    Fleet,
-    Rehearsal,
-}
-
 impl Usage {
     /// For the released functions, which have no run.
-    pub(super) const fn of(wants: Wants, focus: Pane) -> Self {
+    pub(super) fn of(wants: Wants, focus: Pane) -> Self {
         Self {
             focus,
             shared: Warnings,
-            run: if wants.playbook > 0 {
-                RunKind::Rehearsal
-            } else {
-                RunKind::Usual
+            content: Content {
+                has_playbook: wants.playbook > 0,
+                ..Content::default()
             },
             log_lines: 0,
             load_lines: 0,
-            summary_lines: 0,
             compared: 0,
         }
     }
-}
-
-/// Whether the four main panes get all of this body.
-pub(crate) const fn is_compact(body: Rect) -> bool {
-    body.width < WIDTH_FULL || body.height < BODY_HEIGHT_FULL
 }
 
 /// Which of a slot's panes is shown.
@@ -131,35 +113,29 @@ fn left_percent(left: Pane, right: Pane, width: u16) -> u16 {
     }
 }
 
-/// The slots of the overview, in the order of their digits.
+/// The slots of the overview, in the order of their digits. Panes 5 to 9 have a column on a wide
+/// screen, and otherwise share a slot while one of them has the focus, or in a rehearsal.
 pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
-    let mut demand = Demand {
-        wants,
+    if body.width < WIDTH_WIDE {
+        let below: &[Pane] = match usage.focus {
+            Cluster | Warnings | Events | Expectations | Ledger => &Pane::ALL[Cluster.index()..],
+            _ if usage.content.has_playbook => Expectations.alone(),
+            _ => &[],
+        };
+        return usage.content.slots(body, usage.focus, below);
+    }
+
+    let [main, right] = columns(body, MAIN_PERCENT);
+    let mut slots = usage.content.slots(main, usage.focus, &[]);
+    let machines = wants.machines.saturating_add(LATENCY_LINES);
+    let demand = Demand {
+        wants: Wants { machines, ..wants },
         usage,
         is_chosen: false,
     };
-    let percent = left_percent(Wait, Partitions, body.width);
-    let mut bands = vec![alone(Fill), pair(Wait, &[Partitions], percent)];
-
-    let mut slots = if is_compact(body) {
-        bands.extend(demand.compact_bottom());
-        demand.stack(body, &bands)
-    } else if body.width < WIDTH_WIDE {
-        bands.extend(demand.has_fourth().then(|| alone(Markers)));
-        bands.push(demand.full_bottom());
-        demand.stack(body, &bands)
-    } else {
-        let [main, right] = columns(body, 69);
-        bands.push(alone(Markers));
-        let mut slots = demand.stack(main, &bands);
-        demand.wants.machines = wants.machines.saturating_add(LATENCY_LINES);
-        let activity = (vec![&[Warnings, Events][..]], 100);
-        slots.extend(demand.stack(
-            right,
-            &[activity, alone(Cluster), alone(Expectations), alone(Ledger)],
-        ));
-        slots
-    };
+    let activity = (vec![&[Warnings, Events][..]], 100);
+    let bands = [activity, alone(Cluster), alone(Expectations), alone(Ledger)];
+    slots.extend(demand.stack(right, &bands));
     slots.stable_sort_by_key(|slot| slot.panes[0]);
     slots
 }
@@ -210,7 +186,6 @@ impl Demand {
             Events => (7, 8, 2),
             Expectations if wants.playbook > 0 => (9, wants.playbook, 0),
             Expectations => (6, wants.expectations, 0),
-            Ledger if usage.summary_lines > 0 => (20, usage.summary_lines, 0),
             Ledger => (5, LEDGER_LINES, 0),
         };
         Claim {
@@ -244,39 +219,6 @@ impl Demand {
     fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
         let claims: Vec<_> = bands.iter().map(|it| self.band_claim(it, area)).collect();
         stack(area, bands, &claims)
-    }
-
-    /// Whether pane 4 has lanes, consumers or a log to show.
-    const fn has_fourth(self) -> bool {
-        !self.wants.has_no_markers() || self.usage.log_lines > 0
-    }
-
-    /// The summary or pane 8, beside the other panes as tabs. Those that need the summary's width
-    /// take it while they have the focus.
-    fn full_bottom(self) -> Band {
-        let first = usize::from(self.has_fourth());
-        if self.usage.run == RunKind::Usual
-            && matches!(self.usage.focus, Cluster | Events | Expectations | Ledger)
-        {
-            (vec![&Pane::ALL[Markers.index() + first..]], 100)
-        } else if self.usage.run == RunKind::Usual {
-            const TABS: &[Pane] = &[Markers, Cluster, Warnings, Events, Expectations];
-            pair(Ledger, &TABS[first..], 52)
-        } else {
-            const TABS: &[Pane] = &[Markers, Cluster, Warnings, Events, Ledger];
-            pair(Expectations, &TABS[first..], 50)
-        }
-    }
-
-    /// Pane 4, and a later pane while it has the focus. A rehearsal always has its playbook.
-    fn compact_bottom(self) -> Option<Band> {
-        let has_other = Markers < self.usage.focus || self.usage.run == RunKind::Rehearsal;
-        match (self.has_fourth(), has_other) {
-            (true, true) => Some(pair(Markers, &Pane::ALL[Cluster.index()..], 52)),
-            (true, false) => Some(alone(Markers)),
-            (false, true) => Some((vec![&Pane::ALL[Markers.index()..]], 100)),
-            (false, false) => None,
-        }
     }
 }
 

@@ -3,11 +3,11 @@
 
 use crate::compact::SortedSet;
 use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
-use crate::report::summary::live;
-use crate::tui::panel::{markers, partition_log, partitions, producers};
+use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
 use crate::tui::render::layout::Wants;
-use crate::tui::render::layout::overview::{RunKind, Usage};
-use crate::tui::render::scene::{FLEET_MIN, Scene};
+use crate::tui::render::layout::lanes::Content;
+use crate::tui::render::layout::overview::Usage;
+use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
@@ -44,27 +44,37 @@ impl Scene<'_> {
         Usage {
             focus: self.model.focus,
             shared: self.model.shared,
-            run: if self.session.rehearsal().is_some() {
-                RunKind::Rehearsal
-            } else if FLEET_MIN <= config.producers.len() {
-                RunKind::Fleet
-            } else {
-                RunKind::Usual
-            },
+            content: self.overview_content(),
             log_lines: if self.is_log_asked_for() {
                 partition_log::lines(self)
             } else {
                 0
             },
             load_lines: partitions::lines(self),
-            summary_lines: match self.session.rehearsal() {
-                Some(_) => 0,
-                None => cells(live::kinds(self.session).count()),
-            },
             compared: match config.producers.len() {
                 count @ 2..=COMPARED_MAX => cells(count),
                 _ => 0,
             },
+        }
+    }
+
+    fn overview_content(&self) -> Content {
+        if !self.is_default_layout() {
+            return Content::default();
+        }
+
+        let has_markers = self.config().is_transactional()
+            || self.model.focus == Pane::Markers
+            || self.is_log_asked_for();
+        let (clients, partitions) = self.transaction_lanes();
+        Content {
+            summary: lanes::summary::lanes(self),
+            overlaps: lanes::overlaps(self),
+            partitions: partitions::lanes::count(self),
+            markers: has_markers.then(|| cells(clients + partitions)),
+            has_view: Pane::MAIN.map(|it| !self.shows_lanes(it)),
+            has_playbook: self.session.rehearsal().is_some(),
+            is_comparison: self.is_comparison(),
         }
     }
 
@@ -81,7 +91,12 @@ impl Scene<'_> {
         if !self.config().is_transactional() {
             return 0;
         }
+        let (clients, partitions) = self.transaction_lanes();
+        markers::timeline::lines(clients, partitions)
+    }
 
+    /// The lanes of transactional producers and their ids, and those of their partitions.
+    fn transaction_lanes(&self) -> (usize, usize) {
         let mut producers = 0;
         let mut ids = SortedSet::new();
         let mut topics = SortedSet::new();
@@ -93,6 +108,6 @@ impl Scene<'_> {
             }
         }
         let partitions = topics.iter().map(|&it| self.planned_partitions(Some(it)));
-        markers::timeline::lines(producers + ids.len(), partitions.sum())
+        (producers + ids.len(), partitions.sum())
     }
 }

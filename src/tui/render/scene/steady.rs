@@ -9,6 +9,7 @@ use super::Scene;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::pipeline::Backlogs;
 use crate::insight::statement::Statement;
+use crate::session::faults::changes::Change;
 use crate::sim::time::SimSpan;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::Motion;
@@ -19,6 +20,7 @@ use crate::tui::state::steady::{Held, Part, State};
 #[derive(Default)]
 pub(super) struct Shared {
     backlogs: OnceLock<Backlogs>,
+    changes: OnceLock<Vec<Change>>,
     shows_events: OnceLock<bool>,
     speakers: Mutex<SortedMap<Statement, Pane>>,
 }
@@ -112,6 +114,17 @@ impl Scene<'_> {
         let session = self.session;
         let read = || Backlogs::of(session.insight().producers(), session.simulation());
         self.shared.backlogs.get_or_init(read)
+    }
+
+    /// The faults and commands on the time axis. A blind rehearsal has only the user's own.
+    pub(crate) fn changes(&self) -> &[Change] {
+        self.shared.changes.get_or_init(|| {
+            if self.is_secret() {
+                self.session.typed_changes()
+            } else {
+                self.session.all_changes()
+            }
+        })
     }
 
     /// Notes whether the layout has a pane that lists errors.

@@ -3,13 +3,14 @@
 
 use super::Scene;
 use crate::sim::ids::TopicIndex;
+use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
 /// Several topics with more partitions than this are rolled up.
 const PARTITIONS_LISTED_MAX: usize = 24;
 /// From this many producers on, their table comes before the expectations.
-pub(in crate::tui::render) const FLEET_MIN: usize = 8;
+const FLEET_MIN: usize = 8;
 
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
@@ -52,6 +53,28 @@ impl Scene<'_> {
         let views = self.views(pane);
         let chosen = self.model.view().chosen[pane.index()];
         chosen.filter(|it| views.contains(it)).unwrap_or(views[0])
+    }
+
+    /// Whether a pane is drawn as lanes on the overview's time axis. Sorting needs a table, and
+    /// scripted transactions have an axis by event.
+    pub(crate) fn shows_lanes(&self, pane: Pane) -> bool {
+        self.is_default_layout()
+            && match (pane, self.pane_view(pane)) {
+                (Pane::Fill, View::Flow) | (Pane::Wait, View::Standard) => true,
+                (Pane::Partitions, View::Standard | View::Topics) => {
+                    self.model.orders[pane.index()] == Order::default()
+                }
+                (Pane::Markers, View::Standard) => self.has_routine_transactions(),
+                _ => false,
+            }
+    }
+
+    /// Whether transactions come from a load or a real client, and not only from scripts.
+    pub(crate) fn has_routine_transactions(&self) -> bool {
+        let config = self.config();
+        let mut loads = config.producers.iter().flat_map(|it| &it.loads);
+        config.is_transactional()
+            && (self.session.is_live() || loads.any(|it| it.transaction.is_some()))
     }
 
     /// Whether a key, a caption or a demo has opened the log view.

@@ -84,6 +84,28 @@ impl Menu {
             .filter(|it| search.is_found_in(&it.label))
     }
 
+    /// Puts the repair of each dead or paused broker first, and marks those brokers.
+    pub(crate) fn lead_with_repairs(&mut self, simulation: &Simulation) {
+        let mut repairs = Vec::new();
+        for entry in &mut self.entries {
+            let Choice::Open(Target::Broker(broker)) = entry.choice else {
+                continue;
+            };
+            let (state, label, verb) = match simulation.check_answers(broker) {
+                Ok(()) => continue,
+                Err(_) if simulation.is_broker_down(broker) => ("down", "Start", "start"),
+                Err(_) => ("paused", "Resume", "resume"),
+            };
+            let id = names::broker(simulation.config(), broker);
+            entry.label = format!("{}, {state}", entry.label);
+            repairs.push(Entry {
+                label: format!("{label} broker {id}"),
+                choice: Choice::Command(format!("broker {verb} {id}")),
+            });
+        }
+        self.entries.splice(..0, repairs);
+    }
+
     /// The menu now. Repairs come first where something is broken, unless `is_blind` hides that.
     pub(crate) fn of(
         target: Target,

@@ -16,7 +16,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::selection::RowKey;
-use crate::tui::state::view::{TimeSource, View, ViewState};
+use crate::tui::state::view::{ControlSet, TimeSource, View, ViewState};
 
 impl Model {
     pub(crate) const fn view(&self) -> &ViewState {
@@ -25,6 +25,25 @@ impl Model {
 
     pub(in crate::tui::state) const fn view_mut(&mut self) -> &mut ViewState {
         &mut self.settings.view
+    }
+
+    pub(crate) fn has_direct_controls(&self) -> bool {
+        self.view().controls == ControlSet::Direct
+    }
+
+    /// Whether Left and Right move through time. The log view pans with them, and a stray key must
+    /// not rewind a rehearsal.
+    pub(crate) fn arrows_seek(&self) -> bool {
+        self.has_direct_controls()
+            && self.view().time == TimeSource::Pace
+            && !matches!(self.rehearsing, Rehearsing::Briefing | Rehearsing::UnderWay)
+            && !self.view().is_reading_log(self.focus)
+    }
+
+    /// Whether the controls of a producer are open.
+    pub(crate) fn is_tuning(&self) -> bool {
+        self.dialog()
+            .is_some_and(|it| matches!(it.kind, Kind::Controls(_)))
     }
 
     /// The controls or the action menu, unless a layer hides them.

@@ -4,13 +4,16 @@
 use super::dialog::{self, DialogMsg};
 use super::end_card::{self, CardMsg};
 use super::{Task, checklist, forward, logs};
+use crate::command::screen::Moment;
 use crate::session::Session;
+use crate::sim::time::SimSpan;
 use crate::tui::state::model::{Detail, Layer, Model, Notice, Sheet};
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
+use crate::tui::state::seek::Target;
 use crate::tui::state::view::action::Action;
 use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::view::{ControlSet, View};
 use crate::tui::style::output::SIDEWAYS_CELLS;
 
 pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Option<Task> {
@@ -29,7 +32,12 @@ pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Op
         Action::Picker => return end_card::update(model, CardMsg::Leave, session),
         Action::NextCaption => return Some(Task::SkipToCaption),
         Action::Differences => return Some(Task::ListDifferences),
+        Action::Undo if view.controls == ControlSet::Direct => return Some(Task::Undo),
         Action::Undo => return Some(Task::UndoWhatIf),
+        Action::SeekBack | Action::AlwaysSeekBack => return seek(model, Moment::Earlier),
+        Action::SeekAhead | Action::AlwaysSeekAhead => return seek(model, Moment::Later),
+        Action::NextProducer => return forward(model, Msg::ProducerNext),
+        Action::PreviousProducer => return forward(model, Msg::ProducerPrevious),
         Action::OfferA | Action::OfferB | Action::OfferC | Action::OfferD | Action::OfferE => {
             let index = action.offer().filter(|index| *index < view.offers.len())?;
             model.layer = Layer::None;
@@ -55,6 +63,12 @@ pub(super) fn update(model: &mut Model, action: Action, session: &Session) -> Op
     None
 }
 
+/// Moves by a round step of about one column of the time axis.
+fn seek(model: &mut Model, moment: fn(SimSpan) -> Moment) -> Option<Task> {
+    let step = model.zoom.step(model.view().axis_span.unwrap_or(model.run));
+    forward(model, Msg::Seek(Target::Moment(moment(step))))
+}
+
 fn open_row(model: &mut Model, session: &Session) -> Option<Task> {
     match model.view().row_to_open() {
         Some(RowKey::Step(_)) => checklist::copy_step(model),
@@ -71,6 +85,11 @@ fn open_row(model: &mut Model, session: &Session) -> Option<Task> {
             model.pin(index.into());
             model.detail = Detail::Dashboard;
             model.focus_on(Pane::Fill);
+        }
+        Some(RowKey::Partition(_))
+            if model.has_direct_controls() && model.focus != Pane::Markers =>
+        {
+            model.show(Pane::Markers, View::Log);
         }
         Some(key @ RowKey::Event(..)) => return Some(Task::OpenEvent(key)),
         Some(RowKey::Warning(index)) => {

@@ -10,7 +10,7 @@ use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::dialog::controls::{self, Control};
 use crate::tui::state::dialog::menu::{Choice, Menu, Target};
 use crate::tui::state::dialog::{Controls, Dialog, Edited, Kind, Mode};
-use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::model::{Layer, Model, Rehearsing};
 use crate::tui::state::msg::{Effect, Msg, Scroll, Trouble};
 use crate::tui::state::seek;
 use crate::tui::state::view::action::Action;
@@ -35,6 +35,8 @@ pub(crate) enum DialogMsg {
         has_replayed: bool,
         error: Option<String>,
     },
+    /// The edits have been deployed by the session's last change.
+    Applied,
 }
 
 /// A key whose meaning depends on the kind of dialog and on its selected row.
@@ -94,12 +96,14 @@ pub(super) fn dismiss_menu(model: &mut Model, message: &Message) {
         message,
         Message::Dashboard(Frame(_) | TogglePause | Slower | Faster | Resized | Redraw)
     );
-    if !keeps_menu
-        && model
-            .dialog()
-            .is_some_and(|it| matches!(it.kind, Kind::Menu(_)))
-    {
-        model.view_mut().dialog = None;
+    if keeps_menu || model.dialog().is_none() {
+        return;
+    }
+    let dialog = &mut model.view_mut().dialog;
+    match dialog.as_mut().map(|it| &mut it.kind) {
+        // An undo or a rewind can take back what the controls have deployed.
+        Some(Kind::Controls(controls)) => controls.applied.clear(),
+        _ => *dialog = None,
     }
 }
 
@@ -132,6 +136,20 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
             if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
                 controls.has_replayed = has_replayed;
                 controls.error = error;
+            }
+            Ok(None)
+        }
+        DialogMsg::Applied => {
+            model.notice = None;
+            if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
+                for edit in std::mem::take(&mut controls.edits) {
+                    controls
+                        .applied
+                        .retain(|it| it.control.key != edit.control.key);
+                    controls.applied.push(edit);
+                }
+                controls.last_change = session.last_change();
+                controls.error = None;
             }
             Ok(None)
         }
@@ -178,12 +196,18 @@ fn open_controls(
     session: &Session,
 ) -> Outcome {
     let followed = check_controls(model, session)?;
+    // A challenge is judged on a whole run, and one that is over has no present to change.
+    let mode = match deploying(model) {
+        mode if model.what_if_obstacle(session).is_some() => mode,
+        Mode::Live if model.lesson().is_none() && !session.is_over() => Mode::Live,
+        _ => Mode::WhatIf,
+    };
     let mut dialog = Dialog::new(Kind::Controls(Controls {
         producer: producer.unwrap_or(followed),
-        mode: model
-            .what_if_obstacle(session)
-            .map_or(Mode::WhatIf, |_| Mode::Apply),
+        mode,
         edits: Vec::new(),
+        applied: Vec::new(),
+        last_change: None,
         error: None,
         has_replayed: false,
     }));
@@ -192,18 +216,26 @@ fn open_controls(
     Ok(None)
 }
 
+/// How edits are deployed. In a rehearsal every deploy is graded, so it takes Enter.
+fn deploying(model: &Model) -> Mode {
+    if model.has_direct_controls() && model.rehearsing == Rehearsing::Not {
+        Mode::Live
+    } else {
+        Mode::Apply
+    }
+}
+
 fn open_menu(model: &mut Model, target: Target, session: &Session) -> Outcome {
     check_off_call(model)?;
     if session.is_over() {
         return Err(Trouble::new(run_over_text(model)));
     }
     let producer = followed_producer(model, session);
-    let menu = Menu::of(
-        target,
-        session.simulation(),
-        producer,
-        model.is_secret(session),
-    );
+    let is_blind = model.is_secret(session);
+    let mut menu = Menu::of(target, session.simulation(), producer, is_blind);
+    if target == Target::All && model.has_direct_controls() && !is_blind {
+        menu.lead_with_repairs(session.simulation());
+    }
     model.view_mut().dialog = Some(Dialog::new(Kind::Menu(menu)));
     Ok(None)
 }
@@ -288,13 +320,14 @@ fn in_controls(
         (RowMsg::SwitchMode, _) => {
             let (mode, obstacle) = match controls.mode {
                 Mode::WhatIf => (
-                    Mode::Apply,
+                    deploying(model),
                     deploy_obstacle(model, &controls, session).map(Trouble::new),
                 ),
-                Mode::Apply => (Mode::WhatIf, model.what_if_obstacle(session)),
+                Mode::Apply | Mode::Live => (Mode::WhatIf, model.what_if_obstacle(session)),
             };
             obstacle.map_or(Ok(()), Err)?;
             controls.mode = mode;
+            controls.applied.clear();
             true
         }
         (RowMsg::Accept, _) if controls.error.is_some() && !controls.edits.is_empty() => false,
@@ -339,7 +372,12 @@ fn step(controls: &mut Controls, row: &Control, by: isize, session: &Session) ->
         return false;
     };
     controls.edits.retain(|it| it.control.key != row.key);
-    if value != row.scale.canonical(&original) {
+    let applied = controls.applied.iter().find(|it| it.control.key == row.key);
+    if value
+        != row
+            .scale
+            .canonical(applied.map_or(&original, |it| &it.value))
+    {
         let control = row.clone();
         controls.edits.push(Edited {
             control,

@@ -9,7 +9,7 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::tour;
-use crate::tui::state::view::{Files, SaveRequest, TimeSource, View};
+use crate::tui::state::view::{ControlSet, Files, SaveRequest, TimeSource, View};
 use crate::tui::style::theme::Charset;
 
 pub(crate) enum FrontEndMsg {
@@ -25,6 +25,7 @@ pub(crate) enum FrontEndMsg {
     Pacing(Pacing),
     /// A person operates the dashboard from now on.
     Attend,
+    UseDirectControls,
     /// The file that the front end is to write; `None` once it has.
     Save(Option<SaveRequest>),
     /// The credentials that the prompt must mask.
@@ -58,6 +59,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Input(text) => model.prompt.set(&text),
         FrontEndMsg::Pacing(pacing) => model.view_mut().pacing = Some(pacing),
         FrontEndMsg::Attend => model.view_mut().is_attended = true,
+        FrontEndMsg::UseDirectControls => model.view_mut().controls = ControlSet::Direct,
         FrontEndMsg::Save(request) => model.view_mut().save = request,
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
         FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,

@@ -133,9 +133,6 @@ fn show_problem(model: &mut Model, key: KeyMoment, session: &Session) {
             _,
         ) => (Pane::Markers, View::Standard),
         _ if symptom.is_left_to_chance() => (Pane::Markers, View::Log),
-        (Symptom::Late | Symptom::Backlogged | Symptom::Expectations, Subject::Producer(_)) => {
-            (Pane::Wait, View::Latency)
-        }
         (_, Subject::Producer(_)) => (Pane::Fill, View::Flow),
         (_, Subject::Topic(_)) => (Pane::Partitions, View::Standard),
         (_, Subject::Group(_)) => (Pane::Markers, View::Consumers),

@@ -38,6 +38,7 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
                 replay: Some(replay),
                 relation,
                 problems: Vec::new(),
+                last_change: session.last_change(),
             });
             if let Some(producer) = producer.filter(|_| model.producers > 1) {
                 model.pin(producer.index());

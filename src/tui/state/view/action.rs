@@ -28,14 +28,23 @@ pub(crate) enum Action {
     OfferD,
     OfferE,
     Differences,
+    SeekBack,
+    SeekAhead,
+    /// Like the two before, in any pane.
+    AlwaysSeekBack,
+    AlwaysSeekAhead,
+    NextProducer,
+    PreviousProducer,
 }
 
 impl Action {
     /// The index of the offer that it accepts.
     pub(crate) const fn offer(self) -> Option<usize> {
         match self {
-            Self::Differences => None,
-            _ => (self as usize).checked_sub(Self::OfferA as usize),
+            Self::OfferA | Self::OfferB | Self::OfferC | Self::OfferD | Self::OfferE => {
+                Some(self as usize - Self::OfferA as usize)
+            }
+            _ => None,
         }
     }
 }

@@ -32,6 +32,12 @@ impl Environment {
         }
     }
 
+    /// Whether `COLORFGBG`, which some terminals set, ends in light grey or white.
+    pub(crate) fn has_light_background() -> bool {
+        let colours = std::env::var("COLORFGBG").unwrap_or_default();
+        matches!(colours.rsplit(';').next(), Some("7" | "15"))
+    }
+
     /// Whether `TERM` is `dumb`: the terminal cannot move its cursor.
     pub fn is_dumb(&self) -> bool {
         self.term.as_deref() == Some("dumb")

@@ -30,6 +30,21 @@ impl TimeAxis<'_> {
         self.draw_by(None, area, buffer);
     }
 
+    /// Draws a tick and a label for each round time over the line of a border.
+    pub(crate) fn draw_on_border(&self, area: Rect, buffer: &mut Buffer) {
+        let tick = self.theme.glyphs.joints[TICK_JOINT];
+        let mut free = 0;
+        for (at, label) in self.ticks(None, area.width) {
+            let label = format!("{tick}{label}");
+            if let Some(x) = self.window.column(at, area.width)
+                && free <= x
+                && x + text::width(&label) <= area.width
+            {
+                free = text::put(buffer, area, (x, 0), &label, self.theme.styles.chart.axis);
+            }
+        }
+    }
+
     /// Round times and their labels. With a `clock`, they are round times of day.
     fn ticks(&self, clock: Option<u64>, width: u16) -> Vec<(SimTime, String)> {
         let Some(epoch_ms) = clock else {

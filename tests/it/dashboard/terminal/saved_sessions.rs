@@ -215,6 +215,20 @@ fn a_saved_script_reproduces_the_digest_and_each_paused_screen() {
 }
 
 #[test]
+fn a_screenshot_is_saved_without_its_prompt_and_replaces_no_file() {
+    let mut user = User::returning("hot-key");
+    user.press(" ");
+    user.save("view.svg");
+    let first = user.sandbox.read("view.svg");
+    assert!(first.starts_with("<svg") && first.contains("Per-partition"));
+    assert!(!first.contains(":save"));
+
+    user.pty.press(b":save view.svg\r");
+    user.wait_for("saved view-2.svg");
+    assert_eq!(user.sandbox.read("view.svg"), first);
+}
+
+#[test]
 fn a_pause_is_shown_even_if_a_key_follows_at_once() {
     let sandbox = Sandbox::empty();
     // The presenter's mark is at 10 s, and closing the controls removes its notice.
@@ -225,7 +239,8 @@ fn a_pause_is_shown_even_if_a_key_follows_at_once() {
         0,
     );
     let screens = Recording::play(&sandbox.read("talk.cast")).screens;
-    let is_marked = |it: &String| it.contains("Controls") && it.contains("resumes from this mark");
+    let is_marked =
+        |it: &String| it.contains("what if trips") && it.contains("resumes from this mark");
     assert!(screens.iter().any(is_marked));
 }
 
@@ -253,9 +268,9 @@ fn the_first_screen_has_the_four_panes_and_its_tour_can_be_saved() {
     user.pty.press(b"\r");
     for text in [
         "Tour 1/5",
-        "4.0 MiB of 4.0 MiB",
-        "▲blocked",
-        "hot key region-1",
+        " of 4 MiB",
+        "rides-1 holds 98% of the buffer",
+        "hot 2.3×",
         "✓ commit",
     ] {
         user.wait_for(text);

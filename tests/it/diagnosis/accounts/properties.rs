@@ -3,6 +3,7 @@
 
 use rand::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
+use regex::Regex;
 use serde_json::Value;
 
 use super::{
@@ -186,37 +187,42 @@ fn check_neighbours(tier: Tier) {
 
 /// Asserts that the live summary's totals, as far as they fit, are those of the report.
 fn assert_same_totals(screen: &str, report: &Value, context: &str) {
-    let live = |name: &str| {
-        let rows = screen.split('│').map(str::trim);
-        let mut rows = rows.filter_map(|it| it.split_once(&format!(" {name}  ")));
-        let (_, row) = rows.find(|(mark, _)| mark.chars().count() == 1)?;
-        Some(row.trim_start_matches(|it| it == ' ' || ('▁'..='█').contains(&it)))
+    // A lane's text runs from its label to the next label.
+    let lane = |label: &str| {
+        let rows = screen.lines().filter_map(|it| it.split('│').nth(1));
+        let mut rows = rows.skip_while(|it| !it.starts_with(&format!(" {label} ")));
+        let first = rows.next()?;
+        let more = rows.next().filter(|it| it.starts_with("  "));
+        Some(format!("{first} {}", more.unwrap_or_default()))
     };
-    let reported = |name: &str| {
-        let text = report["summary"][name]["text"].as_str().expect("a row");
-        format!(" {text}")
-    };
+    let summary = &report["summary"];
+    let delivery = format!(" {}", summary["delivery"]["text"].as_str().expect("a row"));
 
-    let delivery = live("Delivery").unwrap_or_else(|| panic!("{context}: {screen}"));
-    for clause in delivery.split("; ") {
-        let is_reported = reported("delivery").contains(&format!(" {clause}"));
+    let harmed = lane("harmed").unwrap_or_else(|| panic!("{context}: {screen}"));
+    let totals = Regex::new(r"[\d,]*\d (lost|failed|never sent|refused|duplicated|reordered)");
+    let totals = totals.expect("a pattern");
+    for total in totals.find_iter(&harmed).map(|it| it.as_str()) {
+        let is_reported = delivery.contains(&format!(" {total}"));
+        assert!(is_reported, "{context}: {total} in{delivery}");
+    }
+    assert_eq!(
+        totals.is_match(&harmed),
+        totals.is_match(&delivery),
+        "{context}: {harmed} and{delivery}"
+    );
+    if let Some((before, _)) = harmed.split_once("% delivered") {
+        let share = before.rsplit(' ').next().expect("a share");
         assert!(
-            is_reported,
-            "{context}: {clause} in{}",
-            reported("delivery")
+            delivery.contains(&format!(" {share}%")),
+            "{context}: {harmed} and{delivery}"
         );
     }
-    if let Some(lag) = live("Consumers").and_then(|it| it.strip_prefix("lag ")) {
-        let lag = lag
-            .split([' ', ';'])
-            .next()
-            .expect("a count")
-            .replace(',', "");
-        assert_eq!(
-            lag,
-            report["summary"]["consumers"]["lag"].to_string(),
-            "{context}"
-        );
+
+    if let Some(unread) = lane("unread").filter(|it| !it.contains("unreadable")) {
+        // The reported lag also has the records that were read, but not yet committed.
+        let unread = unread.split_whitespace().nth(2).expect("a count");
+        let unread: f64 = unread.replace(',', "").parse().expect("a number");
+        assert!(unread <= number(&summary["consumers"]["lag"]), "{context}");
     }
 }
 

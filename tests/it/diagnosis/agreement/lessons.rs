@@ -163,7 +163,7 @@ fn the_quota_warning_lasts_until_the_quota_is_raised() {
 }
 
 #[test]
-fn a_buffer_spike_stays_in_the_fill_chart_and_in_the_summary() {
+fn a_buffer_spike_stays_in_the_fill_chart_and_in_its_lane() {
     let stage = stage(
         "scenario = { title = 'Spike', duration = '900s' }
         cluster.brokers = 1
@@ -176,8 +176,10 @@ fn a_buffer_spike_stays_in_the_fill_chart_and_in_the_summary() {
     );
     // The cut holds 1 to 1.5 s of records, each in a batch of 16 KiB: 1.6 to 2.4 of 4 MiB.
     let mut stage = stage.at(900.0);
-    let peak = regex::Regex::new(r"peak (39|[45]\d|60)(\.\d)?%").unwrap();
-    assert!(peak.is_match(&stage.text()), "{}", stage.text());
+    // That is more than one of the lane's four or more rows.
+    let screen = stage.text();
+    let (_, lane) = screen.split_once("1 Accumulator fill").expect(&screen);
+    assert!(lane.split('├').next().unwrap().contains("│█"), "{screen}");
     let (text, _) = texts(&mut stage, Pane::Fill);
     let (_, chart) = text.split_once("4.0 MiB┤").expect(&text);
     assert!(chart.split('└').next().unwrap().contains('▓'), "{text}");

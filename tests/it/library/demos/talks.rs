@@ -151,7 +151,7 @@ fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     let folder = Folder::new();
     let screen = folder.stdout("shot fare-and-payout --at key --size 200x50");
     assert!(screen.contains("1 Fill 2 Wait 3 Load ╯"), "{screen}");
-    let screen = folder.stdout("shot idle-drop --at key --preset overview");
+    let screen = folder.stdout("shot idle-drop --at key --preset overview --size 200x60");
     assert_eq!(screen.matches("a middlebox drops").count(), 1, "{screen}");
 }
 
@@ -167,10 +167,10 @@ fn a_screenshot_a_recording_and_the_card_share_a_key_moment_that_its_caption_des
             .expect(&shot)[1]
             .to_owned()
     };
-    let clock = find(r"( [\d.]+s ━)");
+    let clock = find(r"( now [\d.]+s of)");
     let caption = format!(
         "The problem: {} records failed so far.",
-        find(r"; (\d+) failed")
+        find(r"harmed ✗ [^▁-█]*?(\d+) failed")
     );
     let recording = record(&folder, &format!("{arguments} --fix"));
     let marker = recording

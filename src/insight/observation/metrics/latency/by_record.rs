@@ -25,7 +25,7 @@ pub(crate) struct RecordLatencies(Vec<ProducerLatency>);
 pub(crate) struct ProducerLatency {
     /// These three cover the records that have a result.
     completed: Windowed,
-    late: Late,
+    pub(crate) late: Late,
     max: SimSpan,
     /// The records that reached `send()` late, and their longest wait since the last sample.
     backlog: Late,
@@ -36,6 +36,8 @@ pub(crate) struct ProducerLatency {
     /// For each sample, the highest latency in milliseconds of a record that has just completed or
     /// still waits, or its wait before `send()`.
     pub(crate) slowest: Option<Series>,
+    /// That latency at the last sample.
+    pub(crate) latest: SimSpan,
     /// The age at the last sample of the oldest waiting record, if that was late.
     pub(crate) overdue: Option<SimSpan>,
     /// The last sample at which a record was late, and the highest latency at such a sample.
@@ -198,6 +200,7 @@ impl RecordLatencies {
                 .map(|it| it.latency)
                 .fold(std::mem::take(&mut producer.interval_backlog), SimSpan::max);
             let slowest = completed.max(waiting.unwrap_or_default()).max(backlog);
+            producer.latest = slowest;
             producer.max = producer.max.max(completed);
             producer.overdue = waiting.filter(|&age| is_late(age, index, simulation));
             if std::mem::take(&mut producer.is_interval_late)

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
 use crate::insight::events::message::count;
@@ -170,13 +170,25 @@ impl Row<'_> {
             && last.is_some_and(|at| scene.now() < at + AFTER_COMMIT)
     }
 
-    /// The current state, then details in descending order of importance.
-    pub(super) fn status(
+    /// As much of its status as fits.
+    pub(super) fn status_line(
         &self,
         scene: &Scene<'_>,
         ids: &[TransactionView],
         width: u16,
-    ) -> Vec<Span<'static>> {
+    ) -> Line<'static> {
+        let mut items = self.status(scene, ids, width).into_iter();
+        let mut line: Line<'_> = items.next().into_iter().collect();
+        for item in items {
+            if line.width() + 2 + item.width() <= width.into() {
+                line.extend([Span::styled(", ", item.style), item]);
+            }
+        }
+        line
+    }
+
+    /// The current state, then details in descending order of importance.
+    fn status(&self, scene: &Scene<'_>, ids: &[TransactionView], width: u16) -> Vec<Span<'static>> {
         let theme = scene.theme();
         let simulation = scene.session.simulation();
         let timeout = self.timeouts(scene, ids).into_iter().max();
@@ -204,7 +216,11 @@ impl Row<'_> {
                 } else if stable >= high {
                     vec![theme.plain("not blocked")]
                 } else if self.lane.is(Activity::Stalled) {
-                    let state = Span::styled("blocked", theme.styles.tone.warn);
+                    let stall = self.lane.runs(Activity::Stalled).last();
+                    let since = stall.filter(|it| it.count == 1).map(|it| it.from);
+                    let wait = since.map(|it| format!(" {}", number::span(scene.now().since(it))));
+                    let state = format!("readers wait{}", wait.unwrap_or_default());
+                    let state = Span::styled(state, theme.styles.tone.warn);
                     vec![state, theme.dim(format!("{lag} behind"))]
                 } else {
                     vec![theme.plain("open"), theme.dim(format!("{lag} behind"))]

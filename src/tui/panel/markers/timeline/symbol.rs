@@ -96,7 +96,7 @@ impl Symbol {
             Self::Open => &["open"],
             Self::Completing => &["markers pending"],
             Self::Paused => &["paused"],
-            Self::Blocked | Self::Stalled => &["blocks read_committed", "blocked"],
+            Self::Blocked | Self::Stalled => &["read_committed readers wait", "readers wait"],
             Self::Write => &["writes"],
             Self::Commit => &["commits"],
             Self::Error => &["errors"],

@@ -1,0 +1,249 @@
+//! The faults and changes of a run as the dashboard's time axis shows them: each with its start,
+//! its end if it has one, and a label of a few words.
+
+use super::{Fault, Remainder};
+use crate::compact::Sort;
+use crate::insight::names;
+use crate::remedy::Remedy;
+use crate::secrets::masked;
+use crate::session::Session;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
+use crate::sim::config::{Config, Peer, RATE_MAX, Rate};
+use crate::sim::time::SimTime;
+use crate::text::number;
+
+/// A rate schedule with more steps than this is a pattern, and none of them is marked.
+const RATE_STEPS_MAX: usize = 4;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Change {
+    pub(crate) from: SimTime,
+    /// `None` for an instant, and [`SimTime::NEVER`] for a fault that nothing ends.
+    pub(crate) to: Option<SimTime>,
+    /// At least one, from the longest to the shortest. They are not escaped.
+    pub(crate) labels: Vec<String>,
+    /// Whether something is broken, and not only changed.
+    pub(crate) is_fault: bool,
+}
+
+impl Change {
+    fn instant(at: SimTime, labels: Vec<String>) -> Self {
+        Self {
+            from: at,
+            to: None,
+            labels,
+            is_fault: false,
+        }
+    }
+
+    pub(crate) fn is_in_force(&self, now: SimTime) -> bool {
+        self.from <= now && self.to.is_some_and(|to| now < to)
+    }
+}
+
+impl Session {
+    /// The past and future faults, commands and steps of a load's rate, in time order.
+    pub(crate) fn all_changes(&self) -> Vec<Change> {
+        let faults = self.faults_until(SimTime::NEVER);
+        let mut changes: Vec<_> = faults.iter().map(|it| self.change_of(it)).collect();
+        changes.extend(self.rate_steps());
+        changes.stable_sort_by_key(|it| it.from);
+        changes
+    }
+
+    /// Only what the user has typed, for a rehearsal that hides its faults.
+    pub(crate) fn typed_changes(&self) -> Vec<Change> {
+        let times = self.change_times();
+        let typed = self.command_log().schedule().iter();
+        let change = |line: String, at| Change::instant(at, labels_of_line(line));
+        typed
+            .filter(|it| times.contains(&it.at))
+            .map(|it| change(masked(&it.line), it.at))
+            .collect()
+    }
+
+    fn change_of(&self, fault: &Fault) -> Change {
+        let config = self.simulation.config();
+        let labels = match fault.steps() {
+            [step] => labels(step, config),
+            _ => None,
+        };
+        // A fault that is there from the start describes the environment.
+        let is_fault = breaks(fault.repair()) && (fault.at > SimTime::ZERO || fault.end.is_some());
+        let lasts = is_fault && fault.remainder != Remainder::None;
+        let to = fault.end.or(lasts.then_some(SimTime::NEVER));
+
+        // With real clients, the timeline begins at their first record.
+        let start = match self.simulation.timeline_start() {
+            _ if self.has_typed_at(fault.at) || !self.is_live() => SimTime::ZERO,
+            start => start.unwrap_or(self.now()),
+        };
+        let shifted = |at: SimTime| start + at.since(SimTime::ZERO);
+        Change {
+            from: shifted(fault.at),
+            to: to.map(|it| {
+                if it == SimTime::NEVER {
+                    it
+                } else {
+                    shifted(it)
+                }
+            }),
+            labels: labels.unwrap_or_else(|| {
+                let text = fault.summary.as_ref().unwrap_or(&fault.line);
+                labels_of_line(text.clone())
+            }),
+            is_fault,
+        }
+    }
+
+    fn rate_steps(&self) -> Vec<Change> {
+        let simulation = &self.simulation;
+        let mut changes = Vec::new();
+        let mut service = None;
+        for producer in simulation.exact_producers() {
+            let name = names::service_of(simulation, producer);
+            if service.replace(name) == Some(name) {
+                continue;
+            }
+            for load in &simulation.config().producers[producer.index()].loads {
+                let steps = match &load.rate {
+                    Rate::Steps(steps) if steps.len() <= RATE_STEPS_MAX => steps,
+                    _ => continue,
+                };
+                let later = steps.iter().filter(|it| it.from > SimTime::ZERO);
+                changes.extend(later.map(|it| {
+                    let rate = rate(it.micro_records_per_second);
+                    Change::instant(it.from, vec![format!("load {rate}"), rate])
+                }));
+            }
+        }
+        changes
+    }
+}
+
+/// Whether a command with this repair breaks something. Others change a setting, a rate or the
+/// placement of data.
+const fn breaks(repair: Remedy) -> bool {
+    matches!(
+        repair,
+        Remedy::RepairDisk
+            | Remedy::LargerDisk
+            | Remedy::RepairBroker
+            | Remedy::RestoreBroker
+            | Remedy::RepairNetwork
+            | Remedy::RestoreProcess
+            | Remedy::RemoveError
+            | Remedy::FasterConsumers
+            | Remedy::RemoveDenial
+            | Remedy::GrantAccess
+            | Remedy::RenewCredentials
+            | Remedy::CorrectAddress
+    )
+}
+
+fn rate(micro_records_per_second: u64) -> String {
+    if RATE_MAX * 1_000_000 <= micro_records_per_second {
+        return "max".to_owned();
+    }
+    number::rate(micro_records_per_second as f64 / 1e6)
+}
+
+/// A command line, and its first word.
+fn labels_of_line(line: String) -> Vec<String> {
+    let first = line.split(' ').next().unwrap_or_default().to_owned();
+    vec![line, first]
+}
+
+/// A subject with its state, such as `broker 2 down`, and the state alone.
+fn labels(step: &Step, config: &Config) -> Option<Vec<String>> {
+    let broker = |index| format!("broker {}", names::broker(config, index));
+    let producer = |index| names::producer(config, index).to_owned();
+    let group = |index| names::group(config, index).to_owned();
+    let (subject, state) = match *step {
+        Step::Restart(index) | Step::Roll(index) => (broker(index), "restart".to_owned()),
+        Step::Command(Command::Broker(index, fault)) => (broker(index), broker_state(fault)?),
+        Step::Command(Command::Link(a, b, fault)) => {
+            return Some(link(a, b, &link_state(fault)?, config));
+        }
+        Step::Command(Command::Producer(index, fault)) => (producer(index), producer_state(fault)),
+        Step::Command(Command::Group(index, fault)) => (group(index), consumer_state(fault)),
+        Step::Command(Command::Consumer(index, fault)) => {
+            (names::consumer(config, index), consumer_state(fault))
+        }
+        Step::Command(Command::SetRate {
+            producer: index,
+            micro_records_per_second,
+        }) => (producer(index), rate(micro_records_per_second)),
+        Step::Command(Command::AddPartitions { topic, partitions }) => (
+            names::topic(config, topic).to_owned(),
+            format!("{partitions} partitions"),
+        ),
+        _ => return None,
+    };
+    Some(vec![format!("{subject} {state}"), state])
+}
+
+fn broker_state(fault: BrokerFault) -> Option<String> {
+    let state = match fault {
+        BrokerFault::Kill { .. } => "down",
+        BrokerFault::Stop => "stopped",
+        BrokerFault::Pause => "paused",
+        BrokerFault::DiskRate(Some(_)) => "slow disk",
+        BrokerFault::DiskFull => "disk full",
+        BrokerFault::Slow(_) => "slow",
+        BrokerFault::Fence => "fenced",
+        _ => return None,
+    };
+    Some(state.to_owned())
+}
+
+/// `shop to broker 2 cut`, `broker 2 link cut` and `cut`.
+fn link(a: Peer, b: Peer, state: &str, config: &Config) -> Vec<String> {
+    let name = |peer| match peer {
+        Peer::Any => None,
+        Peer::Producer(index) => Some(names::producer(config, index).to_owned()),
+        Peer::Group(index) => Some(names::group(config, index).to_owned()),
+        other => Some(names::peer(config, other)),
+    };
+    let subjects = match (name(a), name(b)) {
+        (Some(a), Some(b)) => vec![format!("{a} to {b}"), format!("{b} link")],
+        (Some(one), None) | (None, Some(one)) => vec![format!("{one} link")],
+        (None, None) => vec!["all links".to_owned()],
+    };
+    let labels = subjects.iter().map(|it| format!("{it} {state}"));
+    labels.chain([state.to_owned()]).collect()
+}
+
+fn link_state(fault: LinkFault) -> Option<String> {
+    Some(match fault {
+        LinkFault::Cut => "cut".to_owned(),
+        LinkFault::Refuse => "refused".to_owned(),
+        LinkFault::Reset => "reset".to_owned(),
+        LinkFault::Loss(_) => "lossy".to_owned(),
+        LinkFault::Delay(span) => format!("+{}", number::span(span)),
+        LinkFault::Limit(Some(bytes)) => number::byte_rate(bytes as f64),
+        LinkFault::Limit(None) | LinkFault::Heal => return None,
+    })
+}
+
+fn producer_state(fault: ProducerFault) -> String {
+    let state = match fault {
+        ProducerFault::Pause => "paused",
+        ProducerFault::Resume => "resumed",
+        ProducerFault::Crash => "crash",
+        ProducerFault::Restart => "restart",
+    };
+    state.to_owned()
+}
+
+fn consumer_state(fault: ConsumerFault) -> String {
+    let state = match fault {
+        ConsumerFault::Pause => "paused",
+        ConsumerFault::Resume => "resumed",
+        ConsumerFault::Crash => "crash",
+        ConsumerFault::Restart => "restart",
+        ConsumerFault::Close => "closed",
+    };
+    state.to_owned()
+}

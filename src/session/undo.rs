@@ -1,0 +1,58 @@
+//! Takes back the user's last change, as if it had never been typed.
+
+use super::Session;
+use crate::rehearsal::log::{Entry, Kind};
+use crate::sim::time::SimTime;
+
+/// A typed input that has changed the run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct TypedChange {
+    pub(crate) at: SimTime,
+    /// Without secrets.
+    pub(crate) line: String,
+}
+
+impl Session {
+    /// The entries of the last input with a change, and the number of entries before them.
+    fn last_changing_input(&self) -> Option<(usize, &[Entry])> {
+        let mut before = 0;
+        let numbered = self.command_log().inputs().map(|input| {
+            before += input.len();
+            (before - input.len(), input)
+        });
+        let is_change = |it: &Entry| it.kind == Kind::Change;
+        numbered.filter(|(_, it)| it.iter().any(is_change)).last()
+    }
+
+    pub(crate) fn last_change(&self) -> Option<TypedChange> {
+        let (_, input) = self.last_changing_input()?;
+        Some(TypedChange {
+            at: input[0].at,
+            line: input[0].quoted().to_owned(),
+        })
+    }
+
+    /// Whether undoing a change replays too little to be noticed.
+    pub(crate) fn is_quick_to_undo(&self, change: &TypedChange) -> bool {
+        !self.is_far_back(change.at)
+    }
+
+    /// Removes the last change, and goes back to a time before it. `None` without one, or without
+    /// snapshots.
+    pub(crate) fn undo_last_change(&mut self) -> Option<TypedChange> {
+        let change = self.last_change().filter(|_| self.snapshots.are_kept())?;
+        let (kept, _) = self.last_changing_input()?;
+        let before = self.command_log().schedule().to_vec();
+        self.log_mut().keep_first(kept);
+        let after = self.command_log().schedule().iter();
+        let common = after.zip(&before).take_while(|(a, b)| a == b).count();
+
+        // A snapshot of the same instant may already have the command.
+        self.diverge_at(change.at);
+        self.snapshots.retain(|it| it.given <= common);
+        if common < self.given {
+            self.restore_before(change.at);
+        }
+        Some(change)
+    }
+}

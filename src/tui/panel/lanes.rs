@@ -1,0 +1,315 @@
+//! The panes of the overview as lanes on one time axis. A lane has a text about the displayed
+//! instant on the left, and its history on the right.
+//!
+//! Invariants:
+//! - A column of cells is the same period in every lane.
+//! - A frame depends only on the run's time. Nothing is held over from earlier frames.
+
+mod buffer;
+mod faults;
+mod pairs;
+mod queues;
+pub(crate) mod summary;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use super::{Panel, Selectable, list, markers, partitions, whole};
+use crate::insight::history::{Impact, Track};
+use crate::insight::metrics::series::Bucket;
+use crate::tui::render::layout::lanes::split;
+use crate::tui::render::layout::{below, right_of};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::model::Extent;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
+pub(crate) use faults::overlaps;
+
+/// The cells of a lane's label, with the blank after it.
+const LABEL_CELLS: usize = 9;
+/// The index into `Glyphs::joints` of a vertical line.
+const JOINT_VERTICAL: usize = 0b0101;
+
+/// The history of a lane.
+#[derive(Debug)]
+pub(super) enum Plot {
+    Bars(Bars),
+    /// Texts, each at a column and a row of the lane.
+    Text(Vec<((u16, u16), Line<'static>)>),
+}
+
+#[derive(Debug)]
+pub(super) struct Lane {
+    /// It identifies the lane in another run.
+    pub(super) label: String,
+    /// The text about the displayed instant, one line for each row that the lane may get.
+    pub(super) text: Vec<Line<'static>>,
+    /// Whether the text is a list, which begins in the first row.
+    pub(super) is_list: bool,
+    /// The outcome of the run so far, which replaces the text beside another run.
+    pub(super) result: Option<Line<'static>>,
+    pub(super) plot: Plot,
+    /// Its share of the spare rows.
+    pub(super) weight: u16,
+    /// The rows that it needs, and later those that it has.
+    pub(super) height: u16,
+    pub(super) key: Option<RowKey>,
+}
+
+impl Lane {
+    pub(super) fn new(label: impl Into<String>, text: Vec<Line<'static>>, plot: Plot) -> Self {
+        Self {
+            label: label.into(),
+            text,
+            is_list: false,
+            result: None,
+            plot,
+            weight: 1,
+            height: 1,
+            key: None,
+        }
+    }
+}
+
+/// The space of a pane's lanes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Space {
+    pub(super) columns: Columns,
+    pub(super) text_cells: u16,
+    pub(super) rows: u16,
+}
+
+impl Space {
+    fn of(scene: &Scene<'_>, area: Rect) -> Self {
+        let [text, plot] = split(area);
+        Self {
+            columns: Columns {
+                window: scene.window(),
+                count: plot.width,
+                now: scene.now(),
+                sample: scene.config().sample,
+            },
+            text_cells: text.width,
+            rows: area.height,
+        }
+    }
+
+    /// The bars of a track, with one value of each column's samples.
+    fn bars(self, theme: &Theme, track: &Track, pick: fn(&Bucket) -> f64, scale: Scale) -> Bars {
+        Bars {
+            impacts: self.columns.impacts(track.periods.all()),
+            ..Bars::new(theme, self.columns.values(&track.series, pick), scale)
+        }
+    }
+}
+
+pub(super) fn mean(bucket: &Bucket) -> f64 {
+    bucket.mean().unwrap_or(0.0)
+}
+
+/// What a pane shows.
+#[derive(Debug, Default)]
+pub(super) struct Lanes {
+    pub(super) lanes: Vec<Lane>,
+    /// The texts for the pane's title, the longest first.
+    pub(super) values: Vec<Line<'static>>,
+    /// Every row that can be selected, and how many of them have a lane now.
+    pub(super) keys: Vec<RowKey>,
+    pub(super) page: u16,
+    pub(super) listing: Option<Listing>,
+}
+
+#[derive(Debug)]
+struct LanePane<'a> {
+    scene: &'a Scene<'a>,
+    content: Lanes,
+    columns: Columns,
+    /// The selected row, if this pane has the focus.
+    selected: Option<RowKey>,
+}
+
+impl<'a> LanePane<'a> {
+    /// Reads the lanes of this run, pairs them with those of another, and gives each its rows.
+    fn read(scene: &'a Scene<'a>, area: Rect, read: fn(&Scene<'_>, Space) -> Lanes) -> Self {
+        let space = Space::of(scene, area);
+        let mut content = read(scene, space);
+        if let Some(other) = scene.other() {
+            let columns = Columns {
+                now: other.now(),
+                ..space.columns
+            };
+            let others = read(&other, Space { columns, ..space }).lanes;
+            content.lanes = pairs::paired(scene, content.lanes, others, space);
+        }
+
+        share_rows(&mut content.lanes, area.height);
+        Self {
+            scene,
+            content,
+            columns: space.columns,
+            selected: None,
+        }
+    }
+
+    fn draw_playhead(&self, plot: Rect, buffer: &mut Buffer) {
+        let theme = self.scene.theme();
+        let past = self.columns.past();
+        if past == plot.width || self.scene.session.is_over() {
+            return;
+        }
+        for y in plot.top()..plot.bottom() {
+            let cell = &mut buffer[(plot.x + past, y)];
+            if cell.symbol() == " " {
+                cell.set_symbol(theme.glyphs.joints[JOINT_VERTICAL])
+                    .set_style(theme.styles.text.accent);
+            }
+        }
+    }
+}
+
+/// A main pane's lanes, if it shows them.
+pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
+    let read = match pane {
+        _ if !scene.shows_lanes(pane) => return None,
+        Pane::Fill => buffer::fill,
+        Pane::Wait => buffer::wait,
+        Pane::Partitions => partitions::lanes::read,
+        _ => markers::timeline::lanes::read,
+    };
+    let mut panel = LanePane::read(scene, area, read);
+    if scene.model.is_focused(pane) {
+        panel.selected = scene.model.view().selected;
+    }
+    let keys = panel.content.keys.clone();
+    Some((Box::new(panel), keys))
+}
+
+/// Shares out the rows that the lanes do not need, by their weights.
+fn share_rows(lanes: &mut [Lane], rows: u16) {
+    let needed = lanes.iter().map(|it| it.height).sum();
+    for _ in needed..rows {
+        let growing = lanes.iter_mut().filter(|it| it.weight > 0);
+        let per_weight = |it: &&mut Lane| 120 * u32::from(it.height) / u32::from(it.weight);
+        if let Some(lane) = growing.min_by_key(per_weight) {
+            lane.height += 1;
+        }
+    }
+}
+
+impl Panel for LanePane<'_> {
+    fn value(&self, width: u16) -> Line<'static> {
+        let mut values = self.content.values.iter();
+        let fitting = values.find(|it| it.width() <= width.into());
+        fitting.cloned().unwrap_or_default()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        match self.content.keys.len() {
+            0 => whole(area),
+            keys => list(keys, self.content.page),
+        }
+    }
+
+    fn listing(&self) -> Listing {
+        self.content.listing.clone().unwrap_or(Listing::None)
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        area.height
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let theme = self.scene.theme();
+        let area = area.intersection(buffer.area);
+        let [text_area, plot] = split(area);
+        if plot.is_empty() {
+            return;
+        }
+
+        let mut top = 0;
+        for lane in &self.content.lanes {
+            let [text_area, plot] = [text_area, plot].map(|it| {
+                let rest = below(it, top);
+                Rect {
+                    height: lane.height.min(rest.height),
+                    ..rest
+                }
+            });
+            // The text stands on the baseline of its bars.
+            let first = match lane.plot {
+                Plot::Bars(_) if !lane.is_list => {
+                    lane.height.saturating_sub(lane.text.len() as u16)
+                }
+                _ => 0,
+            };
+            let text_area = below(text_area, first);
+            for (row, line) in (0..).zip(&lane.text) {
+                text::put_line_cut(buffer, text_area, row, line, theme.glyphs.ellipsis);
+            }
+            match &lane.plot {
+                Plot::Bars(bars) => bars.draw(theme, plot, buffer),
+                Plot::Text(texts) => {
+                    for ((x, y), line) in texts {
+                        text::put_line(buffer, right_of(plot, *x), *y, line);
+                    }
+                }
+            }
+            if let Some(line) = text_area.rows().next()
+                && lane.key.is_some_and(|it| self.selected == Some(it))
+            {
+                super::highlight(buffer, theme, line);
+            }
+            top += lane.height;
+        }
+
+        for y in plot.top()..plot.bottom() {
+            buffer[(plot.x - 1, y)]
+                .set_symbol(theme.glyphs.joints[JOINT_VERTICAL])
+                .set_style(theme.styles.frame.line);
+        }
+        self.draw_playhead(plot, buffer);
+        faults::shade(self.scene, self.columns, plot, buffer);
+    }
+}
+
+/// A label, the mark of an impact and a value, such as `latency  ✓ 7 ms`. Without an impact, there
+/// is nothing to judge.
+fn marked(theme: &Theme, label: &str, impact: Option<Impact>, value: &str) -> Line<'static> {
+    let unknown = ("?", theme.styles.text.dim);
+    let (glyph, style) = impact.map_or(unknown, |it| appearance(theme, it));
+    let mark = match impact {
+        Some(Impact::None) => theme.styles.tone.good,
+        _ => style,
+    };
+    Line::from(vec![
+        theme.plain(format!("{label:LABEL_CELLS$}")),
+        Span::styled(format!("{glyph} "), mark),
+        Span::styled(text::visible(value).into_owned(), style),
+    ])
+}
+
+/// Adds `note` at the right edge of a line of `cells`, and returns whether it fits.
+fn push_right(line: &mut Line<'static>, note: Span<'static>, cells: u16) -> bool {
+    let gap = usize::from(cells).saturating_sub(line.width() + note.width());
+    if gap > 0 {
+        line.extend([Span::raw(" ".repeat(gap)), note]);
+    }
+    gap > 0
+}
+
+/// A horizontal bar of `cells`, of which `share` is filled. Only zero leaves it empty.
+fn gauge(theme: &Theme, share: f64, cells: u16, style: Style) -> [Span<'static>; 2] {
+    let filled = (share.min(1.0) * f64::from(cells)).round() as u16;
+    let filled = filled.max(u16::from(share > 0.0)).min(cells);
+    let [.., full] = theme.glyphs.levels;
+    [
+        Span::styled(full.repeat(filled.into()), style),
+        theme.dim(theme.glyphs.free.repeat((cells - filled).into())),
+    ]
+}

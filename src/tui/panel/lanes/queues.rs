@@ -1,0 +1,148 @@
+//! The rows below the gauge of pane 1: for each leader, the share of the buffer that its queues
+//! hold, its requests in flight, and what holds it up.
+
+use std::cmp::Reverse;
+
+use ratatui::text::{Line, Span};
+
+use super::Space;
+use super::buffer::percent;
+use crate::compact::Sort;
+use crate::insight::events::message::count;
+use crate::insight::history::Impact;
+use crate::insight::names;
+use crate::insight::obstacle::{Obstacle, Route, connection};
+use crate::insight::pipeline::Pipeline;
+use crate::sim::time::SimSpan;
+use crate::tui::panel::flow::{self, status};
+use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::text;
+use crate::tui::widget::lane::appearance;
+
+/// The cells of a row after its name: the share, the slots and an obstacle.
+const VALUE_CELLS: u16 = 22;
+const NAME_CELLS_MAX: u16 = 20;
+/// A queue that has waited for this long does not come and go between two frames.
+const STANDING: SimSpan = SimSpan::from_seconds(1);
+
+/// The obstacle to show for a route. A mere sign of load needs a standing queue, and a fault needs
+/// records that it has delayed in the last second.
+fn obstacle(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route) -> Option<Obstacle> {
+    let mut queues = route.queues.iter().filter(|it| it.len() > 0);
+    let is_standing = queues.any(|it| it.oldest + STANDING < pipeline.overdue);
+    if is_standing || route.obstacle.is_some_and(Obstacle::is_outage) {
+        return route.obstacle;
+    }
+
+    let history = scene.history()?;
+    let is_recent = |periods| history.current(periods) != Impact::None;
+    let own = &history.producers.get(&pipeline.view.index)?.periods;
+    let delays = route.queues.iter();
+    let mut delays = delays.filter_map(|it| history.partitions.delays.get(&it.partition));
+    if !is_recent(own) || !delays.any(is_recent) {
+        return None;
+    }
+    let fault = pipeline.fault_on(route, scene.session.simulation());
+    fault.filter(|it| flow::is_visible(scene, *it))
+}
+
+/// The rows that fit below the gauge, each with what it selects. If not every leader gets one,
+/// those with an obstacle do, and the rest share the last.
+pub(super) fn rows(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    space: Space,
+) -> Vec<(Option<RowKey>, Line<'static>)> {
+    let height = usize::from(space.rows);
+    let routes = pipeline.routes.iter();
+    let mut routes: Vec<_> = routes
+        .map(|it| (it, obstacle(scene, pipeline, it)))
+        .collect();
+
+    let mut rest = Vec::new();
+    if height < routes.len() {
+        let holds_most = |route| status::holder(pipeline, route).is_some();
+        routes.stable_sort_by_key(|&(route, obstacle)| {
+            let rank = obstacle.map(|it| (status::rank(Some(it)), holds_most(route)));
+            Reverse(rank)
+        });
+        let obstructed = routes.iter().filter(|it| it.1.is_some()).count();
+        // A single row is better spent on an obstacle than on the sum of the others.
+        let room = if height == 1 {
+            1
+        } else {
+            height.saturating_sub(1)
+        };
+        rest = routes.split_off(obstructed.min(room));
+        routes.stable_sort_by_key(|(route, _)| route.leader);
+    }
+
+    let row = |&(route, obstacle): &(&Route, _)| row(scene, pipeline, route, obstacle, space);
+    let mut rows: Vec<_> = routes.iter().map(row).collect();
+    if !rest.is_empty() {
+        let share = percent(rest.iter().map(|(route, _)| route.share()).sum());
+        let noun = if rows.is_empty() { "broker" } else { "other" };
+        let text = format!("{} {share}", count(rest.len() as u64, noun));
+        rows.push((None, scene.theme().dim(text).into()));
+    }
+    rows.truncate(height);
+    rows
+}
+
+/// `broker 2  32% ●●●·· ▲slow disk`. A partition that holds most of the buffer gives the name.
+fn row(
+    scene: &Scene<'_>,
+    pipeline: &Pipeline,
+    route: &Route,
+    obstacle: Option<Obstacle>,
+    space: Space,
+) -> (Option<RowKey>, Line<'static>) {
+    let theme = scene.theme();
+    let config = scene.config();
+    let holder = obstacle.and_then(|_| status::holder(pipeline, route));
+    let (key, name) = match (holder, route.leader) {
+        (None, Some(leader)) => (
+            RowKey::Broker(leader),
+            format!("broker {}", names::broker(config, leader)),
+        ),
+        (None, None) if route.queues.len() > 1 => (
+            RowKey::Partition(route.queues[0].partition),
+            count(route.queues.len() as u64, "queue"),
+        ),
+        (holder, _) => {
+            let partition = holder.unwrap_or(&route.queues[0]).partition;
+            (
+                RowKey::Partition(partition),
+                names::partition(config, partition),
+            )
+        }
+    };
+
+    let is_outage = obstacle.is_some_and(Obstacle::is_outage);
+    let (glyph, mut style) = appearance(theme, Impact::of(is_outage, obstacle.is_some()));
+    if scene.model.is_focused(Pane::Fill) && scene.model.view().selected == Some(key) {
+        style = theme.styles.text.selected;
+    }
+    // A broker's id is never cut.
+    let ids = config.broker_indices().map(|it| names::broker(config, it));
+    let digits = ids.map(|it| it.to_string().len()).max().unwrap_or(1);
+    let widest = scene.partition_name_cells(None).min(NAME_CELLS_MAX);
+    let cells = widest.min(space.text_cells.saturating_sub(VALUE_CELLS));
+    let cells = cells.max(("broker ".len() + digits) as u16);
+    let name = text::visible(&name);
+    let name = text::fit(&name, cells, theme.glyphs.ellipsis);
+    let share = percent(holder.map_or(route.share(), |it| it.share));
+    let lead = format!("{name:0$} {share:>4} ", cells.into());
+
+    let mut line = Line::from(Span::styled(lead, style));
+    let connection = route.leader.and_then(|it| connection(&pipeline.view, it));
+    let in_flight = connection.map_or(0, |it| it.in_flight);
+    line.extend(flow::slots(theme, in_flight, pipeline.in_flight_max));
+    if let Some(obstacle) = obstacle {
+        let label = status::route_label(scene, obstacle, route.leader);
+        line.push_span(Span::styled(format!(" {glyph}{label}"), style));
+    }
+    (Some(key), line)
+}

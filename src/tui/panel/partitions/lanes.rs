@@ -1,0 +1,488 @@
+//! The lanes of pane 3: one for each partition, or for each topic of a large cluster. Those that do
+//! not fit share the last lane, which has their mean load and their worst state.
+
+use std::cmp::Reverse;
+
+use ratatui::text::{Line, Span};
+
+use super::bars::{BarRow, Fill};
+use super::read::{load, rates};
+use super::segments::{Division, Segments};
+use super::{SORT_KEYS, notes, scale};
+use crate::compact::{Sort, SortedMap};
+use crate::insight::accounts::Health;
+use crate::insight::history::{Impact, Periods, is_available};
+use crate::insight::load_scale::Peak;
+use crate::insight::metrics::metric::{Metric, PartitionFigure};
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::names;
+use crate::insight::skew::load::TopicLoad;
+use crate::sim::ids::TopicIndex;
+use crate::sim::view::PartitionView;
+use crate::text::number;
+use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space, mean};
+use crate::tui::panel::list;
+use crate::tui::render::scene::Scene;
+use crate::tui::state::listing::Listing;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
+use crate::tui::state::view::selection::RowKey;
+use crate::tui::style::shorten::Shortener;
+use crate::tui::style::text;
+use crate::tui::widget::chart::nice_top;
+use crate::tui::widget::lane::{Bars, Scale, appearance};
+
+const PANE: Pane = Pane::Partitions;
+/// The cells of a rate with its mark, and the least of a bar.
+const RATE_CELLS: u16 = 7;
+const BAR_CELLS_MIN: u16 = 6;
+/// The cells of the leader or a note, if the bar then still has this many.
+const NOTE_CELLS: u16 = 10;
+const BAR_CELLS_BESIDE_NOTE: u16 = 10;
+/// The title has `max/mean` for the most skewed of this many topics.
+const SKEWED_TOPICS_MAX: usize = 8;
+
+/// The partitions of one lane: a single one, or all of a topic.
+type Unit<'a> = &'a [PartitionView];
+
+/// What the bars of one topic share.
+struct Topic {
+    load: Option<TopicLoad>,
+    division: Division,
+    /// The sum of its bars, and their number.
+    total: f64,
+    partitions: usize,
+}
+
+struct Reader<'a> {
+    scene: &'a Scene<'a>,
+    space: Space,
+    by_topic: bool,
+    shows_totals: bool,
+    segments: Segments<'a>,
+    topics: SortedMap<TopicIndex, Topic>,
+    /// The value of a full bar.
+    top: f64,
+    name_cells: u16,
+}
+
+/// The lanes that the scenario can come to need.
+pub(crate) fn count(scene: &Scene<'_>) -> u16 {
+    let count = match scene.pane_view(PANE) {
+        View::Topics => scene.initial_config().topics.len(),
+        _ => scene.planned_partitions(scene.topic()),
+    };
+    u16::try_from(count).unwrap_or(u16::MAX)
+}
+
+pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+    let by_topic = scene.pane_view(PANE) == View::Topics;
+    let all = scene.partitions();
+    let topic = scene.topic().filter(|_| !by_topic);
+    let views = topic.map_or(&*all, |it| of_topic(&all, it));
+    let mut reader = Reader::new(scene, space, by_topic);
+
+    let mut units: Vec<Unit<'_>> = views
+        .chunk_by(|one, next| by_topic && one.topic == next.topic)
+        .filter(|it| scene.shows(PANE, || reader.name(it)))
+        .collect();
+    let rows = usize::from(space.rows);
+    let page = if units.len() > rows {
+        rows.saturating_sub(1)
+    } else {
+        units.len()
+    };
+    if page < units.len() {
+        units.stable_sort_by_cached_key(|it| Reverse(reader.rank(it)));
+        units[..page].stable_sort_by_key(|it| it[0].name());
+    }
+    let keys: Vec<_> = units.iter().map(|it| reader.key(it)).collect();
+    let first = usize::from(scene.model.scroll_of(PANE, list(units.len(), page as u16)));
+    let shown: Vec<_> = units.drain(first..first + page).collect();
+
+    reader.prepare(&shown, &all);
+    let names: Vec<_> = shown.iter().map(|it| reader.name(it)).collect();
+    let ellipsis = scene.theme().glyphs.ellipsis;
+    let shortener = Shortener::of(
+        names.iter().map(String::as_str),
+        reader.name_cells,
+        ellipsis,
+    );
+    let mut lanes: Vec<_> = shown.iter().map(|it| reader.lane(it, shortener)).collect();
+    lanes.extend((!units.is_empty()).then(|| reader.others(&units, page == 0)));
+    if reader.shows_totals {
+        share_scale(&mut lanes);
+    }
+
+    // Rows for partitions that the timeline has yet to add stay free.
+    let planned = count(scene).max(lanes.len() as u16).max(1);
+    for lane in &mut lanes {
+        lane.weight = 0;
+        lane.height = if scene.is_comparison() {
+            1
+        } else {
+            (space.rows / planned).max(1)
+        };
+    }
+    Lanes {
+        lanes,
+        values: reader.values(),
+        keys,
+        page: page as u16,
+        listing: Some(Listing::table(&SORT_KEYS)),
+    }
+}
+
+/// Scales the history of a load without a steady rate by its highest value.
+fn share_scale(lanes: &mut [Lane]) {
+    let mut all: Vec<_> = lanes
+        .iter_mut()
+        .filter_map(|it| match &mut it.plot {
+            Plot::Bars(bars) => Some(bars),
+            Plot::Text(_) => None,
+        })
+        .collect();
+    let values = all.iter().flat_map(|it| it.values.iter().flatten());
+    let top = values.copied().fold(1.0, f64::max);
+    for bars in &mut all {
+        bars.scale = Scale::Linear(top);
+    }
+}
+
+impl<'a> Reader<'a> {
+    fn new(scene: &'a Scene<'a>, space: Space, by_topic: bool) -> Self {
+        let config = scene.config();
+        let widest = if by_topic {
+            text::widest(config.topic_indices().map(|it| config.topic_name(it)))
+        } else {
+            scene.partition_name_cells(scene.topic())
+        };
+        let most = space
+            .text_cells
+            .saturating_sub(RATE_CELLS + 1 + BAR_CELLS_MIN);
+        let shows_totals = scale::shows_totals(scene);
+        let mut segments = Segments::new(scene);
+        segments.shows_totals = shows_totals;
+        Self {
+            scene,
+            space,
+            by_topic,
+            shows_totals,
+            segments,
+            topics: SortedMap::new(),
+            top: 1.0,
+            name_cells: widest.max("99 others".len() as u16).min(most),
+        }
+    }
+
+    /// Reads the scale, and what the shown partitions of each topic share.
+    fn prepare(&mut self, shown: &[Unit<'_>], all: &[PartitionView]) {
+        let largest = shown.iter().map(|it| self.value(it)).fold(0.0, f64::max);
+        let select: fn(Peak) -> f64 = if self.by_topic {
+            |it| it.topic
+        } else {
+            |it| it.partition
+        };
+        self.top = nice_top(scale::top(self.scene, select, largest));
+
+        for unit in shown.iter().filter(|_| !self.by_topic) {
+            let index = unit[0].topic;
+            if self.topics.get(&index).is_none() {
+                let partitions = of_topic(all, index);
+                let is_judged = partitions.len() > 1 && self.topics.len() < SKEWED_TOPICS_MAX;
+                let topic = Topic {
+                    load: is_judged.then(|| load(self.scene, index)).flatten(),
+                    division: self.segments.divide(partitions),
+                    total: self.value(partitions),
+                    partitions: partitions.len(),
+                };
+                self.topics.insert(index, topic);
+            }
+        }
+    }
+
+    fn name(&self, unit: Unit<'_>) -> String {
+        let config = self.scene.config();
+        let name = match unit {
+            [view] if !self.by_topic => names::partition(config, view.index),
+            _ => names::topic(config, unit[0].topic).to_owned(),
+        };
+        text::visible(&name).into_owned()
+    }
+
+    const fn key(&self, unit: Unit<'_>) -> RowKey {
+        if self.by_topic {
+            RowKey::Topic(unit[0].topic)
+        } else {
+            RowKey::Partition(unit[0].index)
+        }
+    }
+
+    /// The records per second, or so far.
+    fn value(&self, unit: Unit<'_>) -> f64 {
+        let value = |view: &PartitionView| match rates(self.scene, view) {
+            _ if self.shows_totals => view.records_in as f64,
+            rates => rates.map_or(0.0, |it| it.records),
+        };
+        unit.iter().map(value).sum()
+    }
+
+    /// When these partitions were unavailable or delayed.
+    fn delays<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
+        let delays = self.scene.history().map(|it| &it.partitions.delays);
+        let delays = delays.filter(|it| !it.is_empty()).into_iter();
+        delays.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+    }
+
+    /// When their records were harmed, which a blind rehearsal hides.
+    fn harms<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
+        let harms = self.scene.history().map(|it| &it.partitions.harms);
+        let harms = harms
+            .filter(|it| !it.is_empty() && !self.scene.is_secret())
+            .into_iter();
+        harms.flat_map(move |all| unit.iter().filter_map(|it| Some(&all.get(&it.index)?.1)))
+    }
+
+    fn periods<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
+        self.delays(unit).chain(self.harms(unit))
+    }
+
+    fn current(&self, unit: Unit<'_>) -> Impact {
+        let Some(history) = self.scene.history() else {
+            return Impact::None;
+        };
+        let impacts = self.periods(unit).map(|it| history.current(it));
+        impacts.max().unwrap_or_default()
+    }
+
+    /// Greater is more worth a lane. No part of it ever falls, so lanes do not take turns: lost
+    /// records, the worst impact, how early that began, a past skew, and any traffic.
+    fn rank(&self, unit: Unit<'_>) -> impl Ord + use<> {
+        let scene = self.scene;
+        let periods = self.periods(unit).flat_map(Periods::all);
+        let worst = periods.map(|it| (it.impact, Reverse(it.from))).max();
+        let hot = scene.history().map(|it| &it.partitions.hot);
+        let is_in_focus = scene.session.simulation().focus().has_topic(unit[0].topic);
+        (
+            worst.is_some() && unit.iter().any(|it| notes::has_lost_records(scene, it)),
+            worst,
+            hot.is_some_and(|hot| unit.iter().any(|it| hot.contains(&it.index))),
+            is_in_focus,
+        )
+    }
+
+    /// The mean records per second of `units` in each past column.
+    fn history(&self, units: &[Unit<'_>]) -> Vec<Option<f64>> {
+        let insight = self.scene.session.insight();
+        let columns = self.space.columns;
+        if let [[view]] = units
+            && let Some(series) = insight.series(Metric::Partition(
+                view.name(),
+                PartitionFigure::RecordsInRate,
+            ))
+        {
+            // A partition that was added later had no records before.
+            let values = columns.values(series, mean).into_iter();
+            return values.map(|it| it.or(Some(0.0))).collect();
+        }
+
+        let traffic = insight.sampler().traffic();
+        let mut last = None;
+        let rate = |column| {
+            let (from, to) = columns.times(column);
+            let interval = traffic.between(from, to).unwrap_or(traffic.recent());
+            let (start, end) = interval.times();
+            if last.is_none_or(|(times, _)| times != (start, end)) {
+                let records: u64 = units.iter().map(|it| interval.totals(it).records).sum();
+                let seconds = end.since(start).as_seconds().max(f64::MIN_POSITIVE);
+                last = Some(((start, end), records as f64 / seconds / units.len() as f64));
+            }
+            last.map(|(_, rate)| rate)
+        };
+        (0..columns.past()).map(rate).collect()
+    }
+
+    fn bars(&self, units: &[Unit<'_>]) -> Plot {
+        let columns = self.space.columns;
+        let delays = units.iter().flat_map(|it| self.delays(it));
+        let mut bars = Bars {
+            impacts: columns.impacts(delays.flat_map(Periods::all)),
+            ..Bars::new(
+                self.scene.theme(),
+                self.history(units),
+                Scale::Linear(self.top),
+            )
+        };
+        // The catch-up of some must not hide that others are still affected.
+        if let [[_]] = units {
+            bars.clear_catch_up();
+        }
+
+        let harms = units.iter().flat_map(|it| self.harms(it));
+        let harms = columns.impacts(harms.flat_map(Periods::all));
+        for (impact, harm) in bars.impacts.iter_mut().zip(harms) {
+            *impact = harm.max(*impact);
+        }
+        Plot::Bars(bars)
+    }
+
+    /// A name and a value with the mark of its impact.
+    fn lead(&self, name: &str, value: f64, impact: Impact) -> Line<'static> {
+        let theme = self.scene.theme();
+        let (glyph, style) = appearance(theme, impact);
+        let mark = if impact == Impact::None { "" } else { glyph };
+        let value = format!("{mark}{}", number::short(value));
+        Line::from(vec![
+            theme.plain(format!("{name:0$}", self.name_cells.into())),
+            Span::styled(format!("{value:>0$} ", RATE_CELLS.into()), style),
+        ])
+    }
+
+    fn lane(&self, unit: Unit<'_>, shortener: Shortener) -> Lane {
+        let theme = self.scene.theme();
+        let name = self.name(unit);
+        let value = self.value(unit);
+        let mut line = self.lead(
+            &shortener.fit(&name, self.name_cells),
+            value,
+            self.current(unit),
+        );
+
+        let cells = self.space.text_cells.saturating_sub(line.width() as u16);
+        let topic = self.topics.get(&unit[0].topic);
+        if let Some(forms) = self.failure(unit) {
+            let fitting = forms.iter().find(|it| text::width(it) <= cells);
+            let text = fitting.unwrap_or(&forms[1]).clone();
+            line.push_span(Span::styled(text, theme.styles.tone.bad));
+        } else {
+            let has_note = NOTE_CELLS + BAR_CELLS_BESIDE_NOTE <= cells;
+            let bar = BarRow {
+                cells: Vec::new(),
+                value,
+                segments: topic.map_or_else(Vec::new, |it| {
+                    self.segments.of(&it.division, &unit[0], value / it.total)
+                }),
+                mean: topic
+                    .filter(|it| it.partitions > 1 && it.total > 0.0)
+                    .map(|it| it.total / it.partitions as f64),
+                is_hot: false,
+                is_marked: false,
+                note: None,
+            };
+            let cells = cells - if has_note { NOTE_CELLS } else { 0 };
+            let is_divided = self.topics.values().any(|it| it.division.has_segments());
+            let rest = if is_divided { Fill::Rest } else { Fill::Whole };
+            line.extend(bar.bar(theme, rest, self.top, cells));
+            line.extend(has_note.then(|| self.note(unit, topic)));
+        }
+
+        Lane {
+            key: Some(self.key(unit)),
+            ..Lane::new(name, vec![line], self.bars(&[unit]))
+        }
+    }
+
+    /// Why partitions are unavailable, or that they have lost records: in full and in brief.
+    fn failure(&self, unit: Unit<'_>) -> Option<[String; 2]> {
+        let scene = self.scene;
+        let simulation = scene.session.simulation();
+        self.periods(unit).next()?;
+        let mut unavailable = unit.iter().filter(|it| !is_available(it, simulation));
+        let Some(view) = unavailable.next() else {
+            let has_lost = unit.iter().any(|it| notes::has_lost_records(scene, it));
+            return has_lost.then(|| ["lost acked records", "lost records"].map(str::to_owned));
+        };
+
+        Some(match view.leader {
+            _ if self.by_topic => {
+                let count = 1 + unavailable.count();
+                let brief = format!("{count} down");
+                [format!("{count} of {} unavailable", unit.len()), brief]
+            }
+            None => ["offline: no leader", "no leader"].map(str::to_owned),
+            Some(leader) if simulation.is_broker_down(leader) => {
+                let name = names::broker(scene.config(), leader);
+                [format!("broker {name} down"), "leader down".to_owned()]
+            }
+            Some(_) if Health::of(view) == Health::UnderMinIsr => {
+                let detail = format!("under min ISR: {} of {}", view.isr.len(), view.min_isr);
+                [detail, "< min ISR".to_owned()]
+            }
+            Some(_) => ["a needed replica is down", "replica down"].map(str::to_owned),
+        })
+    }
+
+    /// The leader, or that a partition is hot. A topic has the number of its partitions.
+    fn note(&self, unit: Unit<'_>, topic: Option<&Topic>) -> Span<'static> {
+        let theme = self.scene.theme();
+        let load = topic.and_then(|it| it.load.as_ref().filter(|load| load.is_current()));
+        match (load.and_then(|it| it.hot(unit[0].index)), unit[0].leader) {
+            _ if self.by_topic => theme.dim(format!(" {}{}", theme.glyphs.times, unit.len())),
+            (Some(hot), _) => {
+                let text = format!(" hot {:.1}{}", hot.factor, theme.glyphs.times);
+                Span::styled(text, theme.styles.text.strong)
+            }
+            (None, leader) => {
+                let name = leader.map(|it| names::broker(self.scene.config(), it));
+                theme.dim(name.map_or_else(String::new, |it| format!(" broker {it}")))
+            }
+        }
+    }
+
+    /// The lane of the units that have none of their own.
+    fn others(&self, units: &[Unit<'_>], is_all: bool) -> Lane {
+        let theme = self.scene.theme();
+        let name = match units {
+            _ if is_all => format!("all {}", units.len()),
+            _ => format!("{} others", number::short(units.len() as f64)),
+        };
+        let sum: f64 = units.iter().map(|it| self.value(it)).sum();
+        let (value, scope) = if self.shows_totals {
+            (sum, "in all")
+        } else {
+            (sum / units.len() as f64, "each")
+        };
+        let impacts: Vec<_> = units.iter().map(|it| self.current(it)).collect();
+        let worst = impacts.iter().copied().max().unwrap_or_default();
+        let mut line = self.lead(&name, value, worst);
+        line.spans[0].style = theme.styles.text.dim;
+
+        let now = impacts.iter().filter(|it| **it != Impact::None).count();
+        let earlier = units.iter().filter(|it| self.periods(it).next().is_some());
+        line.push_span(match (now, earlier.count()) {
+            (0, 0) => theme.dim(scope),
+            (0, earlier) => theme.dim(format!("{earlier} hit earlier")),
+            (now, _) => Span::styled(format!("{now} affected"), appearance(theme, worst).1),
+        });
+        Lane::new("others", vec![line], self.bars(units))
+    }
+
+    /// The texts for the title: the segments, `max/mean` while there is traffic, and the scale.
+    fn values(&self) -> Vec<Line<'static>> {
+        let theme = self.scene.theme();
+        let busy = self.topics.values().filter(|it| it.total > 0.0);
+        let ratios = busy.filter_map(|it| Some(it.load.as_ref()?.spread.max_over_mean));
+        let skew = ratios
+            .reduce(f64::max)
+            .map(|it| Line::from(vec![theme.dim("max/mean "), theme.plain(number::ratio(it))]));
+        let scale = if self.shows_totals {
+            "records so far".to_owned()
+        } else {
+            format!("0 to {} records/s", number::short(self.top))
+        };
+        let scale = Line::from(theme.dim(scale));
+
+        let join = |parts: &[Option<&Line<'static>>]| {
+            let parts = parts.iter().flatten().map(|it| it.spans.clone());
+            Line::from(parts.collect::<Vec<_>>().join(&Span::raw("   ")))
+        };
+        let mut values = Vec::new();
+        for legend in self.segments.brief_legends() {
+            values.push(join(&[Some(&legend), skew.as_ref(), Some(&scale)]));
+            values.push(join(&[Some(&legend), skew.as_ref()]));
+        }
+        values.push(join(&[skew.as_ref(), Some(&scale)]));
+        values.push(scale);
+        values
+    }
+}

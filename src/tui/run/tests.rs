@@ -1,0 +1,127 @@
+//! Tests of the direct controls: seeking, undo and live tuning. Each compares the digest with that
+//! of a run which was given only the intended commands.
+
+use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, Left, Right};
+use crossterm::event::KeyEvent;
+use ratatui::layout::Rect;
+
+use super::{Patience, Run};
+use crate::scenario::{self, Overrides, Source};
+use crate::session::{Memory, Session};
+use crate::sim::time::SimTime;
+use crate::tui::state::model::Origin;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::settings::Settings;
+use crate::tui::state::update::front_end::FrontEndMsg;
+
+const AREA: Rect = Rect::new(0, 0, 120, 36);
+
+/// The tour, which has two producers and lasts for 66 s, with the keys of a released script.
+fn released(second: u64) -> Run {
+    let source = Source::Embedded("tour".to_owned());
+    let loaded = scenario::open(source, &Overrides::default()).unwrap();
+    let session = Session::open(loaded, Memory::Snapshots);
+    let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
+    run.patience = Patience::Whole;
+    go(&mut run, second);
+    run
+}
+
+fn direct(second: u64) -> Run {
+    let mut run = released(second);
+    run.send(FrontEndMsg::UseDirectControls);
+    run
+}
+
+fn go(run: &mut Run, second: u64) {
+    run.go_to(SimTime::from_seconds(second));
+    run.measure(AREA);
+}
+
+fn press(run: &mut Run, keys: &[KeyCode]) {
+    for &code in keys {
+        if let Some(input) = run.input_of(&KeyEvent::from(code)) {
+            run.handle(input, &|_| Err(String::new()));
+        }
+        run.measure(AREA);
+    }
+}
+
+fn submit(run: &mut Run, line: &str) {
+    let keys: Vec<_> = format!(":{line}").chars().map(Char).collect();
+    press(run, &keys);
+    press(run, &[Enter]);
+}
+
+fn typed(run: &Run) -> Vec<String> {
+    let schedule = run.session.command_log().schedule().iter();
+    schedule.map(|it| it.line.clone()).collect()
+}
+
+#[test]
+fn the_arrows_seek_unless_a_released_script_presses_them() {
+    let mut run = direct(5);
+    let followed = run.model.producer;
+    // One of about 70 columns is about a second.
+    press(&mut run, &[Left, Left, Left, Right]);
+    assert_eq!(run.session.now(), SimTime::from_seconds(3));
+    assert_eq!(run.session.digest(), released(3).session.digest());
+    assert_eq!(run.model.producer, followed);
+
+    let mut script = released(5);
+    press(&mut script, &[Right]);
+    assert_eq!(script.session.now(), SimTime::from_seconds(5));
+    press(&mut run, &[Char('}')]);
+    assert_ne!(run.model.producer, followed);
+    assert_eq!(run.model.producer, script.model.producer);
+}
+
+#[test]
+fn undo_removes_one_command_at_a_time_and_keeps_the_time() {
+    let with_kill = || {
+        let mut run = direct(2);
+        submit(&mut run, "broker kill 2");
+        go(&mut run, 4);
+        run
+    };
+    let mut run = with_kill();
+    submit(&mut run, "broker start 2");
+    go(&mut run, 7);
+
+    let mut expected = with_kill();
+    go(&mut expected, 7);
+    press(&mut run, &[Char('u')]);
+    assert_eq!(run.session.digest(), expected.session.digest());
+
+    submit(&mut run, "undo");
+    assert_eq!(run.session.digest(), released(7).session.digest());
+    assert!(typed(&run).is_empty());
+}
+
+#[test]
+fn undo_leaves_the_commands_of_a_released_script_alone() {
+    let mut run = released(2);
+    submit(&mut run, "broker kill 2");
+    press(&mut run, &[Char('u')]);
+    assert_eq!(typed(&run), ["broker kill 2"]);
+}
+
+#[test]
+fn steps_of_one_setting_apply_at_once_and_replace_each_other() {
+    let mut run = direct(2);
+    press(&mut run, &[Char('t'), Down, Down, Down, Right]);
+    let first = typed(&run);
+    press(&mut run, &[Right, Esc]);
+    let second = typed(&run);
+    assert_eq!((first.len(), second.len()), (1, 1));
+    assert_ne!(first, second);
+
+    let mut expected = direct(2);
+    submit(&mut expected, &second[0]);
+    go(&mut expected, 6);
+    go(&mut run, 6);
+    assert_eq!(run.session.digest(), expected.session.digest());
+
+    press(&mut run, &[Char('u')]);
+    assert_eq!(run.session.digest(), released(6).session.digest());
+}

@@ -1,0 +1,50 @@
+//! Undoes the user's last change on the dashboard: a typed command, or a what-if.
+
+use super::{Run, refused, seek_to, what_if};
+use crate::tui::state::model::Rehearsing;
+use crate::tui::state::msg::{Life, Msg};
+use crate::tui::state::pace::Motion;
+use crate::tui::state::update::Message;
+use crate::tui::state::update::front_end::FrontEndMsg;
+
+/// Undoes whichever came last. A command is removed from the run's past, so the present is that of
+/// a run without it.
+pub(super) fn last_change(run: &mut Run) -> Message {
+    let last = run.session.last_change();
+    let what_if = run.model.view().what_if.as_ref();
+    if what_if.is_some_and(|it| last.is_none() || it.last_change == last) {
+        return what_if::undo(run).into();
+    }
+    if let Some(refusal) = run.refuse_if_live("undo") {
+        return refusal.into();
+    }
+    if run.model.rehearsing != Rehearsing::Not {
+        return refused("a rehearsal has no undo; use another command to repair a change").into();
+    }
+
+    let now = run.session.now();
+    let was_running = run.model.pace.motion == Motion::Running;
+    let Some(change) = run.session.undo_last_change() else {
+        return match run.session.what_if_label(None) {
+            Some(_) => what_if::undo(run).into(),
+            None => refused("there is no change to undo").into(),
+        };
+    };
+    let mut result = seek_to(run, now);
+    if let Msg::Sought(sought) = &mut result {
+        sought.words = format!("undid `{}`", change.line);
+    }
+    what_if::after_command(run);
+    if !was_running || run.session.now() < now {
+        return result.into();
+    }
+
+    run.send(result);
+    let is_going = run.model.life == Life::Going;
+    FrontEndMsg::Motion(if is_going {
+        Motion::Running
+    } else {
+        Motion::Paused
+    })
+    .into()
+}

@@ -1,0 +1,287 @@
+//! Reads the overview's lanes from the drawn cells of generated runs, and compares them with the
+//! CSV export, with each other, and with the text beside them.
+
+use kdrill::tui::msg::Msg;
+
+use super::fixed_frame::{FAULT_SECONDS, FRAME, RUNS, open, regex, scenario};
+use crate::diagnosis::causes::generated::{self, healthy_scenario};
+use crate::support::sandbox::Sandbox;
+use crate::support::stage::{LARGE, MEDIUM, SMALL, Stage};
+use crate::support::tier::Tier;
+
+/// The duration of the generated runs.
+const RUN_MILLIS: usize = 28_000;
+/// A row has eight levels, and the top two of a lane stay free.
+const LEVELS: usize = 8;
+const GAP: usize = 2;
+
+/// A line of a pane: the text about the displayed instant, and the cells of the history.
+struct Row {
+    text: String,
+    cells: Vec<char>,
+}
+
+/// A pane's top border and its rows. The summary has the title `now`.
+fn pane(screen: &str, title: &str) -> (String, Vec<Row>) {
+    let axis: Vec<_> = screen.lines().nth(1).expect("an axis").chars().collect();
+    let start = axis.iter().position(|&it| it == '┬').expect("a tick");
+    let is_border = |line: &&str| line.starts_with(['╭', '├', '╰']);
+    let mut lines = screen
+        .lines()
+        .skip_while(|it| !is_border(it) || !it.contains(title));
+    let border = lines.next().expect(screen).to_owned();
+    let end = border.chars().position(|it| "┤╮┬┼".contains(it));
+    let end = end.filter(|_| title != "now").unwrap_or(axis.len() - 1);
+
+    let row = |line: &str| Row {
+        text: line.chars().take(start - 1).skip(2).collect(),
+        cells: line.chars().take(end - 1).skip(start).collect(),
+    };
+    (
+        border,
+        lines.take_while(|it| !is_border(it)).map(row).collect(),
+    )
+}
+
+/// The height of each column of a lane, in levels.
+fn heights(rows: &[Row]) -> Vec<usize> {
+    let level = |glyph| {
+        ('▁'..='█')
+            .position(|it| it == glyph)
+            .map_or(0, |it| it + 1)
+    };
+    let column = |x: usize| rows.iter().map(|row| level(row.cells[x])).sum();
+    (0..rows[0].cells.len()).map(column).collect()
+}
+
+/// A metric's samples in the CSV, in each of `count` equal periods of the run.
+fn samples(csv: &str, path: &str, count: usize) -> Vec<Vec<f64>> {
+    let mut columns = vec![Vec::new(); count];
+    for line in csv.lines() {
+        let fields: Vec<_> = line.split(',').collect();
+        if fields[1] == path && !fields[4].is_empty() {
+            let seconds: f64 = fields[2].parse().expect("a time");
+            let column = (seconds * 1e3).round() as usize * count / RUN_MILLIS;
+            columns[column.min(count - 1)].push(fields[4].parse().expect("a value"));
+        }
+    }
+    columns
+}
+
+/// Asserts that a lane has these shares of its scale, each rounded to the nearest level.
+fn assert_heights(rows: &[Row], shares: impl Iterator<Item = Option<f64>>, context: &str) {
+    let levels = (rows.len() * LEVELS - GAP) as f64;
+    for (column, (drawn, share)) in heights(rows).into_iter().zip(shares).enumerate() {
+        let Some(share) = share else { continue };
+        // Only zero has no bar.
+        let least = f64::from(share > 0.0);
+        let expected = (share * levels).clamp(least, levels);
+        assert!(
+            (drawn as f64 - expected).abs() <= 0.5 + 1e-6,
+            "column {column} has {drawn} levels for {expected} in {context}"
+        );
+    }
+}
+
+fn assert_agrees_with_csv(number: usize, size: (u16, u16)) {
+    let text = scenario(number);
+    let sandbox = Sandbox::empty();
+    sandbox.write("run.toml", &text);
+    let csv = sandbox
+        .run("run.toml --format csv --replay-budget 0", 0)
+        .out;
+    let screen = open(&text, size).at(28.0).text();
+    let context = format!("run {number}:\n{screen}");
+
+    let (_, summary) = pane(&screen, "now");
+    let count = summary[0].cells.len();
+    let fault = summary[0].cells.iter().position(|&it| it == '▼');
+    let expected = FAULT_SECONDS as usize * 1_000 * count / RUN_MILLIS;
+    assert_eq!(fault, Some(expected), "{context}");
+
+    let (title, rows) = pane(&screen, "3 Per-partition load");
+    let top = &regex(r"0 to ([\d,]+) records/s").captures(&title);
+    let labels: Vec<_> = (0..rows.len())
+        .filter(|&y| rows[y].text.starts_with("orders-"))
+        .collect();
+    // A narrow title may have no room for the scale.
+    for &y in labels.iter().filter(|_| top.is_some()) {
+        let top: f64 = top.as_ref().expect("a scale")[1]
+            .replace(',', "")
+            .parse()
+            .expect("a number");
+        let partition = &rows[y].text["orders-".len()..][..1];
+        let path = format!("topic.orders.{partition}.kdrill-records-in-rate");
+        let columns = samples(&csv, &path, count).into_iter();
+        let means = columns.map(|it| Some(it.iter().sum::<f64>() / it.len() as f64 / top));
+        assert_heights(
+            &rows[y - labels[0]..=y],
+            means,
+            &format!("{path} of {context}"),
+        );
+    }
+    assert!(
+        size == SMALL || (top.is_some() && !labels.is_empty()),
+        "{context}"
+    );
+
+    // Only the Java client has this metric, and none while its process is down.
+    let free = samples(&csv, "producer.app.buffer-available-bytes", count).into_iter();
+    let fills = free.map(|it| Some(1.0 - it.into_iter().reduce(f64::min)? / 1_048_576.0));
+    assert_heights(&pane(&screen, "1 Accumulator").1, fills, &context);
+}
+
+/// The panes, without the header, the captions and the footer.
+fn panes(stage: &Stage) -> String {
+    let screen = stage.text();
+    let lines = screen.lines().filter(|it| it.starts_with(['╭', '├', '│']));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Asserts that the words on a screen agree with its figures.
+fn assert_is_consistent(stage: &Stage, context: &str) {
+    let screen = stage.text();
+    let context = format!("{context} at {}:\n{screen}", stage.now());
+    let (_, summary) = pane(&screen, "now");
+    let text: String = summary.iter().map(|it| format!("{}\n", it.text)).collect();
+    let number = |text: &str| text.replace(',', "").parse::<f64>().expect("a number");
+
+    let (title, fill) = pane(&screen, "1 Accumulator");
+    let share = regex(r"^ *(\d+)%")
+        .captures(&fill[0].text)
+        .map_or(0.0, |it| number(&it[1]));
+    let says_full = regex("is blocked|blocks|full|FULL").is_match(&title);
+    assert!(!says_full || share >= 50.0, "{context}");
+
+    let now = stage.now().as_seconds();
+    let time = regex(r"(since|ended at) ([\d.]+)s").captures(&text);
+    assert!(time.is_none_or(|it| number(&it[2]) <= now), "{context}");
+
+    let unread = regex(r"unread +. ([\d,]+)[^\n]*\n? *peak ([\d,]+)\s").captures(&text);
+    assert!(
+        unread.is_none_or(|it| number(&it[1]) <= number(&it[2])),
+        "{context}"
+    );
+
+    let tally = stage.run.session.insight().ledger().total();
+    let is_harmless = text.contains("harmed   ✓");
+    assert!(
+        !is_harmless || tally.failed() + tally.acknowledged_lost == 0,
+        "{context}"
+    );
+
+    for row in pane(&screen, "3 Per-partition load").1 {
+        assert!(!regex(r"[ ▲✗]0 .*hot").is_match(&row.text), "{context}");
+    }
+}
+
+fn assert_history_is_the_same_however_reached(number: usize, size: (u16, u16)) {
+    let text = scenario(number);
+    let mut played = open(&text, size);
+    let mut sought = open(&text, size);
+    let mut rewound = open(&text, size);
+
+    for frame in 1.. {
+        played.run.apply(Msg::Frame(FRAME), &played.load);
+        if !played.run.is_moving() {
+            break;
+        }
+        assert_is_consistent(&played, &format!("run {number}"));
+        if frame % 16 == 0 {
+            let now = played.now();
+            sought.run.go_to(now);
+            rewound = rewound
+                .submit("goto end")
+                .submit(&format!("goto {}ms", now.as_millis()));
+            assert_eq!(panes(&played), panes(&sought), "run {number}");
+            assert_eq!(panes(&played), panes(&rewound), "run {number}");
+        }
+    }
+}
+
+fn assert_generated_runs(tier: Tier) {
+    for number in tier.select(0..RUNS, 11) {
+        for size in [SMALL, MEDIUM] {
+            assert_agrees_with_csv(number, size);
+            assert_history_is_the_same_however_reached(number, size);
+        }
+    }
+}
+
+fn assert_healthy_runs_have_no_alarm(tier: Tier) {
+    // The others restart a broker or a client.
+    let is_undisturbed = |text: &String| !text.contains("broker ") && !text.contains("deploy");
+    let all = (0..generated::RUNS).map(healthy_scenario);
+    for text in tier.select(all.filter(is_undisturbed), 5) {
+        let mut stage = open(&text, MEDIUM);
+        // A prime number of milliseconds, so that the frames do not keep step with commits.
+        for frame in 1..80 {
+            stage = stage.at(f64::from(frame) * 1.009);
+            let has_alarm = stage.styles().contains(['r', 'y']);
+            assert!(!has_alarm, "{text}\n{}\n{}", stage.text(), stage.styles());
+        }
+    }
+}
+
+#[test]
+fn sampled_lanes_agree_with_the_csv_and_with_their_notes() {
+    assert_generated_runs(Tier::Sample);
+}
+
+#[test]
+fn sampled_healthy_runs_have_no_amber_or_red() {
+    assert_healthy_runs_have_no_alarm(Tier::Sample);
+}
+
+#[test]
+fn no_partition_is_hidden_beside_a_blank_row_and_hidden_harm_shows() {
+    for partitions in [2, 5, 9, 14, 36, 90] {
+        let text = format!(
+            "scenario = {{ title = 'Many', duration = '20s' }}
+            cluster.brokers = 2
+            topic = [{{ name = 't', partitions = {partitions}, replication-factor = 1 }}]
+            timeline = [{{ at = '5s', do = 'broker kill 2' }}]
+            [[producer]]
+            name = 'app'
+            load = [{{ topic = 't', rate = 900, key.cycle = 9000 }}]"
+        );
+        let mut stage = open(&text, SMALL).at(10.0);
+        let views = stage.run.session.insight().partitions();
+        let leaders = views.iter().map(|it| it.leader);
+        let down = leaders.filter(|it| it.is_none_or(|it| it.0 == 1)).count();
+
+        for size in [(80, 23), SMALL, (100, 30), MEDIUM, LARGE] {
+            stage = stage.resized(size);
+            let screen = stage.text();
+            let (_, rows) = pane(&screen, "3 Per-partition load");
+            let own: Vec<_> = rows.iter().filter(|it| it.text.starts_with("t-")).collect();
+            let marked = own.iter().filter(|it| it.text.contains('✗')).count();
+            let last = &rows.last().expect("a row").text;
+            let count = |pattern| {
+                let found = regex(pattern).captures(last);
+                found.map_or(0, |it| it[1].parse::<usize>().expect("a count"))
+            };
+
+            let hidden = count(r"^(\d+) others");
+            assert_eq!(own.len() + hidden, partitions, "{screen}");
+            assert!(hidden == 0 || own.len() + 1 == rows.len(), "{screen}");
+            assert_eq!(marked + count(r"(\d+) affected"), down, "{screen}");
+        }
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "every frame of 43 runs, at two sizes"]
+    fn the_other_lanes_agree_with_the_csv_and_with_their_notes() {
+        assert_generated_runs(Tier::Rest);
+    }
+
+    #[test]
+    #[ignore = "80 frames of 19 runs"]
+    fn the_other_healthy_runs_have_no_amber_or_red() {
+        assert_healthy_runs_have_no_alarm(Tier::Rest);
+    }
+}
