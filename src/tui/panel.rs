@@ -92,7 +92,9 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 
 /// Like [`read`], but also returns the keys of the selectable rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
-    if let Some(panel) = board::read(scene, pane, area) {
+    if !scene.shows_lanes(pane)
+        && let Some(panel) = board::read(scene, pane, area)
+    {
         return without_rows(panel);
     }
     if let Some(panel) = real_clients::RealBuffer::read(scene, pane) {

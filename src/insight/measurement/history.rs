@@ -27,7 +27,7 @@ use impact::Tick;
 pub(crate) use impact::{Impact, Period, Periods, Point, Track};
 pub(crate) use partitions::is_available;
 use partitions::{Delayed, PartitionHistory};
-use producers::ProducerHistory;
+pub(crate) use producers::ProducerHistory;
 
 /// The time that counts as the present.
 const RECENT: SimSpan = SimSpan::from_seconds(1);

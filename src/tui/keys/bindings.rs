@@ -166,10 +166,13 @@ impl Keymap {
     /// Whether `binding` would conflict if `input` were bound to `key` on the dashboard.
     pub(crate) fn conflicts(&self, binding: &KeyBinding, input: &InputMsg, key: Key) -> bool {
         // The arrows choose a producer only where they do not seek.
-        let seeks = matches!(
-            input,
-            InputMsg::Action(Action::SeekBack | Action::SeekAhead)
-        );
+        let share_arrows = |seek: &InputMsg, other: &InputMsg| {
+            matches!(seek, InputMsg::Action(Action::SeekBack | Action::SeekAhead))
+                && matches!(
+                    other,
+                    InputMsg::Msg(Msg::ProducerNext | Msg::ProducerPrevious)
+                )
+        };
         matches!(binding.context, Context::Dashboard | Context::Everywhere)
             && !share_arrows(input, &binding.input)
             && !share_arrows(&binding.input, input)

@@ -159,9 +159,15 @@ impl<'a> Activity<'a> {
         let items = events::items(scene);
         let is_shown =
             |item: &Item<'_>| scene.shows(Pane::Warnings, || item.row.event.text(config));
-        // The overview's log view draws the truncated offsets.
-        let is_in_log = |item: &Item<'_>| {
-            shows_log && matches!(item.row.event, Event::Fact(Fact::RecordsTruncated { .. }))
+        let is_command_at = |at| {
+            let mut all = items.iter().filter(|it| it.row.at == at);
+            all.any(|it| it.row.event.is_command())
+        };
+        // The overview's log view draws the truncated offsets, and a command names its link.
+        let is_repeated = |item: &Item<'_>| match item.row.event {
+            Event::Fact(Fact::RecordsTruncated { .. }) => shows_log,
+            Event::Fact(Fact::LinkChanged { .. }) => is_command_at(item.row.at),
+            _ => false,
         };
         let block = |key, item: &Item<'_>| Block {
             key,
@@ -170,7 +176,7 @@ impl<'a> Activity<'a> {
         };
         let latest = events::latest_errors(&items).first().copied();
         let latest = latest
-            .filter(|&index| is_shown(&items[index]) && !is_in_log(&items[index]))
+            .filter(|&index| is_shown(&items[index]) && !is_repeated(&items[index]))
             .and_then(|index| {
                 let mut block = block(events::keys(&items).nth(index)?, &items[index]);
                 block.lines = events::fitted(scene, &items[index], block.lines, area);
@@ -185,7 +191,7 @@ impl<'a> Activity<'a> {
                 Event::Occurrence(Occurrence::Symptom(symptom)) => {
                     scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
                 }
-                _ => !is_in_log(it),
+                _ => !is_repeated(it),
             })
             .take(EVENTS_MAX)
             .map(|(key, it)| block(key, it));

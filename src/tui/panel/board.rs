@@ -1,11 +1,12 @@
 //! The dashboard's four main panes in operator (on-call) mode: buffer fill, wait ratio, partitions
 //! and transactions, as tables of a [`Board`]'s scraped metrics with their history.
 //!
-//! Invariant: [`read`] is the only function that sees the scene. A pane holds only the board and UI
+//! Invariant: the scene serves only to build a pane. A pane holds only the board and UI
 //! state, so it cannot read the simulation.
 
 mod columns;
 mod history;
+pub(in crate::tui) mod lanes;
 
 use std::borrow::Cow;
 

@@ -7,6 +7,7 @@
 
 mod buffer;
 mod faults;
+mod fleet;
 mod pairs;
 mod queues;
 pub(crate) mod summary;
@@ -16,23 +17,28 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::{Panel, Selectable, list, markers, partitions, whole};
+use super::{Panel, Selectable, board, list, markers, partitions, whole};
 use crate::insight::history::{Impact, Track};
 use crate::insight::metrics::series::Bucket;
+use crate::rehearsal::clock::Clock;
+use crate::sim::time::SimTime;
+use crate::text::number;
 use crate::tui::render::layout::lanes::split;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::view::View;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
 pub(crate) use faults::overlaps;
 
 /// The cells of a lane's label, with the blank after it.
-const LABEL_CELLS: usize = 9;
+pub(super) const LABEL_CELLS: usize = 9;
 /// The index into `Glyphs::joints` of a vertical line.
 const JOINT_VERTICAL: usize = 0b0101;
 
@@ -73,6 +79,13 @@ impl Lane {
             weight: 1,
             height: 1,
             key: None,
+        }
+    }
+
+    pub(super) const fn bars_mut(&mut self) -> Option<&mut Bars> {
+        match &mut self.plot {
+            Plot::Bars(bars) => Some(bars),
+            Plot::Text(_) => None,
         }
     }
 }
@@ -136,7 +149,8 @@ struct LanePane<'a> {
 
 impl<'a> LanePane<'a> {
     /// Reads the lanes of this run, pairs them with those of another, and gives each its rows.
-    fn read(scene: &'a Scene<'a>, area: Rect, read: fn(&Scene<'_>, Space) -> Lanes) -> Self {
+    fn read(scene: &'a Scene<'a>, area: Rect, read: &dyn Fn(&Scene<'_>, Space) -> Lanes) -> Self {
+        let area = below(area, axis_rows(scene));
         let space = Space::of(scene, area);
         let mut content = read(scene, space);
         if let Some(other) = scene.other() {
@@ -175,19 +189,56 @@ impl<'a> LanePane<'a> {
 
 /// A main pane's lanes, if it shows them.
 pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
-    let read = match pane {
-        _ if !scene.shows_lanes(pane) => return None,
-        Pane::Fill => buffer::fill,
-        Pane::Wait => buffer::wait,
-        Pane::Partitions => partitions::lanes::read,
-        _ => markers::timeline::lanes::read,
+    if !scene.shows_lanes(pane) {
+        return None;
+    }
+    let read = |scene: &Scene<'_>, space| match (pane, scene.pane_view(pane)) {
+        (_, View::Metrics) => board::lanes::read(scene, pane, space),
+        (_, View::Producers) => fleet::read(scene, space),
+        (Pane::Fill, _) => buffer::fill(scene, space),
+        (Pane::Wait, _) => buffer::wait(scene, space),
+        (Pane::Partitions, _) => partitions::lanes::read(scene, space),
+        _ => markers::timeline::lanes::read(scene, space),
     };
-    let mut panel = LanePane::read(scene, area, read);
+    let mut panel = LanePane::read(scene, area, &read);
     if scene.model.is_focused(pane) {
         panel.selected = scene.model.view().selected;
     }
     let keys = panel.content.keys.clone();
     Some((Box::new(panel), keys))
+}
+
+/// An expanded pane draws the time axis in its first row, since the summary is hidden.
+fn axis_rows(scene: &Scene<'_>) -> u16 {
+    scene.is_expanded().into()
+}
+
+/// Draws the ticks over a line, with the time of day in operator mode.
+fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
+    let time_axis = TimeAxis {
+        theme: scene.theme(),
+        window: scene.window(),
+        marks: &[],
+    };
+    let epoch_ms = scene.session.clock().0.map(|it| it as u64);
+    time_axis.draw_on_border(epoch_ms, line, buffer);
+}
+
+/// A time as the axis would label it.
+fn moment(scene: &Scene<'_>, at: SimTime) -> String {
+    match scene.session.clock() {
+        clock @ Clock(Some(_)) => clock.time(at),
+        Clock(None) => number::moment(SimTime::from_millis(at.as_millis() / 100 * 100)),
+    }
+}
+
+/// Gives each lane the same height, so that their bars can be compared.
+pub(super) fn equalize(lanes: &mut [Lane], rows: u16) {
+    let height = (rows / lanes.len().max(1) as u16).max(1);
+    for lane in lanes {
+        lane.weight = 0;
+        lane.height = height;
+    }
 }
 
 /// Shares out the rows that the lanes do not need, by their weights.
@@ -227,9 +278,12 @@ impl Panel for LanePane<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         let area = area.intersection(buffer.area);
-        let [text_area, plot] = split(area);
+        let [text_area, plot] = split(below(area, axis_rows(self.scene)));
         if plot.is_empty() {
             return;
+        }
+        if area.y < plot.y {
+            draw_axis(self.scene, Rect { y: area.y, ..plot }, buffer);
         }
 
         let mut top = 0;

@@ -28,7 +28,7 @@ const COLUMNS: &[Column] = &[
     Column::numbers("fill", 6),
     Column::numbers("wait", 5),
     Column::numbers("errors/s", 8),
-    Column::numbers("p99", 7),
+    Column::numbers("run p99", 7),
     Column::numbers("up", 7),
     Column::numbers("records/s", 9),
 ];
@@ -77,7 +77,7 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> (Rollup<'a>, Vec<Row
         ("fill", |row| row.max(|it| it.fill)),
         ("wait", |row| row.max(|it| it.wait_ratio)),
         ("errors/s", |row| row.sum(|it| it.error_rate)),
-        ("p99", |row| row.p99().map_or(0.0, SimSpan::as_seconds)),
+        ("run p99", |row| row.p99().map_or(0.0, SimSpan::as_seconds)),
         ("records/s", |row| row.sum(|it| it.send_rate)),
     ];
     let producers = &scene.config().producers;

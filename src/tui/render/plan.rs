@@ -185,7 +185,7 @@ fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot>
     ) {
         _ if body.is_empty() => Vec::new(),
         (Detail::Dashboard, _) if model.is_on_call() => {
-            layout::on_call::slots(body, model.settings.preset, model.focus)
+            layout::on_call::slots(body, model.settings.preset, usage)
         }
         (Detail::Dashboard, None) => match model.settings.scenario_rows() {
             Some(rows) => overview::own_slots(body, rows, wants, usage),

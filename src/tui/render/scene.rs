@@ -31,6 +31,7 @@ use crate::tui::render::layout::overview;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
+use crate::tui::state::preset::Preset;
 use crate::tui::state::seek::{self, Told};
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::View;
@@ -188,7 +189,8 @@ impl<'a> Scene<'a> {
 
     /// The pane that shows in a slot.
     pub(crate) fn shown(&self, slot: &Slot) -> Pane {
-        if self.model.is_on_call() {
+        // On call, a slot returns to the alerts or the logs when it loses the focus.
+        if self.model.is_on_call() && !slot.panes.contains(&self.model.focus) {
             return slot.panes[0];
         }
         overview::shown(slot.panes, self.model.focus, self.model.shared)
@@ -207,10 +209,12 @@ impl<'a> Scene<'a> {
     /// Whether the layout is the overview, and not a preset's, a scenario's or an expanded pane.
     pub(crate) fn is_default_layout(&self) -> bool {
         let settings = &self.model.settings;
-        settings.scenario_rows().is_none()
-            && settings.layouts.rows(settings.preset).is_none()
-            && !self.is_expanded()
-            && !self.model.is_on_call()
+        let is_overview = if self.model.is_on_call() {
+            settings.preset == Preset::Overview
+        } else {
+            settings.scenario_rows().is_none() && settings.layouts.rows(settings.preset).is_none()
+        };
+        is_overview && !self.is_expanded()
     }
 
     /// Whether the shown producer represents real, connected clients.

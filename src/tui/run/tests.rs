@@ -3,6 +3,7 @@
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, Left, Right};
 use crossterm::event::KeyEvent;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::{Patience, Run};
@@ -13,16 +14,21 @@ use crate::tui::state::model::Origin;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
 use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::style::text;
 
 const AREA: Rect = Rect::new(0, 0, 120, 36);
 
-/// The tour, which has two producers and lasts for 66 s, with the keys of a released script.
-fn released(second: u64) -> Run {
-    let source = Source::Embedded("tour".to_owned());
+fn open(source: Source) -> Run {
     let loaded = scenario::open(source, &Overrides::default()).unwrap();
     let session = Session::open(loaded, Memory::Snapshots);
     let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
     run.patience = Patience::Whole;
+    run
+}
+
+/// The tour, which has two producers and lasts for 66 s, with the keys of a released script.
+fn released(second: u64) -> Run {
+    let mut run = open(Source::Embedded("tour".to_owned()));
     go(&mut run, second);
     run
 }
@@ -74,6 +80,32 @@ fn the_arrows_seek_unless_a_released_script_presses_them() {
     press(&mut run, &[Char('}')]);
     assert_ne!(run.model.producer, followed);
     assert_eq!(run.model.producer, script.model.producer);
+}
+
+#[test]
+fn an_expanded_fleet_has_its_victim_in_the_first_lane() {
+    let text = "scenario.duration = '20s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        timeline = [{ at = '5s', do = 'link cut pod-37 *' }]
+        producer = [{ name = 'pod', count = 40, load = [{ topic = 't', rate = 10 }] }]";
+    let mut run = open(Source::Text {
+        name: "fleet".to_owned(),
+        text: text.to_owned(),
+    });
+    run.send(FrontEndMsg::UseDirectControls);
+    go(&mut run, 10);
+    press(&mut run, &[Char('1'), Char('e')]);
+
+    let mut buffer = Buffer::empty(AREA);
+    run.draw(&mut buffer);
+    let screen = text::of_buffer(&buffer);
+    let mut lanes = screen.lines().filter(|it| it.starts_with("│ pod-"));
+    assert!(lanes.next().unwrap().starts_with("│ pod-37 ✗"), "{screen}");
+    assert!(lanes.all(|it| it.contains('✓')), "{screen}");
+
+    press(&mut run, &[Down, Enter]);
+    assert_eq!((run.model.producer, run.model.is_pinned()), (36, true));
 }
 
 #[test]

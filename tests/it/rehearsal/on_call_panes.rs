@@ -13,6 +13,7 @@ use kdrill::session::Session;
 use kdrill::tui::number;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::panel;
+use kdrill::tui::preset::Preset;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -77,9 +78,15 @@ fn stage_of(session: Session, size: (u16, u16)) -> Stage {
     stage
 }
 
+/// In a preset, the panes are tables.
+fn tables(stage: Stage) -> Stage {
+    stage.press(&[KeyCode::F(2)])
+}
+
 /// The line of a pane's table that begins with this name.
 fn line(stage: &Stage, pane: Pane, name: &str) -> String {
     let scene = stage.run.scene();
+    assert!(stage.run.model.settings.preset != Preset::Overview, "lanes");
     let area = Rect::new(0, 0, 120, 4);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 121, 4));
     panel::read(&scene, pane, area).draw(Rect { x: 1, ..area }, &mut buffer);
@@ -107,7 +114,7 @@ fn query(stage: &mut Stage, expr: &str) -> f64 {
 #[test]
 fn pane_values_match_queries_and_tools_under_every_exporter_profile() {
     for profile in ["kdrill", "strimzi", "jmx", "wikimedia"] {
-        let stage = &mut stage(profile, MEDIUM);
+        let stage = &mut tables(stage(profile, MEDIUM));
         let [free, ratio, threads] = [
             "buffer_available_bytes",
             "bufferpool_wait_ratio",
@@ -185,7 +192,7 @@ fn figures_change_only_at_a_scrape_and_a_target_that_is_down_leaves_a_gap() {
         (Pane::Markers, "pay-0"),
     ];
     for profile in ["kdrill", "jmx"] {
-        let stage = stage(profile, MEDIUM).at(30.0);
+        let stage = tables(stage(profile, MEDIUM)).at(30.0);
         let first = |stage: &Stage| rows.map(|(pane, name)| cells(stage, pane, name, 2));
         let before = first(&stage);
         let stage = stage.at(34.9);
@@ -202,6 +209,47 @@ fn figures_change_only_at_a_scrape_and_a_target_that_is_down_leaves_a_gap() {
             assert!(has_history && line.ends_with("     "), "{line}");
         }
     }
+}
+
+#[test]
+fn the_lanes_have_the_scraped_values_and_reveal_no_fault() {
+    let stage = stage("jmx", MEDIUM).at(30.0);
+    let lane = |stage: &Stage, title: &str, name: &str| {
+        let screen = stage.text();
+        let (_, rest) = screen.split_once(title).unwrap();
+        let row = rest
+            .lines()
+            .find(|it| it.starts_with(&format!("│ {name} ")));
+        let mut parts = row.expect(&screen).split('│').skip(1).map(str::to_owned);
+        [parts.next().unwrap(), parts.next().unwrap()]
+    };
+    let [text, history] = lane(&stage, "1 Buffer fill", "shop");
+    let table = cells(
+        &tables(self::stage("jmx", MEDIUM).at(30.0)),
+        Pane::Fill,
+        "shop",
+        1,
+    );
+    assert!(
+        text.contains(&table[0]) && !history.contains('?'),
+        "{text}{history}"
+    );
+
+    // `shop` crashes at 31 s. The scrape at 35 s is the first to miss it.
+    let stage = stage.at(34.9);
+    assert_eq!(lane(&stage, "1 Buffer fill", "shop")[0], text);
+    let stage = stage.at(45.0);
+    let [text, history] = lane(&stage, "1 Buffer fill", "shop");
+    assert!(
+        text.contains("no data") && history.ends_with("????"),
+        "{text}{history}"
+    );
+
+    let [_, marks] = lane(&stage, "now", "faults");
+    assert_eq!(marks.trim(), "!");
+    let stage = stage.lacks("┊").lacks("slow disk").lacks("crash");
+    let stage = stage.submit("give-up").press(&[KeyCode::Esc]).type_in("0");
+    stage.shows("slow disk");
 }
 
 #[test]
@@ -242,6 +290,14 @@ fn the_paged_producer_is_listed_first_and_a_truncated_table_shows_its_row_count(
         );
     let stage = stage_of(begin_with(text), SMALL);
     assert_eq!(stage.run.session.now(), seconds(22.0));
+    let screen = stage.text();
+    let (_, lanes) = screen.split_once("1 Buffer fill").unwrap();
+    assert!(
+        lanes.lines().nth(1).unwrap().starts_with("│ payer "),
+        "{screen}"
+    );
+
+    let stage = tables(stage);
     let scene = stage.run.scene();
     let area = Rect::new(1, 0, 40, 2);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 41, 2));
@@ -255,7 +311,7 @@ fn the_paged_producer_is_listed_first_and_a_truncated_table_shows_its_row_count(
 fn among_healthy_partitions_those_of_the_paged_producers_topic_are_listed_first() {
     for (name, topic) in [("waiting-messages", "scans"), ("waiting-orders", "orders")] {
         let session = begin(&crate::support::plays::open(name, None), None).unwrap();
-        let stage = stage_of(session, SMALL);
+        let stage = tables(stage_of(session, SMALL));
         for partition in 0..3 {
             // Only the first three rows are searched.
             let row = format!("{topic}-{partition}");
@@ -287,7 +343,7 @@ fn a_failed_scrape_shows_as_missing_data_while_the_process_works() {
     for profile in ["kdrill", "strimzi", "jmx", "wikimedia"] {
         let text = NIGHT.replace("PROFILE", profile);
         let session = begin_with(text.replace("timeline = [", faults));
-        let mut stage = stage_of(session, MEDIUM).at(25.0);
+        let mut stage = tables(stage_of(session, MEDIUM)).at(25.0);
         assert_eq!(cells(&stage, Pane::Fill, "payer", 2), ["no", "data"]);
         stage = stage.shows("no data from 1 broker");
         let series = "kafka_producer_producer_metrics_buffer_total_bytes{producer='payer'}";

@@ -197,7 +197,7 @@ impl<'a> Context<'a> {
             .then_some(worst.partition)
     }
 
-    fn leader_unavailable(self, partition: PartitionIndex) -> Option<Effect> {
+    pub(super) fn leader_unavailable(self, partition: PartitionIndex) -> Option<Effect> {
         let Some(leader) = self.simulation.partition_state(partition).leader else {
             return Some(Effect::Leaderless(partition));
         };

@@ -63,6 +63,9 @@ impl Context<'_> {
         let mut effects = Vec::new();
         let mut has_queue = false;
         for view in views.iter().filter(|view| is_selected(view.index)) {
+            // It explains this partition's queue, whatever else holds up the producers.
+            let outage = only.and_then(|it| self.leader_unavailable(it));
+            effects.extend(outage);
             effects.extend(self.of_replicas(view.index));
             for effect in view.replicas.iter().flat_map(|it| self.of_broker(*it)) {
                 if !effects.contains(&effect) {
@@ -72,7 +75,7 @@ impl Context<'_> {
             if view.last_stable_offset < view.high_watermark {
                 effects.push(Effect::OpenTransaction(view.index));
             }
-            has_queue |= view.queued_batches > 0;
+            has_queue |= view.queued_batches > 0 && outage.is_none();
         }
         for (index, producer) in (0..).zip(&self.config().producers) {
             if has_queue && producer.loads.iter().any(|load| load.topic == topic) {

@@ -91,6 +91,14 @@ impl Event<'_> {
         }
     }
 
+    /// Whether a command was applied.
+    pub(crate) const fn is_command(self) -> bool {
+        matches!(
+            self,
+            Self::Fact(Fact::CommandApplied(_)) | Self::Occurrence(Occurrence::OperationApplied(_))
+        )
+    }
+
     pub(crate) fn severity(self) -> Severity {
         match self {
             Self::Fact(fact) => kind::severity(fact),

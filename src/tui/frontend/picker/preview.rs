@@ -147,8 +147,7 @@ fn source_lines(theme: &Theme, source: &str, first: usize, area: Rect) -> Vec<Li
     lines.flat_map(fold).collect()
 }
 
-/// The counts of brokers, partitions, producers and expectations, and the timeline's first
-/// commands.
+/// The counts of brokers, partitions and producers, and the timeline's first commands.
 fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let config = &scenario.config;
@@ -162,7 +161,6 @@ fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'st
         count(config.brokers.len() as u64, "broker"),
         count(partitions as u64, "partition"),
         count(config.producers.len() as u64, "producer"),
-        count(scenario.expectations.len() as u64, "expectation"),
     ];
     let facts = facts.join(&format!(" {} ", theme.glyphs.dot));
     let mut lines: Vec<_> = text::wrap(&facts, width)

@@ -110,6 +110,15 @@ impl Spec {
     }
 }
 
+/// Whether a value is flagged for its height alone.
+pub(super) const fn is_high(metric: BoardMetric, value: f64) -> bool {
+    match metric {
+        BoardMetric::Fill => value >= FILL_FLAGGED,
+        BoardMetric::WaitRatio => value >= WAIT_RATIO_FLAGGED,
+        _ => false,
+    }
+}
+
 /// The label formatter of a metric's axis, and the top of an axis that reaches `peak`.
 pub(super) fn axis(metric: BoardMetric, peak: f64) -> (fn(f64) -> String, f64) {
     let (unit, least) = match metric {
@@ -156,8 +165,8 @@ impl BoardPane<'_> {
             };
         };
         Some(match metric {
-            BoardMetric::Fill => (number::percent(value), value >= FILL_FLAGGED),
-            BoardMetric::WaitRatio => (number::ratio(value), value >= WAIT_RATIO_FLAGGED),
+            BoardMetric::Fill => (number::percent(value), is_high(metric, value)),
+            BoardMetric::WaitRatio => (number::ratio(value), is_high(metric, value)),
             BoardMetric::UsedBytes => (number::bytes_f64(value), false),
             BoardMetric::Rate => (unit::label(MetricUnit::PerSecond)(value), false),
             BoardMetric::Isr => (

@@ -7,10 +7,9 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
 
-use super::{LABEL_CELLS, Lane, Plot, Space, push_right};
+use super::{LABEL_CELLS, Lane, Plot, Space, moment, push_right};
 use crate::session::faults::changes::Change;
-use crate::sim::time::{SimSpan, SimTime};
-use crate::text::number;
+use crate::sim::time::SimSpan;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::lane::Columns;
@@ -149,8 +148,9 @@ fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
     if active.is_empty() {
         let ended = faults().filter_map(|it| it.to).filter(|&it| it <= now);
         let text = match ended.max() {
+            _ if scene.model.is_on_call() => "hidden; ! is a page".to_owned(),
             _ if scene.is_secret() => "hidden".to_owned(),
-            Some(at) => format!("ended at {}", number::moment(rounded(at))),
+            Some(at) => format!("ended at {}", moment(scene, at)),
             None => "none now".to_owned(),
         };
         return vec![Line::from(vec![lead(0), theme.dim(text)])];
@@ -166,15 +166,11 @@ fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
 
         let mut line = Line::from(vec![lead(row), Span::styled(label, style(scene, change))]);
         line.extend(more);
-        let since = format!("since {}", number::moment(rounded(change.from)));
+        let since = format!("since {}", moment(scene, change.from));
         push_right(&mut line, theme.dim(since), space.text_cells);
         line
     };
     active.iter().enumerate().map(line).collect()
-}
-
-const fn rounded(at: SimTime) -> SimTime {
-    SimTime::from_millis(at.as_millis() / 100 * 100)
 }
 
 /// Shades the past columns in which a fault was in force. Without a shade, its first and last

@@ -11,7 +11,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::{LABEL_CELLS, Lane, LanePane, Lanes, Plot, Space, faults, marked, mean, push_right};
+use super::{
+    LABEL_CELLS, Lane, LanePane, Lanes, Plot, Space, draw_axis, faults, marked, mean, moment,
+    push_right,
+};
 use crate::compact::Sort;
 use crate::insight::accounts::thresholds::WAIT_COST;
 use crate::insight::accounts::{Health, ProducerAccount, simulated};
@@ -26,12 +29,12 @@ use crate::sim::config::TopicConfig;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
-use crate::tui::panel::Panel;
+use crate::tui::panel::{Panel, board};
 use crate::tui::render::layout::lanes::axis;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
-use crate::tui::widget::chart::{TimeAxis, nice_top};
+use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::frame::{Title, inside};
 use crate::tui::widget::lane::{Bars, Scale};
 
@@ -157,7 +160,7 @@ fn rows(scene: &Scene<'_>) -> Vec<ReadRow> {
 
 /// The number of the summary's lanes, with that of the faults.
 pub(crate) fn lanes(scene: &Scene<'_>) -> u16 {
-    1 + rows(scene).len() as u16
+    1 + (rows(scene).len() + board::lanes::totals(scene).len()) as u16
 }
 
 fn read(scene: &Scene<'_>, space: Space) -> Lanes {
@@ -176,6 +179,7 @@ fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         let rows = rows.iter().map(|row| row(&reader));
         lanes.extend(rows.map(|it| it.lane(scene, space.text_cells)));
     }
+    lanes.extend(board::lanes::summary(scene, space));
     Lanes {
         lanes,
         ..Lanes::default()
@@ -190,20 +194,15 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
         name: Line::from(vec![
             theme.dim("now "),
             Span::styled(clock(scene, scene.now()), theme.styles.text.strong),
-            theme.dim(format!(" of {}", number::moment(scene.session.end()))),
+            theme.dim(format!(" of {}", moment(scene, scene.session.end()))),
         ]),
         value: Line::default(),
     };
     (&title).render(outline, buffer);
-    let time_axis = TimeAxis {
-        theme,
-        window: scene.window(),
-        marks: &[],
-    };
-    time_axis.draw_on_border(axis(outline), buffer);
+    draw_axis(scene, axis(outline), buffer);
 
     let area = inside(outline);
-    LanePane::read(scene, area, read).draw(area, buffer);
+    LanePane::read(scene, area, &read).draw(area, buffer);
 }
 
 /// Writes as many of the summary's values as fit on a border, the worst first, for a layout without
@@ -244,7 +243,7 @@ pub(crate) fn draw_brief(scene: &Scene<'_>, border: Rect, buffer: &mut Buffer) {
 
 /// `23.500s`, or `25:00.000` in a long run.
 fn clock(scene: &Scene<'_>, at: SimTime) -> String {
-    if at < MINUTES_FROM {
+    if at < MINUTES_FROM || scene.session.clock().0.is_some() {
         return scene.session.clock().time(at);
     }
     let millis = at.as_millis();

@@ -135,13 +135,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 
 /// Scales the history of a load without a steady rate by its highest value.
 fn share_scale(lanes: &mut [Lane]) {
-    let mut all: Vec<_> = lanes
-        .iter_mut()
-        .filter_map(|it| match &mut it.plot {
-            Plot::Bars(bars) => Some(bars),
-            Plot::Text(_) => None,
-        })
-        .collect();
+    let mut all: Vec<_> = lanes.iter_mut().filter_map(Lane::bars_mut).collect();
     let values = all.iter().flat_map(|it| it.values.iter().flatten());
     let top = values.copied().fold(1.0, f64::max);
     for bars in &mut all {

@@ -19,6 +19,8 @@ const TEXT_CELLS_MIN: u16 = 30;
 const TEXT_CELLS_MAX: u16 = 44;
 /// The rows of a pane that shows a table or a chart: the least that is useful, and enough.
 const VIEW_ROWS: [u16; 3] = [6, 9, 14];
+/// On call, each pane gets up to about this many rows before the rest goes to the logs.
+const ON_CALL_ROUNDS: u16 = 10;
 
 /// What the overview has to show.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,6 +38,8 @@ pub(crate) struct Content {
     pub(crate) has_playbook: bool,
     /// Whether lanes can be paired with those of another run.
     pub(crate) is_comparison: bool,
+    /// On call, the lanes of each of panes 1 and 2.
+    pub(crate) producers: Option<u16>,
 }
 
 /// A band of the overview, from the top.
@@ -91,6 +95,29 @@ impl Content {
         }
     }
 
+    /// On call, the alerts or the logs come first, and then the panes get a row in turn.
+    fn grow_on_call(self, rows: &mut Rows, producers: u16, focus: Pane) {
+        use Part::{Below, Fill, Load, Markers, Summary, Wait};
+        let has_below = rows.given[Below as usize] > 0;
+        let below = |wanted| if has_below { wanted } else { 0 };
+        if self.has_view.contains(&true) || matches!(focus, Pane::Cluster | Pane::Events) {
+            self.grow_views(rows, 1);
+        }
+        rows.grow(Below, below(3));
+
+        let markers = self.markers.unwrap_or(0);
+        for round in 1..=ON_CALL_ROUNDS {
+            rows.grow(Load, self.partitions.min(2 * round + 1));
+            rows.grow(Fill, producers.min(round + 1));
+            rows.grow(Summary, self.summary.min(round + 1));
+            rows.grow(Below, below(round + 3));
+            rows.grow(Wait, producers.min(round + 1));
+            rows.grow(Markers, markers.min(round + 1));
+        }
+        rows.grow(Summary, 3 * self.summary);
+        rows.grow(if has_below { Below } else { Load }, u16::MAX);
+    }
+
     /// The rows of each part in a body of this height.
     fn rows(self, height: u16, focus: Pane, has_below: bool) -> [u16; 6] {
         use Part::{Below, Fill, Load, Markers, Summary, Wait};
@@ -107,11 +134,15 @@ impl Content {
             rows.grow(focused, 1);
         }
         rows.grow(Below, has_below.into());
-        rows.grow(Summary, self.summary.min(4));
+        rows.grow(Summary, self.summary.min(self.producers.map_or(4, |_| 1)));
         for part in [Fill, Wait, Load] {
             rows.grow(part, 1);
         }
         rows.grow(Markers, markers.min(1));
+        if let Some(producers) = self.producers {
+            self.grow_on_call(&mut rows, producers, focus);
+            return rows.given;
+        }
 
         // What a small screen needs to tell an incident.
         self.grow_views(&mut rows, 0);

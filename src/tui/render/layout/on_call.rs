@@ -1,8 +1,10 @@
-//! The dashboard's pane layout in operator (on-call) mode. The alerts are in the first row at every
-//! size and in every preset.
+//! The dashboard's pane layout in operator (on-call) mode. The alerts have a slot at every size and
+//! in every preset.
 
 use ratatui::layout::Rect;
 
+use super::lanes::{Content, MAIN_PERCENT, WIDTH_WIDE};
+use super::overview::Usage;
 use super::{Slot, columns, one, rows};
 use crate::tui::state::pane::Pane::{
     self, Cluster, Events, Expectations, Fill, Markers, Partitions, Wait,
@@ -15,38 +17,39 @@ type Row = (u16, &'static [(u16, &'static [Pane])]);
 
 const PLAYBOOK: &[(u16, &[Pane])] = &[(1, &[Expectations])];
 const BUFFERS: &[(u16, &[Pane])] = &[(1, &[Fill]), (1, &[Wait])];
-const PLAYBOOK_AND_BUFFERS: &[(u16, &[Pane])] =
-    &[(40, &[Expectations]), (30, &[Fill]), (30, &[Wait])];
+/// The column beside the lanes on a wide screen.
+const SIDE: &[Row] = &[(1, PLAYBOOK), (1, &[(1, &[Cluster])])];
+/// From this width on, the logs are beside the playbook.
+const WIDTH_BOTH: u16 = 110;
+const PLAYBOOK_PERCENT: u16 = 40;
 
-const SMALL: &[Row] = &[
-    (4, &[(1, &[Expectations, Cluster, Events])]),
-    (5, BUFFERS),
-    (5, &[(59, &[Partitions]), (41, &[Markers])]),
-];
-const MEDIUM: &[Row] = &[
-    (8, PLAYBOOK_AND_BUFFERS),
-    (8, &[(55, &[Partitions]), (45, &[Markers])]),
-    (6, &[(1, &[Events, Cluster])]),
-];
-const LARGE: &[Row] = &[
-    (12, PLAYBOOK_AND_BUFFERS),
-    (
-        14,
-        &[(40, &[Partitions]), (35, &[Markers]), (25, &[Cluster])],
-    ),
-    (9, &[(1, &[Events])]),
-];
-/// The minimum body width and height for the medium and the large layout.
-const MEDIUM_MIN: (u16, u16) = (110, 18);
-const LARGE_MIN: (u16, u16) = (170, 30);
+/// The lanes, above the playbook and the logs.
+fn overview(body: Rect, content: Content, focus: Pane) -> Vec<Slot> {
+    if WIDTH_WIDE <= body.width {
+        let [main, side] = columns(body, MAIN_PERCENT);
+        let mut slots = content.slots(main, focus, Events.alone());
+        slots.extend(divide(side, SIDE));
+        return slots;
+    }
 
-/// The slots of a body. A focused pane that they do not show takes all rows but the first.
-pub(in crate::tui) fn slots(body: Rect, preset: Preset, focus: Pane) -> Vec<Slot> {
-    let fits = |(width, height)| body.width >= width && body.height >= height;
+    let mut slots = content.slots(body, focus, &[Expectations, Cluster, Events]);
+    if WIDTH_BOTH <= body.width
+        && let Some(last) = slots.pop_if(|it| it.panes[0] == Expectations)
+    {
+        let [left, right] = columns(last.outline, PLAYBOOK_PERCENT);
+        slots.extend([
+            one(left, Expectations.alone()),
+            one(right, &[Events, Cluster]),
+        ]);
+    }
+    slots
+}
+
+/// The slots of a body. A focused pane that a preset lacks takes all rows but the first.
+pub(in crate::tui) fn slots(body: Rect, preset: Preset, usage: Usage) -> Vec<Slot> {
+    let focus = usage.focus;
     let layout: &[Row] = match preset {
-        Preset::Overview if fits(LARGE_MIN) => LARGE,
-        Preset::Overview if fits(MEDIUM_MIN) => MEDIUM,
-        Preset::Overview => SMALL,
+        Preset::Overview => return overview(body, usage.content, focus),
         Preset::Producer => &[(2, PLAYBOOK), (5, BUFFERS)],
         Preset::Partitions => &[(2, PLAYBOOK), (5, &[(1, &[Partitions])])],
         Preset::Transactions => &[(2, PLAYBOOK), (5, &[(1, &[Markers])])],

@@ -3,6 +3,7 @@
 
 use crate::compact::SortedSet;
 use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
+use crate::insight::overview::board::Table;
 use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
 use crate::tui::render::layout::Wants;
 use crate::tui::render::layout::lanes::Content;
@@ -67,7 +68,7 @@ impl Scene<'_> {
             || self.model.focus == Pane::Markers
             || self.is_log_asked_for();
         let (clients, partitions) = self.transaction_lanes();
-        Content {
+        let content = Content {
             summary: lanes::summary::lanes(self),
             overlaps: lanes::overlaps(self),
             partitions: partitions::lanes::count(self),
@@ -75,6 +76,18 @@ impl Scene<'_> {
             has_view: Pane::MAIN.map(|it| !self.shows_lanes(it)),
             has_playbook: self.session.rehearsal().is_some(),
             is_comparison: self.is_comparison(),
+            producers: None,
+        };
+        // On call, only what Prometheus has scraped may decide.
+        let Some(board) = self.session.board() else {
+            return content;
+        };
+        let partitions = cells(board.len(Table::Partitions));
+        Content {
+            partitions,
+            markers: content.markers.map(|_| partitions),
+            producers: Some(cells(board.len(Table::Fill))),
+            ..content
         }
     }
 

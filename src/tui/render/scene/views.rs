@@ -30,6 +30,7 @@ impl Scene<'_> {
             _ if is_on_call => &[View::Metrics],
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart, Latency],
             Pane::Wait if !self.is_real_producer() => &[Standard, Latency],
+            Pane::Fill if self.has_fleet_lanes() => &[Producers, View::Flow, Standard],
             Pane::Fill => &[View::Flow, Standard],
             Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
             Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard, Keys],
@@ -58,15 +59,22 @@ impl Scene<'_> {
     /// Whether a pane is drawn as lanes on the overview's time axis. Sorting needs a table, and
     /// scripted transactions have an axis by event.
     pub(crate) fn shows_lanes(&self, pane: Pane) -> bool {
-        self.is_default_layout()
-            && match (pane, self.pane_view(pane)) {
-                (Pane::Fill, View::Flow) | (Pane::Wait, View::Standard) => true,
-                (Pane::Partitions, View::Standard | View::Topics) => {
-                    self.model.orders[pane.index()] == Order::default()
-                }
-                (Pane::Markers, View::Standard) => self.has_routine_transactions(),
-                _ => false,
-            }
+        let is_unsorted = self.model.orders[pane.index()] == Order::default();
+        match (pane, self.pane_view(pane)) {
+            (Pane::Fill, View::Producers) => true,
+            _ if !self.is_default_layout() => false,
+            (Pane::Fill, View::Flow) | (Pane::Wait, View::Standard) => true,
+            (Pane::Partitions, View::Standard | View::Topics) => is_unsorted,
+            (Pane::Markers, View::Standard) => self.has_routine_transactions(),
+            _ => is_unsorted && self.table(pane).is_some(),
+        }
+    }
+
+    /// Whether pane 1 is expanded in a fleet. A released key script expects the flow's rows there.
+    fn has_fleet_lanes(&self) -> bool {
+        self.is_expanded()
+            && self.model.has_direct_controls()
+            && FLEET_MIN <= self.config().producers.len()
     }
 
     /// Whether transactions come from a load or a real client, and not only from scripts.
@@ -105,6 +113,7 @@ impl Scene<'_> {
                 Pane::Markers => "Transactions",
                 _ => "Metrics",
             },
+            View::Producers if pane == Pane::Fill => pane.name(),
             View::Producers => "Producers",
         }
     }

@@ -31,10 +31,10 @@ impl TimeAxis<'_> {
     }
 
     /// Draws a tick and a label for each round time over the line of a border.
-    pub(crate) fn draw_on_border(&self, area: Rect, buffer: &mut Buffer) {
+    pub(crate) fn draw_on_border(&self, clock: Option<u64>, area: Rect, buffer: &mut Buffer) {
         let tick = self.theme.glyphs.joints[TICK_JOINT];
         let mut free = 0;
-        for (at, label) in self.ticks(None, area.width) {
+        for (at, label) in self.ticks(clock, area.width) {
             let label = format!("{tick}{label}");
             if let Some(x) = self.window.column(at, area.width)
                 && free <= x
