@@ -61,6 +61,7 @@ impl Insight {
             accounts: self.accounts(simulation),
             curves: &self.curves,
             traffic: self.sampler.traffic(),
+            transactions: self.transaction_history(),
             calm: self.calm(simulation),
             is_disturbed: self.history.last_time() > SimTime::ZERO,
         });

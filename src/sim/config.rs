@@ -16,7 +16,7 @@ mod indices;
 use std::sync::Arc;
 
 use crate::kafka::quota::Quota;
-use crate::kafka::settings::{ConsumerSettings, TopicSettings};
+use crate::kafka::settings::{ConsumerSettings, IsolationLevel, TopicSettings};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
@@ -96,6 +96,12 @@ impl Config {
     pub fn is_transactional(&self) -> bool {
         let mut producers = self.producers.iter();
         producers.any(|producer| producer.client.transactional_id().is_some())
+    }
+
+    /// Whether a member of this group has `isolation.level=read_committed`.
+    pub(crate) fn reads_committed(&self, group: GroupIndex) -> bool {
+        let mut members = self.consumers.iter().filter(|it| it.group == group);
+        members.any(|it| it.settings.fetch.isolation == IsolationLevel::ReadCommitted)
     }
 
     /// A topic's initial partition count; 0 if it does not exist.

@@ -6,6 +6,7 @@
 //! - No later sample changes an impact, and no verdict does.
 //! - Start-up, a routine commit and a catch-up burst have no impact.
 
+mod groups;
 mod impact;
 mod partitions;
 mod producers;
@@ -14,15 +15,15 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
-use crate::insight::accounts::thresholds::{WAIT_COST, WAIT_PROBLEM};
-use crate::insight::accounts::{Accounts, GroupAccount, Health, PartitionAccount, simulated};
+use crate::insight::accounts::{Accounts, Health, PartitionAccount, simulated};
 use crate::insight::condition::SATURATED;
 use crate::insight::metrics::sampler::traffic::Traffic;
-use crate::insight::transaction_history::routine_wait;
+use crate::insight::transaction_history::TransactionHistory;
 use crate::insight::trend::recorder::Curves;
 use crate::insight::trend::{Calm, Trend};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
+use groups::Unreplicated;
 use impact::Tick;
 pub(crate) use impact::{Impact, Period, Periods, Point, Track};
 pub(crate) use partitions::is_available;
@@ -51,6 +52,7 @@ pub(crate) struct Sources<'a> {
     pub(crate) accounts: Accounts<'a>,
     pub(crate) curves: &'a Curves,
     pub(crate) traffic: &'a Traffic,
+    pub(crate) transactions: &'a TransactionHistory,
     pub(crate) calm: Calm,
     /// Whether a command has been applied since the start.
     pub(crate) is_disturbed: bool,
@@ -70,6 +72,8 @@ pub(crate) struct History {
     pub(crate) latency: Track,
     /// The records that the worst consumer group has yet to process.
     pub(crate) unread: Track,
+    /// The part of them that is above a stalled high watermark.
+    pub(crate) unreadable: u64,
     /// The offsets that groups have passed over without reading them.
     pub(crate) skipped: u64,
     /// The least share of a partition's replicas that is in sync.
@@ -84,6 +88,7 @@ pub(crate) struct History {
     pub(crate) disk: Track,
     pub(crate) producers: SortedMap<ProducerIndex, ProducerHistory>,
     pub(crate) partitions: PartitionHistory,
+    unreplicated: Unreplicated,
     /// The samples of the last second, and the one before them.
     recent: VecDeque<Totals>,
     /// The records that were deleted or skipped by the last sample.
@@ -112,6 +117,7 @@ impl History {
             harmed: track(),
             latency: track(),
             unread: track(),
+            unreadable: 0,
             skipped: 0,
             replicas: track(),
             weakest: None,
@@ -120,6 +126,7 @@ impl History {
             disk: track(),
             producers: SortedMap::new(),
             partitions: PartitionHistory::default(),
+            unreplicated: Unreplicated::default(),
             recent: VecDeque::new(),
             gone: 0,
         }
@@ -223,19 +230,22 @@ impl History {
 
     fn sample_groups(&mut self, sources: Sources<'_>, tick: Tick) {
         let accounts = sources.accounts;
-        let mut worst = Point::default();
-        self.skipped = 0;
-        for (view, account) in accounts.views.groups.iter().zip(accounts.groups) {
-            self.skipped += accounts.offsets_skipped(view);
-            worst = worst.worse(Point {
-                value: account.backlog.last().into(),
-                impact: backlog_impact(account, sources),
-                subject: view.index.index(),
-            });
+        let views = accounts.views;
+        if !views.groups.is_empty() {
+            self.unreplicated.sample(&views.partitions, tick.now);
         }
 
-        let is_unreadable = accounts.most_unreadable().is_some();
-        worst.impact = worst.impact.max(Impact::Cost.when(is_unreadable));
+        let mut worst = Point::default();
+        self.skipped = 0;
+        self.unreadable = 0;
+        for (view, account) in views.groups.iter().zip(accounts.groups) {
+            self.skipped += accounts.offsets_skipped(view);
+            let unreadable = self.unreplicated.unreadable(view, tick.now);
+            worst = worst.worse(groups::unread(view, account, unreadable, sources));
+            if worst.subject == view.index.index() {
+                self.unreadable = unreadable;
+            }
+        }
         self.unread.push(tick, worst);
     }
 
@@ -289,29 +299,4 @@ impl History {
         all.map(|it| it.series.bytes_copied()).sum::<usize>()
             + self.partitions.delays.len() * size_of::<(u64, Periods)>()
     }
-}
-
-/// Judges a group's backlog in seconds of its own traffic, less the time that a routine transaction
-/// keeps records from being read.
-fn backlog_impact(account: &GroupAccount, sources: Sources<'_>) -> Impact {
-    let simulation = sources.accounts.simulation;
-    let stall = account.waits.stall;
-    let is_stalled = stall.is_some_and(|it| simulation.now().since(it.until) < RECENT);
-    let backlog = &account.backlog;
-    if backlog.last() == 0.0 {
-        return Impact::Problem.when(is_stalled);
-    }
-
-    let seconds = backlog.last() / backlog.notable_level();
-    let is_rising = seconds > 1.0 && backlog.rise(sources.calm, 1.0).is_some();
-    let config = simulation.config();
-    let routine = if config.is_transactional() {
-        routine_wait(config).as_seconds() as f32
-    } else {
-        0.0
-    };
-    Impact::of(
-        is_stalled || is_rising || WAIT_PROBLEM + routine <= seconds,
-        WAIT_COST + routine <= seconds,
-    )
 }

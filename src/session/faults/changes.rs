@@ -10,7 +10,7 @@ use crate::session::Session;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::{Config, Peer, RATE_MAX, Rate};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 
 /// A rate schedule with more steps than this is a pattern, and none of them is marked.
@@ -56,7 +56,7 @@ impl Session {
     pub(crate) fn typed_changes(&self) -> Vec<Change> {
         let times = self.change_times();
         let typed = self.command_log().schedule().iter();
-        let change = |line: String, at| Change::instant(at, labels_of_line(line));
+        let change = |line: String, at| Change::instant(at, labels_of_line(&line));
         typed
             .filter(|it| times.contains(&it.at))
             .map(|it| change(masked(&it.line), it.at))
@@ -89,10 +89,8 @@ impl Session {
                     shifted(it)
                 }
             }),
-            labels: labels.unwrap_or_else(|| {
-                let text = fault.summary.as_ref().unwrap_or(&fault.line);
-                labels_of_line(text.clone())
-            }),
+            labels: labels
+                .unwrap_or_else(|| labels_of_line(fault.summary.as_ref().unwrap_or(&fault.line))),
             is_fault,
         }
     }
@@ -114,7 +112,12 @@ impl Session {
                 let later = steps.iter().filter(|it| it.from > SimTime::ZERO);
                 changes.extend(later.map(|it| {
                     let rate = rate(it.micro_records_per_second);
-                    Change::instant(it.from, vec![format!("load {rate}"), rate])
+                    let kind = if it.ramp == SimSpan::ZERO {
+                        "load"
+                    } else {
+                        "ramp to"
+                    };
+                    Change::instant(it.from, vec![format!("{kind} {rate}"), rate])
                 }));
             }
         }
@@ -149,10 +152,11 @@ fn rate(micro_records_per_second: u64) -> String {
     number::rate(micro_records_per_second as f64 / 1e6)
 }
 
-/// A command line, and its first word.
-fn labels_of_line(line: String) -> Vec<String> {
-    let first = line.split(' ').next().unwrap_or_default().to_owned();
-    vec![line, first]
+/// A command line, and its first three, two and one words.
+fn labels_of_line(line: &str) -> Vec<String> {
+    let words: Vec<_> = line.split(' ').collect();
+    let counts = [words.len(), 3, 2, 1].map(|it| it.min(words.len()));
+    counts.map(|it| words[..it].join(" ")).into()
 }
 
 /// A subject with its state, such as `broker 2 down`, and the state alone.

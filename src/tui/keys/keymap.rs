@@ -70,7 +70,11 @@ impl When {
             Self::InPreset => {
                 model.settings.preset != Preset::Overview || !model.view().scenario_rows.is_empty()
             }
-            Self::Touring => model.tour.is_some(),
+            // Enter and Esc belong to a selected row.
+            Self::Touring => {
+                let has_row = model.has_direct_controls() && model.view().selected.is_some();
+                model.tour.is_some() && !has_row
+            }
             Self::Scrollable => {
                 model.extents[model.focus.index()].scroll_max() > 0 || !model.view().rows.is_empty()
             }

@@ -149,26 +149,31 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
     })
 }
 
+/// Whether the screen says this elsewhere: the overview's log view draws the truncated offsets, and
+/// a command names the link that it changes.
+fn is_repeated(scene: &Scene<'_>, item: &Item<'_>, all: &[Item<'_>]) -> bool {
+    match item.row.event {
+        Event::Fact(Fact::RecordsTruncated { .. }) => {
+            scene.is_default_layout() && scene.is_log_asked_for()
+        }
+        Event::Fact(Fact::LinkChanged { .. }) => {
+            let mut simultaneous = all.iter().filter(|it| it.row.at == item.row.at);
+            simultaneous.any(|it| it.row.event.is_command())
+        }
+        _ => false,
+    }
+}
+
 impl<'a> Activity<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let theme = scene.theme();
         let config = scene.config();
         let active = warning_blocks(scene, area.width);
         let is_scripted = scene.is_scripted();
-        let shows_log = scene.is_default_layout() && scene.is_log_asked_for();
         let items = events::items(scene);
         let is_shown =
             |item: &Item<'_>| scene.shows(Pane::Warnings, || item.row.event.text(config));
-        let is_command_at = |at| {
-            let mut all = items.iter().filter(|it| it.row.at == at);
-            all.any(|it| it.row.event.is_command())
-        };
-        // The overview's log view draws the truncated offsets, and a command names its link.
-        let is_repeated = |item: &Item<'_>| match item.row.event {
-            Event::Fact(Fact::RecordsTruncated { .. }) => shows_log,
-            Event::Fact(Fact::LinkChanged { .. }) => is_command_at(item.row.at),
-            _ => false,
-        };
+        let is_repeated = |item: &Item<'_>| is_repeated(scene, item, &items);
         let block = |key, item: &Item<'_>| Block {
             key,
             lines: events::wrapped(scene, item, area.width),

@@ -56,6 +56,8 @@ pub(super) struct Lane {
     pub(super) label: String,
     /// The text about the displayed instant, one line for each row that the lane may get.
     pub(super) text: Vec<Line<'static>>,
+    /// Replaces a text of several lines in a lane of one row.
+    pub(super) brief: Option<Line<'static>>,
     /// Whether the text is a list, which begins in the first row.
     pub(super) is_list: bool,
     /// The outcome of the run so far, which replaces the text beside another run.
@@ -73,6 +75,7 @@ impl Lane {
         Self {
             label: label.into(),
             text,
+            brief: None,
             is_list: false,
             result: None,
             plot,
@@ -129,7 +132,7 @@ pub(super) fn mean(bucket: &Bucket) -> f64 {
 /// What a pane shows.
 #[derive(Debug, Default)]
 pub(super) struct Lanes {
-    pub(super) lanes: Vec<Lane>,
+    pub(super) all: Vec<Lane>,
     /// The texts for the pane's title, the longest first.
     pub(super) values: Vec<Line<'static>>,
     /// Every row that can be selected, and how many of them have a lane now.
@@ -158,11 +161,16 @@ impl<'a> LanePane<'a> {
                 now: other.now(),
                 ..space.columns
             };
-            let others = read(&other, Space { columns, ..space }).lanes;
-            content.lanes = pairs::paired(scene, content.lanes, others, space);
+            let others = read(&other, Space { columns, ..space }).all;
+            content.all = pairs::paired(scene, content.all, others, space);
         }
 
-        share_rows(&mut content.lanes, area.height);
+        share_rows(&mut content.all, area.height);
+        for lane in &mut content.all {
+            if let Some(brief) = lane.brief.take_if(|_| lane.text.len() > lane.height.into()) {
+                lane.text = vec![brief];
+            }
+        }
         Self {
             scene,
             content,
@@ -287,7 +295,7 @@ impl Panel for LanePane<'_> {
         }
 
         let mut top = 0;
-        for lane in &self.content.lanes {
+        for lane in &self.content.all {
             let [text_area, plot] = [text_area, plot].map(|it| {
                 let rest = below(it, top);
                 Rect {

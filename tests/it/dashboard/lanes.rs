@@ -62,7 +62,10 @@ fn samples(csv: &str, path: &str, count: usize) -> Vec<Vec<f64>> {
         if fields[1] == path && !fields[4].is_empty() {
             let seconds: f64 = fields[2].parse().expect("a time");
             let column = (seconds * 1e3).round() as usize * count / RUN_MILLIS;
-            columns[column.min(count - 1)].push(fields[4].parse().expect("a value"));
+            // A period excludes its end, so the sample at the end of the run is in none.
+            if let Some(column) = columns.get_mut(column) {
+                column.push(fields[4].parse().expect("a value"));
+            }
         }
     }
     columns
@@ -128,7 +131,7 @@ fn assert_agrees_with_csv(number: usize, size: (u16, u16)) {
     // Only the Java client has this metric, and none while its process is down.
     let free = samples(&csv, "producer.app.buffer-available-bytes", count).into_iter();
     let fills = free.map(|it| Some(1.0 - it.into_iter().reduce(f64::min)? / 1_048_576.0));
-    assert_heights(&pane(&screen, "1 Accumulator").1, fills, &context);
+    assert_heights(&pane(&screen, "├ 1 ").1, fills, &context);
 }
 
 /// The panes, without the header, the captions and the footer.
@@ -143,10 +146,10 @@ fn assert_is_consistent(stage: &Stage, context: &str) {
     let screen = stage.text();
     let context = format!("{context} at {}:\n{screen}", stage.now());
     let (_, summary) = pane(&screen, "now");
-    let text: String = summary.iter().map(|it| format!("{}\n", it.text)).collect();
+    let text: String = summary.iter().flat_map(|it| [&it.text, "\n"]).collect();
     let number = |text: &str| text.replace(',', "").parse::<f64>().expect("a number");
 
-    let (title, fill) = pane(&screen, "1 Accumulator");
+    let (title, fill) = pane(&screen, "├ 1 ");
     let share = regex(r"^ *(\d+)%")
         .captures(&fill[0].text)
         .map_or(0.0, |it| number(&it[1]));
@@ -268,6 +271,42 @@ fn no_partition_is_hidden_beside_a_blank_row_and_hidden_harm_shows() {
             assert_eq!(marked + count(r"(\d+) affected"), down, "{screen}");
         }
     }
+}
+
+/// A Java producer with these settings and a `read_committed` group, and one command at 10 s.
+fn after(config: &str, load: &str, command: &str) -> Stage {
+    let text = format!(
+        "scenario.duration = '40s'
+        cluster.brokers = 3
+        topic = [{{ name = 't', partitions = 3, replication-factor = 3 }}]
+        consumer = [{{ group = 'g', topic = 't', isolation = 'read_committed' }}]
+        timeline = [{{ at = '10s', do = '{command}' }}]
+        [[producer]]
+        name = 'app'
+        config = {{ {config} }}
+        load = [{{ topic = 't', rate = 300, key.cycle = 900, {load} }}]"
+    );
+    open(&text, SMALL)
+}
+
+#[test]
+fn a_group_that_a_broker_keeps_from_reading_is_marked() {
+    // The followers stay in the ISR for 30 s, so no high watermark moves.
+    let cut = after("acks = 1", "", "link cut 1 2,3 --for 9s").at(9.9);
+    let cut = cut.shows("unread   ✓").at(13.0).shows("unread   ▲");
+    cut.shows("unreadable").at(39.0).shows("unread   ✓");
+
+    let every = "transaction.every = '700ms'";
+    let paused = after("transactional.id = 'a'", every, "producer pause app").at(9.9);
+    paused.shows("unread   ✓").at(14.0).shows("unread   ▲");
+}
+
+#[test]
+fn no_record_is_slower_than_its_delivery_timeout_and_no_outcome_is_dropped_silently() {
+    let timeouts = "delivery.timeout.ms = 4000, request.timeout.ms = 3000";
+    let stage = after(timeouts, "", "broker kill 2 --for 18s").at(40.0);
+    let stage = stage.shows("peak 4.0 s").shows(" failed +1");
+    stage.resized(LARGE).shows(" late");
 }
 
 mod slow {

@@ -22,7 +22,7 @@ use crate::support::{embedded, written};
 /// The insides of a half-width pane at 80 and at 120 columns, and of a wide and low one.
 const PANES: [(u16, u16); 4] = [(36, 12), (56, 8), (76, 6), (116, 4)];
 
-/// A lesson at its key moment, with the full views of the panes and no pinned producer.
+/// A lesson at its key moment, with the default views and no pinned producer.
 fn at_key(name: &str) -> Stage {
     let mut stage = Stage::narrated(name, MEDIUM);
     let run = &mut stage.run;
@@ -30,7 +30,7 @@ fn at_key(name: &str) -> Stage {
         assert!(run.session.now() < run.session.end(), "{name}: no key");
         run.go_to(run.session.now() + SimSpan::from_millis(100));
     }
-    let mut plain = Stage::new(name, MEDIUM).press(&[F(3)]);
+    let mut plain = Stage::new(name, MEDIUM);
     plain.run.session = stage.run.session;
     plain
 }
@@ -124,7 +124,7 @@ fn assert_key_frames_are_legible(tier: Tier) {
         let stage = at_key(&name);
         assert_latest_error_is_whole(&name, &stage);
         if stage.run.session.simulation().config().is_transactional() {
-            assert_timeline_is_in_words(&name, &stage);
+            assert_timeline_is_in_words(&name, &stage.press(&[F(3)]));
         }
     }
 }

@@ -291,7 +291,7 @@ fn the_paged_producer_is_listed_first_and_a_truncated_table_shows_its_row_count(
     let stage = stage_of(begin_with(text), SMALL);
     assert_eq!(stage.run.session.now(), seconds(22.0));
     let screen = stage.text();
-    let (_, lanes) = screen.split_once("1 Buffer fill").unwrap();
+    let (_, lanes) = screen.split_once("2 bufferpool-wait-ratio").unwrap();
     assert!(
         lanes.lines().nth(1).unwrap().starts_with("│ payer "),
         "{screen}"

@@ -298,17 +298,17 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     assert!(screen(&run).contains("faults   hidden") && !screen(&run).contains("cut"));
     run.model.detail = kdrill::tui::model::Detail::Expanded;
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
-    run.model.detail = kdrill::tui::model::Detail::Dashboard;
     run.model.focus = kdrill::tui::pane::Pane::Cluster;
-    assert!(screen(&run).contains("2:5 sent"), "{}", screen(&run));
+    assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
     assert!(!screen(&run).contains("links down"));
     run.session.give_up();
     let load: Load = Box::new(|_| Err(String::new()));
     run.apply(Msg::Frame(Duration::from_millis(50)), &load);
     run.apply(Msg::Close, &load);
+    run.model.detail = kdrill::tui::model::Detail::Expanded;
     let revealed = screen(&run);
-    assert_eq!(revealed.matches("2:cut").count(), 4, "{revealed}");
+    assert_eq!(revealed.matches("2: link cut").count(), 4, "{revealed}");
 }
 
 #[test]

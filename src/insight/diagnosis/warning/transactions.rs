@@ -4,7 +4,6 @@
 use super::{Checked, Checkup};
 use crate::insight::message::Message;
 use crate::insight::names;
-use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimSpan;
@@ -42,10 +41,7 @@ fn stuck_at<'a>(
     group: GroupIndex,
     checkup: &Checkup<'a>,
 ) -> impl Iterator<Item = &'a PartitionView> {
-    let mut members = checkup.config().consumers.iter();
-    let is_committed = members.any(|member| {
-        member.group == group && member.settings.fetch.isolation == IsolationLevel::ReadCommitted
-    });
+    let is_committed = checkup.config().reads_committed(group);
     let of_group = checkup.groups.get(group.index()).filter(|_| is_committed);
     of_group
         .into_iter()

@@ -7,7 +7,6 @@ use crate::insight::names::{self, transactional_id};
 use crate::insight::obstacle;
 use crate::insight::skew::load::SUSTAINED_FACTOR;
 use crate::insight::warning::{Subject, WarningKind};
-use crate::kafka::settings::IsolationLevel;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{Command, LinkFault};
@@ -63,11 +62,7 @@ impl<'a> Context<'a> {
 
     /// The partition whose last stable offset has blocked a `read_committed` group longest.
     fn stuck_at(self, group: GroupIndex) -> Option<PartitionIndex> {
-        let mut members = self.config().consumers.iter();
-        let is_committed = members.any(|member| {
-            member.group == group
-                && member.settings.fetch.isolation == IsolationLevel::ReadCommitted
-        });
+        let is_committed = self.config().reads_committed(group);
         let view = self.insight.groups().get(group.index())?;
         let stuck = view.partitions.iter().filter_map(|read| {
             let log = self.simulation.partition_state(read.partition);

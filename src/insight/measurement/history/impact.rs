@@ -24,6 +24,11 @@ impl Impact {
         if holds { self } else { Self::None }
     }
 
+    /// The worse impact whose condition holds.
+    #[expect(
+        clippy::fn_params_excessive_bools,
+        reason = "one for each level, the worst first"
+    )]
     pub(crate) const fn of(is_problem: bool, is_cost: bool) -> Self {
         if is_problem {
             Self::Problem

@@ -3,6 +3,7 @@
 use super::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::accounts::thresholds::{FILL_COST, STALL, is_remarkable};
 use crate::insight::accounts::{Accounts, ProducerAccount};
+use crate::insight::metrics::latency::windowed::Period;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -110,7 +111,16 @@ impl ProducerHistory {
         let linger = simulation.client_settings(producer).linger();
         let limit = simulation.latency_limit(producer);
         let measured = accounts.latencies.producer(producer);
-        let slowest = measured.map_or(SimSpan::ZERO, |it| it.latest);
+        let mut slowest = measured.map_or(SimSpan::ZERO, |it| it.latest);
+        // A batch that has expired in flight stays in the buffer, but its records wait no longer.
+        let oldest = accounts.views.producers[producer.index()].oldest_age();
+        let timeout = simulation.client_settings(producer).delivery_timeout();
+        if oldest == Some(slowest) && timeout.is_some_and(|it| it < slowest) {
+            let records = accounts
+                .latencies
+                .read(simulation, [producer], Period::Recent);
+            slowest = slowest.min(records.max);
+        }
 
         // Without a rate limit, a full buffer and its queueing time are normal.
         let is_paced = !simulation.is_unpaced(producer);

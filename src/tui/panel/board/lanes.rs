@@ -110,7 +110,7 @@ impl BoardPane<'_> {
         parts.push(format!("{} 0 to {}", self.spec.columns[0].0, label(top)));
         let title = |count| theme.dim(parts[..count].join(", ")).into();
         Lanes {
-            lanes,
+            all: lanes,
             values: (1..=parts.len()).rev().map(title).collect(),
             listing: Some(self.listing()),
             ..Lanes::default()

@@ -25,8 +25,6 @@ use crate::tui::widget::lane::{Bars, Scale, appearance};
 
 /// A smaller wait ratio is shown as 0.00.
 const RATIO_MIN: f64 = 0.005;
-/// With more producers than this, the title counts those that are affected.
-const PRODUCERS_NAMED_MAX: usize = 2;
 /// From this many producers on, each has a cell below the gauge.
 const FLEET_MIN: usize = 8;
 
@@ -34,7 +32,7 @@ const FLEET_MIN: usize = 8;
 fn remark(theme: &Theme, text: &'static str) -> Lanes {
     let lane = Lane::new("", vec![theme.dim(text).into()], Plot::Text(Vec::new()));
     Lanes {
-        lanes: vec![lane],
+        all: vec![lane],
         ..Lanes::default()
     }
 }
@@ -109,7 +107,7 @@ pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
         ..Lane::new("fill", text, Plot::Bars(bars))
     };
     Lanes {
-        lanes: vec![lane],
+        all: vec![lane],
         values: fill_values(scene, history, &pipeline),
         page: keys.len() as u16,
         keys,
@@ -183,7 +181,7 @@ fn fill_values(scene: &Scene<'_>, history: &History, pipeline: &Pipeline) -> Vec
         periods.filter(|it| is_affected(it)).count()
     };
     let affected = match count(&|it| history.current(it) != Impact::None) {
-        _ if all <= PRODUCERS_NAMED_MAX => None,
+        _ if all == 1 => None,
         0 => match count(&|it| !it.all().is_empty()) {
             0 => None,
             past => Some(theme.dim(format!("{past} of {all} affected earlier"))),
@@ -201,12 +199,15 @@ fn fill_values(scene: &Scene<'_>, history: &History, pipeline: &Pipeline) -> Vec
     let notes = flow::status::present(scene, pipeline, is_standing).into_iter();
     let notes =
         notes.map(|it| Span::styled(text::visible(&it).into_owned(), theme.styles.tone.warn));
-    let mut values: Vec<Line<'_>> = match &affected {
-        Some(count) => notes
-            .map(|note| Line::from(vec![note, Span::raw("   "), count.clone()]))
-            .collect(),
-        None => notes.map(Line::from).collect(),
-    };
+    let mut values = Vec::new();
+    for note in notes {
+        let with_count = |count| Line::from(vec![note.clone(), Span::raw("   "), count]);
+        values.extend(affected.clone().map(with_count));
+        // Only in a fleet does the count matter more than a longer note.
+        if affected.is_none() || all < FLEET_MIN {
+            values.push(note.into());
+        }
+    }
     values.extend(affected.map(Line::from));
     values
 }
@@ -275,13 +276,7 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     bars.values.iter_mut().for_each(|it| *it = it.or(Some(0.0)));
     let label = if is_java { "actual" } else { "blocked" };
     let ratio = factor * scene.recent(actual, TRUTH_SPAN).unwrap_or(0.0);
-    let text = vec![ratio_line(
-        theme,
-        label,
-        Some(ratio),
-        &bars,
-        space.text_cells,
-    )];
+    let text = ratio_line(theme, label, Some(ratio), &bars, space.text_cells);
 
     let waited = session.simulation().producer_totals(producer).true_wait;
     let total = (waited > SimSpan::ZERO).then(|| number::span(waited));
@@ -290,17 +285,12 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let first = Lane {
         result: Some(marked(theme, "blocked", Some(impact), &result)),
         weight: 2,
-        ..Lane::new(label, text, Plot::Bars(bars))
+        ..Lane::new(label, vec![text], Plot::Bars(bars))
     };
 
     let second = if is_java {
-        let mut bars = Bars::new(theme, values(reported, &mean), scale);
-        bars.style = theme.styles.chart.truth;
-        let simulation = session.simulation();
-        let ratio = simulation.producer_metric(producer, ProducerMetric::BufferpoolWaitRatio);
-        let ratio = ratio.filter(|it| it.is_finite());
-        let text = ratio_line(theme, "reported", ratio, &bars, space.text_cells);
-        Lane::new("reported", vec![text], Plot::Bars(bars))
+        let bars = Bars::new(theme, values(reported, &mean), scale);
+        reported_lane(scene, space, producer, bars)
     } else {
         refusals(scene, space, producer)
     };
@@ -312,7 +302,7 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     }
     let total = total.map(|it| format!("{call} blocked for {it} so far   {scale}"));
     Lanes {
-        lanes: vec![first, second],
+        all: vec![first, second],
         values: total
             .into_iter()
             .chain([scale])
@@ -320,6 +310,18 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
             .collect(),
         ..Lanes::default()
     }
+}
+
+/// The Java client's own `bufferpool-wait-ratio`.
+fn reported_lane(scene: &Scene<'_>, space: Space, producer: ProducerIndex, mut bars: Bars) -> Lane {
+    let theme = scene.theme();
+    bars.style = theme.styles.chart.truth;
+
+    let simulation = scene.session.simulation();
+    let ratio = simulation.producer_metric(producer, ProducerMetric::BufferpoolWaitRatio);
+    let ratio = ratio.filter(|it| it.is_finite());
+    let text = ratio_line(theme, "reported", ratio, &bars, space.text_cells);
+    Lane::new("reported", vec![text], Plot::Bars(bars))
 }
 
 /// The calls of `produce()` that librdkafka has refused with `_QUEUE_FULL`.
@@ -377,7 +379,7 @@ fn pushed(scene: &Scene<'_>, space: Space, gauge: Gauge) -> Lanes {
 
     let [value, age] = real_clients::heading(scene, real, gauge);
     Lanes {
-        lanes: vec![Lane::new("real", vec![value], Plot::Bars(bars))],
+        all: vec![Lane::new("real", vec![value], Plot::Bars(bars))],
         values: vec![age],
         ..Lanes::default()
     }

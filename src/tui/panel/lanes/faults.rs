@@ -147,9 +147,14 @@ fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
 
     if active.is_empty() {
         let ended = faults().filter_map(|it| it.to).filter(|&it| it <= now);
-        let text = match ended.max() {
+        // Such a fault acts once, but its effect can last.
+        let instants = faults().filter(|it| it.to.is_none() && it.from <= now);
+        let instant = instants.map(|it| it.from).max();
+        let ended = ended.max();
+        let text = match ended.max(instant) {
             _ if scene.model.is_on_call() => "hidden; ! is a page".to_owned(),
             _ if scene.is_secret() => "hidden".to_owned(),
+            Some(at) if ended < instant => format!("last at {}", moment(scene, at)),
             Some(at) => format!("ended at {}", moment(scene, at)),
             None => "none now".to_owned(),
         };

@@ -64,7 +64,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 
     let count = format!("{page} of {}   0 to 100%", units.len());
     Lanes {
-        lanes,
+        all: lanes,
         values: vec![scene.theme().dim(count).into()],
         keys: units.iter().map(|it| it.key).collect(),
         page: page as u16,

@@ -127,7 +127,7 @@ fn row(
     }
     // A broker's id is never cut.
     let ids = config.broker_indices().map(|it| names::broker(config, it));
-    let digits = ids.map(|it| it.to_string().len()).max().unwrap_or(1);
+    let digits = ids.map(|it| it.len()).max().unwrap_or(1);
     let widest = scene.partition_name_cells(None).min(NAME_CELLS_MAX);
     let cells = widest.min(space.text_cells.saturating_sub(VALUE_CELLS));
     let cells = cells.max(("broker ".len() + digits) as u16);

@@ -56,6 +56,8 @@ struct Row {
     values: Vec<String>,
     /// The run so far, likewise.
     notes: Vec<String>,
+    /// For a single line without room for a note, if the values alone would hide something.
+    summaries: Vec<String>,
     /// The worst impact so far.
     worst: Impact,
     bars: Bars,
@@ -69,14 +71,24 @@ impl Row {
             impact: Some(track.last.impact),
             values: Vec::new(),
             notes: Vec::new(),
+            summaries: Vec::new(),
             worst: track.periods.worst(),
             bars,
             weight: 1,
         }
     }
 
-    /// The first line has the longest value that leaves room for a note. The second has the note,
-    /// if the first has none.
+    /// The forms of a single line's text.
+    fn summaries(&self) -> &[String] {
+        if self.summaries.is_empty() {
+            &self.values
+        } else {
+            &self.summaries
+        }
+    }
+
+    /// The value with its longest note, on two lines if necessary. A lane of one row has a shorter
+    /// note, or none.
     fn lane(self, scene: &Scene<'_>, cells: u16) -> Lane {
         let theme = scene.theme();
         let line = |impact, value: &String| marked(theme, self.label, impact, value);
@@ -85,37 +97,40 @@ impl Row {
             let shortest = values.last().map(|it| line(impact, it));
             lines.find(|it| it.width() <= cells.into()).or(shortest)
         };
-        let note = |note: &String| theme.dim(text::visible(note));
+        let with_note = |note: &String| {
+            self.values.iter().find_map(|value| {
+                let mut line = line(self.impact, value);
+                push_right(&mut line, theme.dim(text::visible(note)), cells).then_some(line)
+            })
+        };
 
-        let mut forms = self.notes.iter().flat_map(|note| {
-            let values = self.values.iter();
-            values.map(move |value| (value, note))
-        });
-        let with_note = forms.find_map(|(value, text)| {
-            let mut line = line(self.impact, value);
-            push_right(&mut line, note(text), cells).then_some(line)
-        });
-        let text = with_note.map_or_else(
+        let text = self.notes.first().and_then(with_note).map_or_else(
             || {
-                let indent = Span::raw(" ".repeat(LABEL_CELLS + 2));
-                let notes = self.notes.iter();
-                let mut notes = notes.map(|it| Line::from(vec![indent.clone(), note(it)]));
-                let note = notes.find(|it| it.width() <= cells.into());
+                let indent = " ".repeat(LABEL_CELLS + 2);
+                let below = |it: &String| theme.dim(format!("{indent}{}", text::visible(it)));
+                let mut notes = self.notes.iter().map(below);
+                let note = notes.find(|it| it.width() <= cells.into()).map(Line::from);
                 let first = fitting(self.impact, &self.values, cells);
                 first.into_iter().chain(note).collect()
             },
             |line| vec![line],
         );
+        let brief = if self.summaries.is_empty() {
+            self.notes.iter().find_map(with_note)
+        } else {
+            fitting(self.impact, &self.summaries, cells)
+        };
 
         // A run's name follows its result.
         let cells = cells.saturating_sub(" before".len() as u16);
         let is_total = self.notes.is_empty() || self.impact.unwrap_or_default() >= self.worst;
         let result = if is_total {
-            fitting(self.impact, &self.values, cells)
+            fitting(self.impact, self.summaries(), cells)
         } else {
             fitting(Some(self.worst), &self.notes, cells)
         };
         Lane {
+            brief,
             result,
             weight: self.weight,
             ..Lane::new(self.label, text, Plot::Bars(self.bars))
@@ -181,7 +196,7 @@ fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     }
     lanes.extend(board::lanes::summary(scene, space));
     Lanes {
-        lanes,
+        all: lanes,
         ..Lanes::default()
     }
 }
@@ -227,7 +242,7 @@ pub(crate) fn draw_brief(scene: &Scene<'_>, border: Rect, buffer: &mut Buffer) {
 
     let mut x = 0;
     for (_, row) in rows {
-        let value = row.values.last().map_or("", String::as_str);
+        let value = row.summaries().last().map_or("", String::as_str);
         let mut line = marked(scene.theme(), "", row.impact, value);
         line.spans[0] = scene.theme().plain(format!(" {} ", row.label));
         line.push_span(" ");
@@ -255,6 +270,15 @@ fn clock(scene: &Scene<'_>, at: SimTime) -> String {
 fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
     let named = subject.map(|it| format!("{text} in {it}"));
     named.into_iter().chain([text]).collect()
+}
+
+/// Ever fewer of the clauses, each time with the number of those left out: `9 lost, 4 failed +1`.
+fn lists(clauses: &[String]) -> Vec<String> {
+    let list = |count: usize| match clauses.len() - count {
+        0 => clauses.join(", "),
+        more => format!("{} +{more}", clauses[..count].join(", ")),
+    };
+    (1..=clauses.len()).rev().map(list).collect()
 }
 
 fn seconds(point: Point) -> String {
@@ -289,7 +313,9 @@ impl Reader<'_> {
         let mut row = self.row("acked/s", track, true, scale);
         row.bars.clear_catch_up();
         row.weight = 3;
-        let impact = self.history.current(&track.periods);
+        // The mark is held for a second, so that it does not flicker, unless the rate is met.
+        let is_short = track.last.value < self.history.offered || track.last.value == 0.0;
+        let impact = self.history.current(&track.periods).when(is_short);
         let is_idle = track.last.value + self.history.offered == 0.0 && impact == Impact::None;
         row.impact = (!is_idle).then_some(impact);
 
@@ -310,6 +336,7 @@ impl Reader<'_> {
         let accounts = session.accounts();
         let scale = Scale::Nominal(self.nominal_rate());
         let mut row = self.row("harmed", &self.history.harmed, false, scale);
+        row.weight = 2;
 
         let mut total = ProducerAccount::default();
         let mut late = 0;
@@ -318,10 +345,16 @@ impl Reader<'_> {
             let account = accounts.producer(producer);
             impact = impact.max(account.impact());
             total += account;
-            late += self.late_records(producer, account);
+            late += self.late_records(producer);
         }
         let deleted = simulation.records_deleted();
-        let is_gone = deleted + self.history.skipped > 0;
+        // Until the run ends, a pending record is only late.
+        let stuck = if session.is_over() {
+            total.unsettled
+        } else {
+            0
+        };
+        let is_gone = deleted + self.history.skipped + stuck > 0;
         impact = impact.max(Impact::of(is_gone, late > 0));
         row.impact = Some(impact);
 
@@ -339,7 +372,11 @@ impl Reader<'_> {
         ];
         counts.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
         let counts = counts.map(|(measure, count)| (measure.label().to_string(), count));
-        let others = [("skipped", self.history.skipped), ("late", late)];
+        let others = [
+            ("skipped", self.history.skipped),
+            ("pending", stuck),
+            ("late", late),
+        ];
         let others = others.map(|(label, count)| (label.to_owned(), count));
         let clauses = counts.into_iter().chain(others).filter(|it| it.1 > 0);
         let clauses: Vec<_> = clauses
@@ -349,47 +386,41 @@ impl Reader<'_> {
         let Some((first, rest)) = clauses.split_first() else {
             // What a real client never sent, or gave up on, does not reach a broker.
             let is_observed = total.sent > 0 && !session.is_live();
-            row.impact = row.impact.filter(|_| is_observed);
+            row.impact = is_observed.then_some(Impact::None);
             let text = if is_observed { "none" } else { "none seen" };
             row.values = vec![text.to_owned()];
             return row;
         };
         row.worst = impact;
-        row.weight = 2;
-        row.values = (1..=clauses.len())
-            .rev()
-            .map(|count| clauses[..count].join(", "))
-            .collect();
-        let cells = LABEL_CELLS as u16 + 2 + text::width(&row.values[0]);
-        if !rest.is_empty() && self.space.text_cells < cells {
+        row.summaries = lists(&clauses);
+        let all = row.summaries[0].clone();
+        if !rest.is_empty() && self.space.text_cells < LABEL_CELLS as u16 + 2 + text::width(&all) {
             row.values = vec![first.clone()];
-            row.notes = (1..=rest.len())
-                .rev()
-                .map(|count| rest[..count].join(", "))
-                .collect();
-        } else if let Some(share) = total.delivery().share().filter(|it| *it < 1.0) {
-            row.values.truncate(1);
-            row.notes = vec![format!("{} delivered", number::share(share))];
+            row.notes = lists(rest);
+            return row;
         }
+
+        row.values = vec![all];
+        let share = total.delivery().share().filter(|it| *it < 1.0);
+        row.notes
+            .extend(share.map(|it| format!("{} delivered", number::share(it))));
         row
     }
 
     /// The late records of a producer with a rate limit, whether they are acknowledged or stuck.
-    fn late_records(&self, producer: ProducerIndex, account: ProducerAccount) -> u64 {
-        let latencies = &self.scene.session.insight().latency().by_record;
+    fn late_records(&self, producer: ProducerIndex) -> u64 {
+        let session = self.scene.session;
+        let latencies = &session.insight().latency().by_record;
         let history = self.history.producers.get(&producer);
         let was_affected = history.is_some_and(|it| !it.periods.all().is_empty());
-        let Some(own) = latencies.producer(producer).filter(|_| was_affected) else {
-            return account.unsettled;
-        };
-
-        let mut waiting = 0;
-        if own.overdue.is_some() {
-            let simulation = self.scene.session.simulation();
-            let all = latencies.read(simulation, [producer], Period::Recent);
-            waiting = all.late.records - own.late.records;
+        match latencies.producer(producer).filter(|_| was_affected) {
+            None => 0,
+            Some(own) if own.overdue.is_none() => own.late.records,
+            Some(_) => {
+                let all = latencies.read(session.simulation(), [producer], Period::Recent);
+                all.late.records
+            }
         }
-        own.late.records + waiting.max(account.unsettled)
     }
 
     fn latency(&self) -> Row {
@@ -435,10 +466,13 @@ impl Reader<'_> {
             row.impact = None;
         }
         let records = |point: Point| number::signed_count(point.value);
-        row.values = match accounts.most_unreadable() {
-            Some((records, _)) => vec![format!("{} unreadable", number::count(records))],
-            None => with_subject(records(track.last), subject(track.last)),
+        let value = match self.history.unreadable {
+            unreadable if track.last.value < 2.0 * unreadable as f64 => {
+                format!("{} unreadable", number::count(unreadable))
+            }
+            _ => records(track.last),
         };
+        row.values = with_subject(value, subject(track.last));
         if let Some(peak) = track.peak.filter(|it| is_past(*it, track.last)) {
             let subject = subject(peak).filter(|_| config.groups.len() > 1);
             row.notes = with_subject(format!("peak {}", records(peak)), subject);
@@ -496,5 +530,10 @@ impl Reader<'_> {
 
 /// Whether a peak is far enough above the current value to be worth a note.
 fn is_past(peak: Point, current: Point) -> bool {
-    current.impact < peak.impact || 2.0 * current.value < peak.value
+    let factor = if current.impact < peak.impact {
+        1.0
+    } else {
+        2.0
+    };
+    factor * current.value < peak.value
 }

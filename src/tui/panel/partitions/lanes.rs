@@ -125,7 +125,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         };
     }
     Lanes {
-        lanes,
+        all: lanes,
         values: reader.values(),
         keys,
         page: page as u16,

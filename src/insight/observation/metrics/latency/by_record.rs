@@ -85,7 +85,7 @@ pub(crate) struct Distribution<'a> {
     long_queues: Vec<LongQueue<'a>>,
     queued: u64,
     /// The other fields cover the whole run, whatever the [`Period`].
-    max: SimSpan,
+    pub(crate) max: SimSpan,
     pub(crate) late: Late,
     /// The records of open loads that were late before `send()`. They can be late after it too.
     pub(crate) backlog: Late,

@@ -72,15 +72,15 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         state.push_span(theme.dim(format!(", {} of {} lanes", space.rows, rows.len())));
     }
     Lanes {
-        lanes,
-        values: values(scene, state),
+        all: lanes,
+        values: values(scene, &state),
         listing: Some(Listing::Lines),
         ..Lanes::default()
     }
 }
 
 /// The state after a legend of as many glyphs as fit.
-fn values(scene: &Scene<'_>, state: Line<'static>) -> Vec<Line<'static>> {
+fn values(scene: &Scene<'_>, state: &Line<'static>) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let keys = [
         (Symbol::Commit, "commit"),
