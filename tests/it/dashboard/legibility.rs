@@ -1,13 +1,14 @@
 //! Tests that the dashboard can be read: whole error messages, words on the transaction timeline,
 //! and a comparison of producers that leads with the faulty one.
 
-use crossterm::event::KeyCode::{F, Up};
+use crossterm::event::KeyCode::Up;
 use kdrill::insight::event_log::Entry;
 use kdrill::scenario::library;
 use kdrill::sim::fact::{Exception, Fact};
 use kdrill::sim::time::SimSpan;
 use kdrill::tui::model::Detail;
 use kdrill::tui::pane::Pane;
+use kdrill::tui::preset::Preset;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{panel, text};
@@ -121,10 +122,12 @@ fn assert_key_frames_are_legible(tier: Tier) {
     let lessons = library::list().into_iter();
     let lessons = lessons.filter(|entry| entry.category != "incidents");
     for name in tier.select(lessons.map(|entry| entry.name), 6) {
-        let stage = at_key(&name);
+        let mut stage = at_key(&name);
         assert_latest_error_is_whole(&name, &stage);
         if stage.run.session.simulation().config().is_transactional() {
-            assert_timeline_is_in_words(&name, &stage.press(&[F(3)]));
+            // The overview has lanes instead of the timeline.
+            stage.run.model.settings.preset = Preset::Transactions;
+            assert_timeline_is_in_words(&name, &stage);
         }
     }
 }

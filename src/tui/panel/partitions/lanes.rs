@@ -409,6 +409,8 @@ impl<'a> Reader<'a> {
     /// The leader, or that a partition is hot. A topic has the number of its partitions.
     fn note(&self, unit: Unit<'_>, topic: Option<&Topic>) -> Span<'static> {
         let theme = self.scene.theme();
+        // A partition is judged over several seconds, in which its rate may have fallen.
+        let topic = topic.filter(|it| it.total < self.value(unit) * it.partitions as f64);
         let load = topic.and_then(|it| it.load.as_ref().filter(|load| load.is_current()));
         match (load.and_then(|it| it.hot(unit[0].index)), unit[0].leader) {
             _ if self.by_topic => theme.dim(format!(" {}{}", theme.glyphs.times, unit.len())),
