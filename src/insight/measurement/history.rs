@@ -84,6 +84,8 @@ pub(crate) struct History {
     pub(crate) least_in_sync: Option<(usize, usize)>,
     /// A running broker whose replicas lack more and more records.
     pub(crate) broker_behind: Option<BrokerIndex>,
+    /// What that broker lacked at the last sample.
+    backlog: f32,
     /// The used share of the fullest disk.
     pub(crate) disk: Track,
     pub(crate) producers: SortedMap<ProducerIndex, ProducerHistory>,
@@ -123,6 +125,7 @@ impl History {
             weakest: None,
             least_in_sync: None,
             broker_behind: None,
+            backlog: 0.0,
             disk: track(),
             producers: SortedMap::new(),
             partitions: PartitionHistory::default(),
@@ -261,12 +264,15 @@ impl History {
             .broker_indices()
             .zip(&sources.curves.brokers);
         let behind = brokers.find(|&(broker, curves)| {
-            health != Health::InSync
-                && CATCH_UP_START < sources.calm.undisturbed
-                && simulation.is_serving(broker)
-                && matches!(curves.backlog.trend(sources.calm), Trend::Rising(_))
+            let is_rising = CATCH_UP_START < sources.calm.undisturbed
+                && matches!(curves.backlog.trend(sources.calm), Trend::Rising(_));
+            // A trend near its threshold comes and goes, so only a fall ends it.
+            let persists =
+                self.broker_behind == Some(broker) && self.backlog <= curves.backlog.last();
+            health != Health::InSync && simulation.is_serving(broker) && (is_rising || persists)
         });
         self.broker_behind = behind.map(|(broker, _)| broker);
+        self.backlog = behind.map_or(0.0, |(_, curves)| curves.backlog.last());
 
         if let Some(it) = self.weakest.filter(|it| it.lacks_replicas()) {
             let counts = (it.in_sync, it.replicas);
