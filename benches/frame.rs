@@ -64,10 +64,12 @@ fn fleet() -> Source {
 
 fn run(source: Source, seconds: u64) -> Run {
     let scenario = load(source, &Overrides::default()).expect("the scenario loads");
-    let mut session = Session::new(Arc::new(scenario));
-    let _reached = session.advance_to(SimTime::from_seconds(seconds), u64::MAX);
+    let session = Session::new(Arc::new(scenario));
     let settings = Settings::new(Colors::True, Charset::Unicode);
-    Run::new(session, settings, Speed::REAL, Origin::CommandLine)
+    // The history that the panes draw is recorded only once a run has the session.
+    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    run.go_to(SimTime::from_seconds(seconds));
+    run
 }
 
 fn frame(criterion: &mut Criterion) {
