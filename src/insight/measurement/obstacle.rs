@@ -571,7 +571,13 @@ pub(in crate::insight) fn is_throttled(
         metric.filter(|&ms| ms > 0.0 && uses_up_quota(view.index, broker, simulation))
     } else {
         let average = RdkafkaBrokerMetric::Throttle(WindowField::Avg);
-        simulation.rdkafka_figure(view.index, RdkafkaFigure::Broker(broker, average))
+        let metric = simulation.rdkafka_figure(view.index, RdkafkaFigure::Broker(broker, average));
+        // A long throttle time leaves a window of the statistics without a response.
+        metric.filter(|&ms| ms > 0.0).or_else(|| {
+            let sensor = simulation.quota_sensor((broker, view.index))?;
+            let is_current = uses_up_quota(view.index, broker, simulation);
+            is_current.then(|| sensor.throttle_time_ms(simulation.now().as_millis()))
+        })
     };
     is_muted || throttle_ms.is_some_and(|it| it > 0.0)
 }

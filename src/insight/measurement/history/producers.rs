@@ -3,7 +3,6 @@
 use super::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::accounts::thresholds::{FILL_COST, STALL, is_remarkable};
 use crate::insight::accounts::{Accounts, ProducerAccount};
-use crate::insight::metrics::latency::windowed::Period;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -38,25 +37,22 @@ pub(super) struct ProducerSample {
 }
 
 impl ProducerAccount {
+    /// The outcomes of which a single one is a problem.
+    const fn errors(self) -> u64 {
+        self.lost + self.failed + self.refusals + self.duplicated + self.reordered
+    }
+
     /// The records with a harmful outcome. One that has two counts twice.
     const fn harmed(self) -> u64 {
-        self.lost
-            + self.failed
-            + self.refusals
-            + self.duplicated
-            + self.reordered
-            + self.never_sent
-            + self.abandoned
-            + self.aborted
+        self.errors() + self.never_sent + self.abandoned + self.aborted
     }
 
     /// A clean restart misses a few records, and an application may abort on purpose.
     pub(crate) const fn impact(self) -> Impact {
-        let errors = self.lost + self.failed + self.refusals + self.duplicated + self.reordered;
         let is_behind = is_remarkable(self.never_sent + self.abandoned, self.sent);
         let is_mostly_aborted = self.acknowledged < 2 * self.aborted;
         Impact::of(
-            errors > 0 || is_behind || is_mostly_aborted,
+            self.errors() > 0 || is_behind || is_mostly_aborted,
             self.harmed() + self.at_risk + self.unsettled > 0,
         )
     }
@@ -111,16 +107,7 @@ impl ProducerHistory {
         let linger = simulation.client_settings(producer).linger();
         let limit = simulation.latency_limit(producer);
         let measured = accounts.latencies.producer(producer);
-        let mut slowest = measured.map_or(SimSpan::ZERO, |it| it.latest);
-        // A batch that has expired in flight stays in the buffer, but its records wait no longer.
-        let oldest = accounts.views.producers[producer.index()].oldest_age();
-        let timeout = simulation.client_settings(producer).delivery_timeout();
-        if oldest == Some(slowest) && timeout.is_some_and(|it| it < slowest) {
-            let records = accounts
-                .latencies
-                .read(simulation, [producer], Period::Recent);
-            slowest = slowest.min(records.max);
-        }
+        let slowest = measured.map_or(SimSpan::ZERO, |it| it.latest);
 
         // Without a rate limit, a full buffer and its queueing time are normal.
         let is_paced = !simulation.is_unpaced(producer);
@@ -135,9 +122,14 @@ impl ProducerHistory {
             self.usual = self.usual.max(Some(beyond));
         }
 
+        // A record whose delivery report waits for `poll()` is not late, but its application waits.
+        let is_long = is_paced && limit.latency + STALL < slowest;
         let point = Point {
             value: slowest.as_seconds(),
-            impact: Impact::of(is_delayed && linger + STALL < slowest, is_delayed),
+            impact: Impact::of(
+                is_delayed && linger + STALL < slowest,
+                is_delayed || is_long,
+            ),
             subject: producer.index(),
         };
         (

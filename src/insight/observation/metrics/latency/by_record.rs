@@ -194,7 +194,7 @@ impl RecordLatencies {
                 continue;
             };
             let completed = std::mem::take(&mut producer.interval_max);
-            let waiting = oldest_age(&views[index.index()], now);
+            let waiting = oldest_age(&views[index.index()], simulation);
             let backlog = simulation
                 .backlogged_records(index)
                 .map(|it| it.latency)
@@ -223,7 +223,7 @@ impl RecordLatencies {
     pub(crate) fn read_end(&mut self, simulation: &Simulation, views: &[ProducerView]) {
         for index in simulation.exact_producers() {
             if let Some(producer) = self.0.get_mut(index.index()) {
-                let waiting = oldest_age(&views[index.index()], simulation.now());
+                let waiting = oldest_age(&views[index.index()], simulation);
                 producer.overdue = waiting.filter(|&age| is_late(age, index, simulation));
             }
         }
@@ -289,7 +289,20 @@ fn is_late(age: SimSpan, producer: ProducerIndex, simulation: &Simulation) -> bo
 }
 
 /// The age of the oldest record that is queued, in flight or in a blocked `send()`.
-fn oldest_age(view: &ProducerView, now: SimTime) -> Option<SimSpan> {
+fn oldest_age(view: &ProducerView, simulation: &Simulation) -> Option<SimSpan> {
+    // A batch that has expired in flight stays in the buffer, but its records wait no longer.
+    let timeout = || simulation.client_settings(view.index).delivery_timeout();
+    if view
+        .oldest_age()
+        .is_some_and(|age| timeout().is_some_and(|it| it < age))
+    {
+        let mut oldest = None;
+        let visit = |group: RecordLatency| oldest = oldest.max(Some(group.latency));
+        let queues = simulation.waiting_records(view.index, visit);
+        return queues.iter().map(|it| it.total().age_max).max().max(oldest);
+    }
+
+    let now = simulation.now();
     let blocked = view.threads.iter().filter_map(|thread| match thread.state {
         ThreadState::Blocked {
             on: BlockedOn::Memory { .. } | BlockedOn::Metadata { .. } | BlockedOn::Room,
