@@ -3,7 +3,6 @@
 //! values, then draws them.
 
 mod activity;
-mod background;
 mod before_after;
 pub(super) mod board;
 pub mod caption;
@@ -22,7 +21,6 @@ pub mod footer;
 pub mod header;
 pub mod help;
 pub(super) mod lanes;
-mod latency;
 pub mod ledger;
 pub(super) mod lesson;
 mod logs;
@@ -35,6 +33,7 @@ pub mod playbook;
 pub(super) mod producers;
 pub mod queue;
 mod real_clients;
+mod remark;
 mod rollup;
 pub mod room;
 mod runbook;
@@ -73,7 +72,7 @@ pub trait Panel: Debug {
         Listing::Lines
     }
 
-    /// The lines of `area` that the content needs. Charts may use the rest.
+    /// The lines of `area` that the content needs. Trends may use the rest.
     fn height(&self, area: Rect) -> u16 {
         self.extent(area).lines
     }
@@ -97,10 +96,7 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
     {
         return without_rows(panel);
     }
-    if let Some(panel) = real_clients::RealBuffer::read(scene, pane) {
-        return without_rows(panel);
-    }
-    if let Some(panel) = background::NotSimulated::read(scene, pane) {
+    if let Some(panel) = remark::Remark::read(scene, pane) {
         return without_rows(panel);
     }
     if let Some(panel) = lanes::read(scene, pane, area) {
@@ -108,15 +104,12 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
     }
     match (scene.pane_view(pane), scene.content(pane)) {
         (View::Flow, content) => {
-            with_rows(flow::FlowPane::read(scene, area, |area| match content {
+            without_rows(flow::FlowPane::read(scene, area, |area| match content {
                 Content::Queue(queue) => Box::new(queue::Queue::read(scene, queue, area)),
                 _ => Box::new(fill::Fill::read(scene, area)),
             }))
         }
         (View::Activity, _) => with_rows(activity::Activity::read(scene, area)),
-        (View::Chart, _) => without_rows(MetricChart(scene)),
-        (View::Latency, _) => without_rows(latency::LatencyPane::read(scene)),
-        (View::Metrics, _) => without_rows(overview::OverviewPane::read(scene)),
         (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
         (View::Runbook, _) => with_rows(runbook::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
@@ -130,7 +123,7 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
         (_, Content::Queue(queue)) => without_rows(queue::Queue::read(scene, queue, area)),
         (_, Content::Room(queue)) => without_rows(room::Room::read(scene, queue, area)),
         (_, Content::Playbook) => without_rows(playbook::Playbook::read(scene, area)),
-        (View::Standard | View::UnfoldedEvents, Content::Usual(pane)) => match pane {
+        (_, Content::Usual(pane)) => match pane {
             Pane::Fill => without_rows(fill::Fill::read(scene, area)),
             Pane::Wait => without_rows(wait::Wait::read(scene, area)),
             Pane::Partitions => with_rows(partitions::Partitions::read_rows(scene, area)),
@@ -150,28 +143,6 @@ fn with_rows<'a>((panel, rows): (impl Panel + 'a, Vec<RowKey>)) -> Selectable<'a
 
 fn without_rows<'a>(panel: impl Panel + 'a) -> Selectable<'a> {
     (Box::new(panel), Vec::new())
-}
-
-/// The metrics that the `chart` command named.
-#[derive(Debug)]
-struct MetricChart<'a>(&'a Scene<'a>);
-
-impl Panel for MetricChart<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        Line::default()
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        whole(area)
-    }
-
-    fn listing(&self) -> Listing {
-        Listing::None
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        trend::metric_chart::draw(self.0, &self.0.model.view().charted, area, buffer);
-    }
 }
 
 /// Highlights a selected line, and marks it in the margin to its left.

@@ -130,7 +130,7 @@ pub(crate) const WORDS: &[Word] = &[
     Word::new("undo", Bare(Line::Undo))
         .help("Undo the last change: a fault, another command or a what-if"),
     Word::new("fork", Bare(Line::Fork))
-        .help("Fork the run into branches A and B, shown side by side"),
+        .help("Fork the run into branches A and B, and compare them"),
     Word::new("drop a|b", FrontEnd(|line, _| branch(line).map(Line::Drop)))
         .help("Discard a branch and continue with the other")
         .completes(Fixed(&["a", "b"])),

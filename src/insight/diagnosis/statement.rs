@@ -1,14 +1,9 @@
-//! Identifies the warning whose sentence a note, a bottleneck or an event repeats.
+//! Identifies the warning whose sentence a note or an event repeats.
 
-use strum::VariantArray;
-
-use crate::insight::obstacle::{Bottleneck, Obstacle};
 use crate::insight::warning::{Subject, Warning, WarningKind};
-use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::{Symptom, SymptomKind};
-use crate::sim::ids::ProducerIndex;
 
 /// What a sentence says, whatever its numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,22 +40,5 @@ impl Statement {
                 subject: Subject::Group(config.consumers.get(it.index())?.group),
             },
         })
-    }
-
-    /// The condition behind a bottleneck, if its subject has only one.
-    pub(crate) fn of_bottleneck(
-        bottleneck: &Bottleneck,
-        producer: ProducerIndex,
-        simulation: &Simulation,
-    ) -> Option<Self> {
-        let subject = match bottleneck.obstacle {
-            Obstacle::Client => Subject::Producer(producer),
-            Obstacle::Overloaded => Subject::Broker(*bottleneck.brokers.first()?),
-            _ => return None,
-        };
-        let kinds = WarningKind::VARIANTS.iter().copied();
-        let mut observed = kinds.filter(|kind| kind.observe(subject, simulation).is_some());
-        let kind = observed.next()?;
-        observed.next().is_none().then_some(Self { kind, subject })
     }
 }

@@ -152,6 +152,13 @@ impl Signal {
             .get((time.as_nanos() / INTERVAL.as_nanos()) as usize);
         value.filter(|it| it.is_finite()).map(|it| f64::from(*it))
     }
+
+    /// The highest value that was current between these times.
+    pub(crate) fn peak(&self, from: SimTime, to: SimTime) -> Option<f64> {
+        let index = |time: SimTime| time.as_nanos() / INTERVAL.as_nanos();
+        let times = (index(from)..=index(to)).map(|it| SimTime::ZERO + INTERVAL.times(it));
+        times.filter_map(|it| self.at(it)).reduce(f64::max)
+    }
 }
 
 impl Overview {

@@ -34,7 +34,6 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::{meant, words};
 use crate::tui::state::update::dialog::DialogMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::view::View;
 use crate::tui::{frontend::busy, panel, render::draw, style::text};
 
 use changes::Changes;
@@ -47,8 +46,8 @@ const STRIDE: SimSpan = SimSpan::from_seconds(10);
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
 /// A pane height too small for a chart, so that only the text is drawn.
 const ABOVE_CHART: u16 = 5;
-/// An area that fits the operator's metrics, but not their history.
-const METRICS: Rect = Rect::new(0, 0, 28, 16);
+/// An area that fits the text of lanes, but not their history.
+const LANE_TEXT: Rect = Rect::new(0, 0, 32, 16);
 /// A width too narrow for two tables side by side, whose rows would be read as one.
 const ONE_TABLE: u16 = 100;
 /// The typed commands that replace the dashboard's keys.
@@ -506,7 +505,7 @@ impl PlainFrontEnd<'_> {
                 .try_for_each(|it| writeln!(self.out, "{it}"));
         }
         let area = match pane {
-            _ if self.run.scene().pane_view(pane) == View::Metrics => METRICS,
+            _ if self.run.scene().shows_lanes(pane) => LANE_TEXT,
             Pane::Fill | Pane::Wait => Rect {
                 height: ABOVE_CHART,
                 ..PAGE

@@ -68,10 +68,10 @@ pub fn wheel(event: MouseEvent) -> Option<Msg> {
     }
 }
 
-/// The overview's time axis or else the header's timeline, with the times that it covers.
+/// The summary's time axis or else the header's timeline, with the times that it covers.
 fn time_axis(plan: &Plan, scene: &Scene<'_>) -> (Rect, TimeWindow) {
-    if scene.is_default_layout() {
-        return (lanes::axis(plan.summary(scene)), scene.window());
+    if !scene.is_expanded() {
+        return (lanes::axis(scene.summary()), scene.window());
     }
     let run = TimeWindow {
         from: SimTime::ZERO,

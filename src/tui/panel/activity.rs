@@ -16,15 +16,17 @@ use crate::insight::warning::Standing;
 use crate::insight::warning::WarningKind::AcknowledgedLoss;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
+use crate::sim::time::SimSpan;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::Part;
 use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
 /// The events pane has the older ones.
 const EVENTS_MAX: usize = 100;
+/// A warning keeps its line for this long after it last held, so that a short one can be read.
+const ENDED_SPAN: SimSpan = SimSpan::from_seconds(3);
 
 /// The lines of one warning or event.
 struct Block {
@@ -97,10 +99,12 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
     let theme = scene.theme();
     let warnings = scene.session.insight().warnings();
     let simulation = scene.session.simulation();
+    let is_active = |index: usize| warnings.all()[index].standing == Standing::Active;
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut positions = SortedMap::new();
     for (index, warning) in warnings.all().iter().enumerate() {
-        if !scene.hold_flag(Part::Warning(index), warning.standing == Standing::Active)
+        let has_just_ended = scene.now().since(warning.last) < ENDED_SPAN;
+        if !(is_active(index) || (has_just_ended && !scene.is_expanded()))
             || scene.is_secret()
             || (scene.is_default_layout() && warning.kind() == Some(AcknowledgedLoss))
             || !scene.shows(Pane::Warnings, || warning.text.clone())
@@ -116,16 +120,25 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
         groups.resize_with(groups.len().max(position + 1), Vec::new);
         groups[position].push(index);
     }
-    groups.into_iter().filter_map(move |group| {
+    groups.into_iter().filter_map(move |mut group| {
+        let has_ended = !group.iter().any(|&it| is_active(it));
+        group.retain(|&it| has_ended || is_active(it));
         let first = &warnings.all()[group[0]];
+        let styles = theme.styles;
+        let (mark, style, suffix) = if has_ended {
+            (styles.text.dim, styles.text.dim, " (ended)")
+        } else {
+            (styles.tone.warn, styles.text.plain, "")
+        };
         let headline = |text: &str| {
             text::marked(
-                (theme.glyphs.alert, theme.styles.tone.warn),
-                text,
-                theme.styles.text.plain,
+                (theme.glyphs.alert, mark),
+                &format!("{text}{suffix}"),
+                style,
                 width,
             )
         };
+
         let lines = match (first.service(simulation), group.len()) {
             _ if scene.is_expanded() => {
                 warnings::active_lines(theme, (first, warnings.history(group[0])), width)
@@ -136,10 +149,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
             _ if !scene.is_first_to_say(Pane::Warnings, Statement::of_warning(first)) => {
                 return None;
             }
-            _ => headline(&scene.settled(
-                Part::Headline(group[0]),
-                warnings.headline(group[0]).to_owned(),
-            )),
+            _ => headline(warnings.headline(group[0])),
         };
         Some(Block {
             key: RowKey::Warning(group[0]),

@@ -17,6 +17,7 @@ use ratatui::widgets::Widget;
 
 use super::{Panel, highlight, list};
 use crate::insight::overview::board::{Board, BoardMetric, Table};
+use crate::rehearsal::clock::Clock;
 use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
@@ -30,14 +31,12 @@ use crate::tui::widget::table::{self, Column, total_cells};
 use crate::tui::widget::timeline::Mark;
 use columns::{Cell, Spec};
 
-pub(super) use history::raised;
-
 /// Names are shortened to no fewer cells than this.
 const NAME_CELLS_MIN: u16 = 9;
 const TEXT_CELLS_MAX: u16 = 24;
 /// Optional columns leave this many cells to the history.
 const HISTORY_CELLS: u16 = 18;
-/// From this height on, a long table leaves a third of the pane to charts.
+/// From this height on, a long table leaves a third of the pane to the lanes of one row.
 const CHARTED_HEIGHT_MIN: u16 = 16;
 /// The maximum number of rows that plain mode prints.
 const PLAIN_ROWS_MAX: u16 = 50;
@@ -56,7 +55,7 @@ pub(in crate::tui) struct BoardPane<'a> {
     selected: Option<(usize, bool)>,
     theme: &'a Theme,
     window: TimeWindow,
-    clock: Option<u64>,
+    clock: Clock,
     marks: &'a [Mark],
 }
 
@@ -102,7 +101,7 @@ pub(in crate::tui) fn read<'a>(
         selected: selected.map(|row| (row, scene.model.is_pinned())),
         theme: scene.theme(),
         window: scene.past_window(),
-        clock: scene.clock(),
+        clock: scene.session.clock(),
         marks: &scene.marks,
     })
 }
@@ -261,6 +260,10 @@ impl Panel for BoardPane<'_> {
         list(self.rows.len(), rows_fitting(area))
     }
 
+    fn height(&self, area: Rect) -> u16 {
+        self.extent(area).lines.min(rows_fitting(area)) + 1
+    }
+
     fn listing(&self) -> Listing {
         Listing::Table(self.spec.metrics().map(|it| it.0).collect())
     }
@@ -289,10 +292,5 @@ impl Panel for BoardPane<'_> {
                 highlight(buffer, self.theme, Rect { width, ..line });
             }
         }
-        // The worst row, unless the user has scrolled, sorted or filtered.
-        let worst = self.board.worst_first(self.table).first();
-        let worst = worst.filter(|it| self.sorted_by.is_none() && rows.contains(it));
-        let charted = selected.or(worst.copied()).unwrap_or(rows[0]);
-        self.draw_charts(charted, below(area, rows.len() as u16 + 1), buffer);
     }
 }

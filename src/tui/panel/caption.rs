@@ -7,6 +7,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::insight::events::log::Marker;
+use crate::rehearsal::clock::Clock;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -262,12 +263,10 @@ pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
 }
 
 fn timed(scene: &Scene<'_>, at: SimTime, event: &str) -> String {
-    let time = if scene.model.is_on_call() {
-        crate::tui::style::clock::wall(scene.session, at)
-    } else {
-        format!("{:.1}s", at.as_seconds())
-    };
-    format!("{time} {event}")
+    match scene.session.clock() {
+        Clock(None) => format!("{:.1}s {event}", at.as_seconds()),
+        clock => format!("{} {event}", clock.time(at)),
+    }
 }
 
 /// The scenario's question, unless it would identify an incident whose name is hidden.

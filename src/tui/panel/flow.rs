@@ -21,18 +21,19 @@ use ratatui::widgets::Widget;
 use super::Panel;
 use super::fill::{self, BufferPanel};
 use super::metrics::{self, Metrics};
+use crate::insight::history::Impact;
 use crate::insight::names;
-use crate::insight::obstacle::{Obstacle, connection};
+use crate::insight::obstacle::{Obstacle, Route, connection};
 use crate::insight::pipeline::Pipeline;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::{Part, State};
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
@@ -40,6 +41,8 @@ use crate::tui::widget::bar::{self, StackedBar};
 use crate::tui::widget::legend;
 use rows::Row;
 
+/// A queue that has waited for this long does not come and go between two frames.
+const STANDING: SimSpan = SimSpan::from_seconds(1);
 /// From this width on, a low pane has the history beside the flow.
 const WIDTH_BESIDE: u16 = 106;
 /// From this height on, the history is below the flow at any width.
@@ -94,8 +97,8 @@ impl<'a> FlowPane<'a> {
         scene: &'a Scene<'a>,
         area: Rect,
         history: impl FnOnce(Rect) -> Box<dyn BufferPanel + 'a>,
-    ) -> (Self, Vec<RowKey>) {
-        let pipeline = pipeline(scene);
+    ) -> Self {
+        let pipeline = scene.producer().map(|it| visible_pipeline(scene, it));
         let metrics = scene.is_expanded().then(|| Metrics::read(scene));
         let below_gauge = below(metrics::above(metrics.as_ref(), area), 1);
         let areas = divide(below_gauge, scene.planned_partitions(None));
@@ -113,12 +116,7 @@ impl<'a> FlowPane<'a> {
             rows::of(scene, it, &severities, (height - status_lines).into())
         });
 
-        let keys = rows
-            .iter()
-            .filter(|_| metrics.is_none())
-            .map(|row| row.key)
-            .collect();
-        let pane = Self {
+        Self {
             scene,
             pipeline,
             rows,
@@ -127,14 +125,13 @@ impl<'a> FlowPane<'a> {
             history: history(areas[1]),
             metrics,
             areas,
-        };
-        (pane, keys)
+        }
     }
 }
 
 /// Whether an obstacle may be shown. A blind rehearsal shows only what the cluster pane and the
 /// client's own buffer do.
-pub(super) fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
+fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
     use Obstacle::{Broker, Linger, NoLeader, NoMetadata, Unpolled};
     !scene.is_secret()
         || matches!(
@@ -143,34 +140,68 @@ pub(super) fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
         )
 }
 
-/// A producer's pipeline with the obstacles that may be shown. It is empty without a client.
+/// A producer's pipeline with the obstacles to show. It is empty without a client.
 pub(super) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pipeline {
     let mut pipeline = Pipeline::of(producer, scene.session.simulation());
-    pipeline
-        .bottlenecks
-        .retain(|it| it.is_flagged && is_visible(scene, it.obstacle));
-    for route in &mut pipeline.routes {
-        route.obstacle.take_if(|it| !is_visible(scene, *it));
-    }
     if fill::absence(Some(&pipeline.view)).is_some() {
         pipeline.routes.clear();
         pipeline.bottlenecks.clear();
     }
+
+    pipeline
+        .bottlenecks
+        .retain(|it| it.is_flagged && is_visible(scene, it.obstacle));
+    let has_lanes = scene.shows_lanes(Pane::Fill);
+    for index in 0..pipeline.routes.len() {
+        let route = &pipeline.routes[index];
+        let is_shown = |&it: &_| is_visible(scene, it) && !(has_lanes && is_load(scene, it, route));
+        pipeline.routes[index].obstacle =
+            lasting_obstacle(scene, &pipeline, route).filter(is_shown);
+    }
     pipeline
 }
 
-/// The followed producer's pipeline, whose obstacles stay long enough to be read.
-fn pipeline(scene: &Scene<'_>) -> Option<Pipeline> {
-    let mut pipeline = visible_pipeline(scene, scene.producer()?);
-    for route in &mut pipeline.routes {
-        let state = State {
-            rank: status::rank(route.obstacle),
-            kind: route.obstacle.as_ref().map(std::mem::discriminant),
-            value: route.obstacle,
-        };
-        route.obstacle = scene.hold(Part::Route(pipeline.view.index, route.leader), state);
+/// Whether an obstacle is a mere sign of load, which moves between leaders from one second to the
+/// next. Lanes leave those to the title.
+fn is_load(scene: &Scene<'_>, obstacle: Obstacle, route: &Route) -> bool {
+    match obstacle {
+        Obstacle::Disk => !route
+            .leader
+            .is_some_and(|it| status::has_slowed_disk(scene, it)),
+        Obstacle::InFlightLimit | Obstacle::Replicas(_, None) => true,
+        _ => false,
     }
-    Some(pipeline)
+}
+
+/// The obstacle of a route, if it does not come and go between frames: it has a standing queue, or
+/// is a fault that has delayed records in the last second.
+fn lasting_obstacle(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route) -> Option<Obstacle> {
+    let mut queues = route.queues.iter().filter(|it| it.len() > 0);
+    let is_standing = queues.any(|it| it.oldest + STANDING < pipeline.overdue);
+    if is_standing || route.obstacle.is_some_and(Obstacle::is_outage) {
+        return route.obstacle;
+    }
+
+    let history = scene.history()?;
+    let is_recent = |periods| history.current(periods) != Impact::None;
+    let own = &history.producers.get(&pipeline.view.index)?.periods;
+    let delays = route.queues.iter();
+    let mut delays = delays.filter_map(|it| history.partitions.delays.get(&it.partition));
+    if !is_recent(own) || !delays.any(is_recent) {
+        return None;
+    }
+    pipeline.fault_on(route, scene.session.simulation())
+}
+
+/// Whether a producer's records are held up for so long that the cause does not change from frame
+/// to frame.
+fn is_standing(scene: &Scene<'_>, producer: ProducerIndex) -> bool {
+    let Some(history) = scene.history() else {
+        return false;
+    };
+    history.producers.get(&producer).is_some_and(|it| {
+        history.current(&it.periods) == Impact::Problem || it.fill.last.impact != Impact::None
+    })
 }
 
 /// The requests in flight: `●●●··`, or a count where the limit is high.
@@ -195,7 +226,8 @@ pub(super) fn slots(theme: &Theme, used: u32, limit: u32) -> Vec<Span<'static>> 
 
 /// The status line alone, for plain mode.
 pub(crate) fn bottleneck(scene: &Scene<'_>) -> Option<Line<'static>> {
-    status::lines(scene, &pipeline(scene)?, u16::MAX, 1).pop()
+    let pipeline = visible_pipeline(scene, scene.producer()?);
+    status::lines(scene, &pipeline, u16::MAX, 1).pop()
 }
 
 /// The areas of a flow with up to this many queues, and of the history.
@@ -306,18 +338,6 @@ impl<'a> Picture<'a> {
         for (index, (line, row)) in queues.rows().zip(self.rows).enumerate() {
             let x = self.draw_queue(row, shortener, line, buffer);
             self.draw_route(index, right_of(line, x), buffer);
-            let model = self.scene.model;
-            if model.is_focused(Pane::Fill) && model.view().selected == Some(row.key) {
-                super::highlight(
-                    buffer,
-                    theme,
-                    Rect {
-                        y: line.y,
-                        height: 1,
-                        ..area
-                    },
-                );
-            }
         }
         if self.rows.is_empty() {
             let note = fill::absence(Some(&self.pipeline.view)).unwrap_or("nothing queued yet");

@@ -1,5 +1,5 @@
-//! The dashboard's two-line header: the scenario, any firing alert, the play state and speed, and
-//! the run's timeline.
+//! The dashboard's header: the scenario, any firing alert, the play state and speed and, above an
+//! expanded pane, the run's timeline.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -12,6 +12,7 @@ use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::panel::expectations::verdict;
+use crate::tui::panel::lanes::summary::clock;
 use crate::tui::panel::playbook;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
@@ -94,8 +95,8 @@ impl Labels {
         let session = scene.session;
         Self {
             origin: origin(session),
-            now: session.clock().time(session.now()),
-            end: session.clock().time(session.end()),
+            now: clock(scene, session.now()),
+            end: clock(scene, session.end()),
         }
     }
 

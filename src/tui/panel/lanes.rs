@@ -1,4 +1,4 @@
-//! The panes of the overview as lanes on one time axis. A lane has a text about the displayed
+//! The dashboard's panes as lanes on one time axis. A lane has a text about the displayed
 //! instant on the left, and its history on the right.
 //!
 //! Invariants:
@@ -8,6 +8,8 @@
 mod buffer;
 mod faults;
 mod fleet;
+mod latency;
+pub(super) mod metric;
 mod pairs;
 mod queues;
 pub(crate) mod summary;
@@ -17,12 +19,10 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::{Panel, Selectable, board, list, markers, partitions, whole};
+use super::{Panel, Selectable, board, list, markers, overview, partitions, trend, whole};
 use crate::insight::history::{Impact, Track};
 use crate::insight::metrics::series::Bucket;
-use crate::rehearsal::clock::Clock;
 use crate::sim::time::SimTime;
-use crate::text::number;
 use crate::tui::render::layout::lanes::split;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
@@ -34,6 +34,7 @@ use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::TimeAxis;
+use crate::tui::widget::frame::inside;
 use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
 pub(crate) use faults::overlaps;
 
@@ -85,7 +86,7 @@ impl Lane {
         }
     }
 
-    pub(super) const fn bars_mut(&mut self) -> Option<&mut Bars> {
+    const fn bars_mut(&mut self) -> Option<&mut Bars> {
         match &mut self.plot {
             Plot::Bars(bars) => Some(bars),
             Plot::Text(_) => None,
@@ -135,8 +136,11 @@ pub(super) struct Lanes {
     pub(super) all: Vec<Lane>,
     /// The texts for the pane's title, the longest first.
     pub(super) values: Vec<Line<'static>>,
-    /// Every row that can be selected, and how many of them have a lane now.
+    /// Every row that can be selected.
     pub(super) keys: Vec<RowKey>,
+    /// The number of rows, if they scroll but cannot be selected.
+    pub(super) count: usize,
+    /// How many rows have a lane now.
     pub(super) page: u16,
     pub(super) listing: Option<Listing>,
 }
@@ -153,7 +157,7 @@ struct LanePane<'a> {
 impl<'a> LanePane<'a> {
     /// Reads the lanes of this run, pairs them with those of another, and gives each its rows.
     fn read(scene: &'a Scene<'a>, area: Rect, read: &dyn Fn(&Scene<'_>, Space) -> Lanes) -> Self {
-        let area = below(area, axis_rows(scene));
+        let area = below(area, axis_rows(scene, area));
         let space = Space::of(scene, area);
         let mut content = read(scene, space);
         if let Some(other) = scene.other() {
@@ -195,12 +199,15 @@ impl<'a> LanePane<'a> {
     }
 }
 
-/// A main pane's lanes, if it shows them.
+/// A pane's lanes, if it shows them.
 pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
     if !scene.shows_lanes(pane) {
         return None;
     }
     let read = |scene: &Scene<'_>, space| match (pane, scene.pane_view(pane)) {
+        (Pane::Cluster, _) => overview::read(scene, space),
+        (_, View::Chart) => trend::metric_chart::read(scene, space),
+        (_, View::Latency) => latency::read(scene, space),
         (_, View::Metrics) => board::lanes::read(scene, pane, space),
         (_, View::Producers) => fleet::read(scene, space),
         (Pane::Fill, _) => buffer::fill(scene, space),
@@ -216,47 +223,88 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<S
     Some((Box::new(panel), keys))
 }
 
-/// An expanded pane draws the time axis in its first row, since the summary is hidden.
-fn axis_rows(scene: &Scene<'_>) -> u16 {
-    scene.is_expanded().into()
+/// Draws lanes in the spare lines of a pane, and returns their number.
+pub(super) fn draw(
+    scene: &Scene<'_>,
+    area: Rect,
+    read: &dyn Fn(&Scene<'_>, Space) -> Lanes,
+    buffer: &mut Buffer,
+) -> u16 {
+    let pane = LanePane::read(scene, area, read);
+    if !pane.content.all.is_empty() {
+        pane.draw(area, buffer);
+    }
+    pane.content.all.len() as u16
 }
 
-/// Draws the ticks over a line, with the time of day in operator mode.
+/// Whether lanes in `area` would have other columns than the summary's.
+pub(super) fn is_off_axis(scene: &Scene<'_>, area: Rect) -> bool {
+    let summary = inside(scene.summary());
+    !summary.is_empty() && (summary.x, summary.width) != (area.x, area.width)
+}
+
+/// Lanes that cannot share the summary's time axis have their own, in their first row.
+fn axis_rows(scene: &Scene<'_>, area: Rect) -> u16 {
+    (scene.is_expanded() || is_off_axis(scene, area)).into()
+}
+
+/// Draws the ticks over a line.
 fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
     let time_axis = TimeAxis {
         theme: scene.theme(),
         window: scene.window(),
+        clock: scene.session.clock(),
         marks: &[],
     };
-    let epoch_ms = scene.session.clock().0.map(|it| it as u64);
-    time_axis.draw_on_border(epoch_ms, line, buffer);
+    time_axis.draw_on_border(line, buffer);
 }
 
 /// A time as the axis would label it.
 fn moment(scene: &Scene<'_>, at: SimTime) -> String {
-    match scene.session.clock() {
-        clock @ Clock(Some(_)) => clock.time(at),
-        Clock(None) => number::moment(SimTime::from_millis(at.as_millis() / 100 * 100)),
-    }
+    let rounded = SimTime::from_millis(at.as_millis() / 100 * 100);
+    scene.session.clock().short_time(rounded)
 }
 
-/// Gives each lane the same height, so that their bars can be compared.
-pub(super) fn equalize(lanes: &mut [Lane], rows: u16) {
-    let height = (rows / lanes.len().max(1) as u16).max(1);
+/// Gives all bars one linear scale, and returns its top. `top` is given the highest value.
+pub(super) fn share_scale(lanes: &mut [Lane], top: impl FnOnce(f64) -> f64) -> f64 {
+    let mut all: Vec<_> = lanes.iter_mut().filter_map(Lane::bars_mut).collect();
+    let values = all.iter().flat_map(|it| it.values.iter().flatten());
+    let top = top(values.copied().fold(0.0, f64::max));
+    for bars in &mut all {
+        bars.scale = Scale::Linear(top);
+    }
+    top
+}
+
+/// The height of each of `count` equal lanes. Beside another run, half of the rows stay free.
+pub(super) fn equal_height(scene: &Scene<'_>, count: usize, rows: u16) -> u16 {
+    let runs = 1 + usize::from(scene.is_comparison());
+    (usize::from(rows) / (runs * count).max(1)).max(1) as u16
+}
+
+/// Gives each lane this height, so that their bars can be compared.
+pub(super) fn equalize(lanes: &mut [Lane], height: u16) {
     for lane in lanes {
         lane.weight = 0;
         lane.height = height;
     }
 }
 
-/// Shares out the rows that the lanes do not need, by their weights.
+/// Shares out the rows that the lanes do not need, by their weights. The two lanes of a pair grow
+/// together, so that their bars can be compared.
 fn share_rows(lanes: &mut [Lane], rows: u16) {
-    let needed = lanes.iter().map(|it| it.height).sum();
-    for _ in needed..rows {
-        let growing = lanes.iter_mut().filter(|it| it.weight > 0);
-        let per_weight = |it: &&mut Lane| 120 * u32::from(it.height) / u32::from(it.weight);
-        if let Some(lane) = growing.min_by_key(per_weight) {
+    let mut spare = rows.saturating_sub(lanes.iter().map(|it| it.height).sum());
+    while spare > 0 {
+        let pairs = lanes.chunk_by_mut(|one, next| one.label == next.label);
+        let growing = pairs.filter(|it| it[0].weight > 0 && it.len() <= spare.into());
+        let Some(pair) =
+            growing.min_by_key(|it| 120 * u32::from(it[0].height) / u32::from(it[0].weight))
+        else {
+            return;
+        };
+        for lane in pair {
             lane.height += 1;
+            spare -= 1;
         }
     }
 }
@@ -269,9 +317,9 @@ impl Panel for LanePane<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        match self.content.keys.len() {
+        match self.content.keys.len().max(self.content.count) {
             0 => whole(area),
-            keys => list(keys, self.content.page),
+            count => list(count, self.content.page),
         }
     }
 
@@ -286,10 +334,7 @@ impl Panel for LanePane<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         let area = area.intersection(buffer.area);
-        let [text_area, plot] = split(below(area, axis_rows(self.scene)));
-        if plot.is_empty() {
-            return;
-        }
+        let [text_area, plot] = split(below(area, axis_rows(self.scene, area)));
         if area.y < plot.y {
             draw_axis(self.scene, Rect { y: area.y, ..plot }, buffer);
         }
@@ -330,6 +375,9 @@ impl Panel for LanePane<'_> {
             top += lane.height;
         }
 
+        if plot.is_empty() {
+            return;
+        }
         for y in plot.top()..plot.bottom() {
             buffer[(plot.x - 1, y)]
                 .set_symbol(theme.glyphs.joints[JOINT_VERTICAL])

@@ -138,7 +138,7 @@ impl Panel for Partitions<'_> {
     }
 
     fn height(&self, area: Rect) -> u16 {
-        // A line is kept for a footer that comes and goes, so that the charts below do not move.
+        // A line is kept for a footer that comes and goes, so that the lanes below do not move.
         let other = 1 + self.footer.len().max(1) as u16;
         self.extent(area).lines.max(1).saturating_add(other)
     }
@@ -206,13 +206,7 @@ fn sorted_field(scene: &Scene<'_>, sorted: &[Field]) -> Option<Field> {
     sorted.get(column).copied()
 }
 
-/// Whether the pane shows a few topics side by side.
-fn compares_topics(scene: &Scene<'_>) -> bool {
-    let topics = scene.initial_config().topics.len();
-    scene.topic().is_none() && (2..=notes::COMPARED_TOPICS_MAX).contains(&topics)
-}
-
-/// Whether those topics differ in compression, so that their bytes tell more than their records.
+/// Whether the compared topics differ in compression, so that bytes tell more than records.
 fn compares_bytes(scene: &Scene<'_>) -> bool {
     let config = scene.initial_config();
     let mut codecs = config.topic_indices().filter_map(|topic| {
@@ -224,7 +218,7 @@ fn compares_bytes(scene: &Scene<'_>) -> bool {
             .compression;
         Some((producer.client.codec().compression.codec, stored))
     });
-    compares_topics(scene)
+    scene.compares_topics()
         && codecs
             .next()
             .is_some_and(|first| codecs.any(|other| other != first))

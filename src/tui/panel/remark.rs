@@ -1,11 +1,11 @@
-//! The placeholder in the dashboard's per-producer panes for a background service, which loads the
-//! brokers but is not simulated in detail.
+//! The text that replaces panes 1 and 2 while nothing is known about a producer's buffer: it is a
+//! background service, or stands for real clients that have sent no data.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::{Extent, Panel, whole};
+use super::{Extent, Listing, Panel, real_clients, whole};
 use crate::sim::config::Peer;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
@@ -14,45 +14,58 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
 #[derive(Debug)]
-pub(super) struct NotSimulated<'a> {
+pub(super) struct Remark<'a> {
     theme: &'a Theme,
-    service: &'a str,
+    value: &'static str,
+    text: String,
 }
 
-impl<'a> NotSimulated<'a> {
-    /// `None` unless the pane is about a background producer.
+impl<'a> Remark<'a> {
+    /// `None` if the pane has data to show.
     pub(super) fn read(scene: &'a Scene<'a>, pane: Pane) -> Option<Self> {
         let is_of_one = pane.is_of_one_producer()
             && matches!(scene.pane_view(pane), View::Standard | View::Flow);
         let producer = Peer::Producer(scene.producer().filter(|_| is_of_one)?);
+
+        let focus = scene.session.simulation().focus();
+        let (value, text) = match focus.background_name(producer, scene.config()) {
+            Some(service) => (
+                "not simulated",
+                format!(
+                    "{} is outside the focus, and only loads the brokers. A command that names \
+                     one of its producers, such as `logs`, replays the run with it in focus.",
+                    text::visible(service)
+                ),
+            ),
+            None => ("unknown", real_clients::absence(scene, pane)?),
+        };
         Some(Self {
             theme: scene.theme(),
-            service: scene
-                .session
-                .simulation()
-                .focus()
-                .background_name(producer, scene.config())?,
+            value,
+            text,
         })
     }
 }
 
-impl Panel for NotSimulated<'_> {
+impl Panel for Remark<'_> {
     fn value(&self, _width: u16) -> Line<'static> {
-        self.theme.dim("not simulated").into()
+        self.theme.dim(self.value).into()
     }
 
     fn extent(&self, area: Rect) -> Extent {
         whole(area)
     }
 
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let text = format!(
-            "{} is outside the focus, and only loads the brokers. A command that names one of its \
-             producers, such as `logs`, replays the run with it in focus.",
-            text::visible(self.service)
+        let lines = text::wrap(&self.text, area.width);
+        text::put_lines(
+            buffer,
+            area,
+            &text::styled(lines, self.theme.styles.text.dim),
         );
-        for (row, line) in (0..area.height).zip(textwrap::wrap(&text, usize::from(area.width))) {
-            text::put(buffer, area, (0, row), &line, self.theme.styles.text.dim);
-        }
     }
 }

@@ -60,7 +60,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
             .filter(has_border)
             .map(|slot| slot.outline)
     };
-    let summary = plan.summary(scene);
+    let summary = scene.summary();
     draw_slots(
         buffer,
         &dashboard.slots,
@@ -76,7 +76,6 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     }
     if let Some(other) = &other {
         draw_slots(buffer, &plan.beside, &[], None, other);
-        slot::draw_bottom(buffer, &plan.beside, other);
         draw_captions(buffer, &plan, scene, other);
     }
     console::draw(buffer, plan.console, scene.model);

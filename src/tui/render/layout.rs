@@ -27,12 +27,7 @@ pub const WIDTH_MIN: u16 = 80;
 /// The minimum terminal height of the dashboard: 24 rows, less a multiplexer's status line.
 pub const HEIGHT_MIN: u16 = 23;
 
-/// The minimum size of a pane in a preset.
-const PANE_WIDTH_MIN: u16 = 38;
-const PANE_HEIGHT_MIN: u16 = 8;
-/// From this width on, the flow view gets more than half of a preset's row.
-const WIDTH_FLOW: u16 = 100;
-/// Lines above the panes, if the second is the timeline.
+/// Lines above an expanded pane. The second is the timeline.
 pub(crate) const HEADER_LINES: u16 = 2;
 
 /// The number of rows that a run has for each pane, which decides how lines are allotted.
@@ -144,105 +139,10 @@ pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
     overview::slots(body, wants, usage)
 }
 
-/// The slots of a preset, with as many rows and panes as fit. The first row is twice as high as the
-/// others, if it can use the space. A focused pane that the preset lacks takes the last slot, and
-/// an empty pane gives its space to its neighbours.
+/// The slots of a preset, with as many rows and panes as fit. A focused pane that the preset lacks
+/// is added, and an empty pane gives its space to its neighbours.
 pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
-    preset_slots(body, wanted, wants, Usage::of(wants, focus))
-}
-
-/// [`preset`] for a run, whose pane 4 may show the log.
-pub(crate) fn preset_slots(
-    body: Rect,
-    wanted: &[Vec<Pane>],
-    wants: Wants,
-    usage: Usage,
-) -> Vec<Slot> {
-    let focus = usage.focus;
-    let count = (wanted.len() as u16).min((body.height / PANE_HEIGHT_MIN).max(1));
-    let mut wanted = wanted[..count.into()].to_vec();
-    if wants.has_no_markers() && usage.log_lines == 0 && focus != Pane::Markers {
-        for panes in wanted.iter_mut().filter(|it| it.len() > 1) {
-            panes.retain(|it| *it != Pane::Markers);
-        }
-    }
-
-    let mut slots = Vec::new();
-    let mut rest = body;
-    for (height, panes) in row_heights(body.height, &wanted, wants, usage)
-        .into_iter()
-        .zip(wanted)
-    {
-        let [mut row, below] = rows(rest, height + 1);
-        rest = below;
-        let count = (panes.len() as u16).min((body.width / PANE_WIDTH_MIN).max(1));
-        for (panes_left, pane) in (1..=count).rev().zip(panes) {
-            let [outline, right] = columns(
-                row,
-                match (panes_left, pane) {
-                    // Enough for all columns of the flow view.
-                    (2, Pane::Fill) if body.width >= WIDTH_FLOW => overview::LEFT,
-                    (2, _) => 52,
-                    _ => 100 / panes_left,
-                },
-            );
-            row = right;
-            slots.push(one(outline, pane.alone()));
-        }
-    }
-    if !slots.iter().any(|slot| slot.panes == [focus])
-        && let Some(last) = slots.last_mut()
-    {
-        last.panes = focus.alone();
-    }
-    slots
-}
-
-/// The height of each row, including its top border. Lines that a row would leave blank go to rows
-/// that can stretch.
-fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<u16> {
-    /// The lines that a chart or a second table below a pane's rows needs.
-    const CHART: u16 = 6;
-    const OFFSETS: u16 = 13;
-    let count = wanted.len() as u16;
-    let lower = (height / (count + 1)).max(PANE_HEIGHT_MIN - 1);
-    let mut heights = vec![lower; wanted.len()];
-    if let Some(first) = heights.first_mut() {
-        *first = height.saturating_sub(1 + (count - 1) * lower);
-    }
-    let usable = |pane: Pane, height: u16| match (pane, wants.partitions.saturating_add(3)) {
-        (Pane::Markers, _) if wants.lanes > 0 && height > wants.lanes.saturating_add(OFFSETS) => {
-            wants.lanes + 1 + OFFSETS
-        }
-        (Pane::Markers, _) if wants.lanes > 0 => wants.lanes.saturating_add(1),
-        (Pane::Partitions, table) if height < table.saturating_add(CHART) => table,
-        _ => u16::MAX,
-    };
-    let is_lent = !wanted.iter().flatten().any(|&pane| pane == usage.focus);
-    let mut spare = 0;
-    let mut elastic = Vec::new();
-    for (index, (panes, height)) in wanted.iter().zip(&mut heights).enumerate() {
-        let most = panes
-            .iter()
-            .map(|&pane| usable(pane, *height))
-            .max()
-            .unwrap_or(0);
-        if most < *height && !(is_lent && index + 1 == wanted.len()) {
-            spare += std::mem::replace(height, most) - most;
-        } else {
-            elastic.push(index);
-        }
-    }
-    for index in elastic
-        .iter()
-        .copied()
-        .cycle()
-        .chain(std::iter::repeat(0))
-        .take(spare.into())
-    {
-        heights[index] += 1;
-    }
-    heights
+    overview::own_slots(body, wanted, wants, Usage::of(wants, focus))
 }
 
 /// Splits a body into the panes' area and a console of `lines` lines below it, sharing a border. A

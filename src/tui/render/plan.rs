@@ -1,8 +1,8 @@
 //! Computes the areas of one dashboard frame: pane slots, console, captions and, in a forked run,
 //! both branches and the summary of their differences.
 //!
-//! The overview pairs the lanes of two branches. In other layouts they are side by side if each has
-//! room for its panes. Otherwise only the focused one is drawn, and a line describes the other.
+//! The lanes of two branches are paired. An expanded pane without lanes shows the branches side by
+//! side, if there is room.
 
 mod wants;
 
@@ -13,13 +13,10 @@ use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
 use crate::tui::render::layout::overview::{self, Usage};
 use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::{Detail, Model};
+use crate::tui::state::model::Model;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
-/// From this size of the body on, there are two dashboards side by side.
-const WIDTH_BOTH: u16 = 200;
-const HEIGHT_BOTH: u16 = 36;
 /// From this width on, there are two panes side by side.
 const WIDTH_PANES: u16 = 100;
 /// The lines of a producer's controls, which take the place of the captions.
@@ -48,7 +45,6 @@ impl Plan {
     /// The plan for a terminal of this size.
     pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
         let model = scene.model;
-        let other = scene.other();
         let usage = scene.usage();
         let wants = (scene.wants(), usage);
 
@@ -67,15 +63,19 @@ impl Plan {
         } else {
             caption::height(model, scene.session, area.width)
         };
-        // The overview has a line for the last event, and a time axis instead of the timeline.
-        let is_overview = scene.is_default_layout();
-        if is_overview && !usage.content.has_playbook && differences + task == 0 {
+        // The overview has a line for the last event.
+        if scene.is_default_layout() && !usage.content.has_playbook && differences + task == 0 {
             captions = captions.max(1);
         }
         if model.is_tuning() {
             captions = captions.max(TUNER_LINES);
         }
-        let header = if is_overview { 1 } else { layout::HEADER_LINES };
+        // The summary's time axis takes the place of the timeline.
+        let header = if scene.is_expanded() {
+            layout::HEADER_LINES
+        } else {
+            1
+        };
 
         let upper = Rect {
             height: area.height.saturating_sub(differences + captions + task),
@@ -85,12 +85,13 @@ impl Plan {
         let mut dashboard = layout::with_header(upper, header, |body| {
             let panes;
             [panes, console] = layout::with_console(body, console_lines(model, body.height));
-            shown(model, panes, wants)
+            shown(scene, panes, wants)
         });
         let mut panes = dashboard.slots.iter().map(|slot| scene.shown(slot));
         scene.set_shows_events(
             panes.any(|it| it == Pane::Events || scene.pane_view(it) == View::Activity),
         );
+        scene.set_summary(layout::lanes::summary(dashboard.body, &dashboard.slots));
         let mut above_footer = |height: u16| {
             let taken = Rect {
                 height,
@@ -111,20 +112,12 @@ impl Plan {
             lesson,
             console,
         };
-        match (model.fork, other) {
-            (Some(focus), Some(other)) if !is_overview => {
-                plan.with_branches(model, focus, [wants, (other.wants(), usage)])
+        match model.fork.filter(|_| scene.is_comparison()) {
+            Some(focus) if scene.is_expanded() && !scene.shows_lanes(model.focus) => {
+                plan.with_branches(model, focus)
             }
             _ => plan,
         }
-    }
-
-    /// The outline of the overview's summary; empty in any other layout.
-    pub(crate) fn summary(&self, scene: &Scene<'_>) -> Rect {
-        if !scene.is_default_layout() {
-            return Rect::ZERO;
-        }
-        layout::lanes::summary(self.dashboard.body, &self.dashboard.slots)
     }
 
     /// The slot of the focused pane.
@@ -135,13 +128,9 @@ impl Plan {
             .find(|slot| slot.panes.contains(&model.focus))
     }
 
-    fn with_branches(mut self, model: &Model, focus: Branch, wants: [(Wants, Usage); 2]) -> Self {
+    fn with_branches(mut self, model: &Model, focus: Branch) -> Self {
         let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
-        let fits = match model.detail {
-            Detail::Dashboard => body.width >= WIDTH_BOTH && body.height >= HEIGHT_BOTH,
-            Detail::Expanded => body.width >= WIDTH_PANES,
-        };
-        if !fits {
+        if body.width < WIDTH_PANES {
             return self;
         }
         let left = Rect {
@@ -153,16 +142,9 @@ impl Plan {
             Branch::A => 0,
             Branch::B => 1,
         };
-        let slots = |half: Rect, wants| {
-            let half = Rect {
-                y: half.y + 1,
-                height: half.height.saturating_sub(1),
-                ..half
-            };
-            shown(model, half, wants)
-        };
-        self.dashboard.slots = slots(halves[focused_half], wants[0]);
-        self.beside = slots(halves[1 - focused_half], wants[1]);
+        let slots = |half| expanded(model, layout::below(half, 1));
+        self.dashboard.slots = slots(halves[focused_half]);
+        self.beside = slots(halves[1 - focused_half]);
         self.captions = Some(halves.map(|half| Rect { height: 1, ..half }));
         self
     }
@@ -178,23 +160,20 @@ fn console_lines(model: &Model, body: u16) -> u16 {
 }
 
 /// The slots to draw: the overview's, a preset's, or the whole body for an expanded pane.
-fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot> {
-    match (
-        model.detail,
-        model.settings.layouts.rows(model.settings.preset),
-    ) {
+fn shown(scene: &Scene<'_>, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot> {
+    let model = scene.model;
+    match scene.rows() {
         _ if body.is_empty() => Vec::new(),
-        (Detail::Dashboard, _) if model.is_on_call() => {
-            layout::on_call::slots(body, model.settings.preset, usage)
-        }
-        (Detail::Dashboard, None) => match model.settings.scenario_rows() {
-            Some(rows) => overview::own_slots(body, rows, wants, usage),
-            None => overview::slots(body, wants, usage),
-        },
-        (Detail::Dashboard, Some(rows)) => layout::preset_slots(body, rows, wants, usage),
-        (Detail::Expanded, _) => vec![Slot {
-            outline: body,
-            panes: model.focus.alone(),
-        }],
+        _ if scene.is_expanded() => expanded(model, body),
+        _ if model.is_on_call() => layout::on_call::slots(body, model.settings.preset, usage),
+        Some(rows) => overview::own_slots(body, rows, wants, usage),
+        None => overview::slots(body, wants, usage),
     }
+}
+
+fn expanded(model: &Model, body: Rect) -> Vec<Slot> {
+    vec![Slot {
+        outline: body,
+        panes: model.focus.alone(),
+    }]
 }

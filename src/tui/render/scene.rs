@@ -6,6 +6,8 @@ mod planned;
 mod steady;
 mod views;
 
+pub(crate) use views::{COMPARED_TOPICS_MAX, FLEET_MIN};
+
 use std::borrow::Cow;
 use std::fmt;
 
@@ -15,7 +17,7 @@ use crate::insight::expect::expectation::Bound;
 use crate::insight::history::History;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
-use crate::insight::metrics::series::{Bucket, Series};
+use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::session::Session;
@@ -31,7 +33,6 @@ use crate::tui::render::layout::overview;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::seek::{self, Told};
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::View;
@@ -181,12 +182,6 @@ impl<'a> Scene<'a> {
         self.beside.filter(|_| self.model.view().what_if.is_some())
     }
 
-    /// [`Self::previous`], if its metrics have the same subjects.
-    pub(crate) fn overlaid(&self) -> Option<&'a Session> {
-        self.previous()
-            .filter(|_| self.model.what_if_relation() != Some(Relation::Restructured))
-    }
-
     /// The pane that shows in a slot.
     pub(crate) fn shown(&self, slot: &Slot) -> Pane {
         // On call, a slot returns to the alerts or the logs when it loses the focus.
@@ -206,15 +201,16 @@ impl<'a> Scene<'a> {
         self.session.insight().lanes.as_deref()
     }
 
+    /// The panes of the preset or of the scenario; `None` in the overview.
+    pub(crate) fn rows(&self) -> Option<&'a [Vec<Pane>]> {
+        let settings = &self.model.settings;
+        let rows = settings.layouts.rows(settings.preset);
+        rows.or_else(|| settings.scenario_rows())
+    }
+
     /// Whether the layout is the overview, and not a preset's, a scenario's or an expanded pane.
     pub(crate) fn is_default_layout(&self) -> bool {
-        let settings = &self.model.settings;
-        let is_overview = if self.model.is_on_call() {
-            settings.preset == Preset::Overview
-        } else {
-            settings.scenario_rows().is_none() && settings.layouts.rows(settings.preset).is_none()
-        };
-        is_overview && !self.is_expanded()
+        self.rows().is_none() && !self.is_expanded()
     }
 
     /// Whether the shown producer represents real, connected clients.
@@ -452,21 +448,17 @@ impl<'a> Scene<'a> {
         self.samples_in(self.session, metric, cells)
     }
 
-    /// [`Self::samples`] of the run before a what-if; empty without one.
+    /// [`Self::samples`] of the run before a what-if, if its metrics have the same subjects.
     pub(crate) fn previous_samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        let previous = self.overlaid();
+        let is_comparable = self.model.what_if_relation() != Some(Relation::Restructured);
+        let previous = self.previous().filter(|_| is_comparable);
         previous.map_or_else(Vec::new, |it| self.samples_in(it, metric, cells))
     }
 
     fn samples_in(&self, session: &Session, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        match session.insight().series(metric) {
-            Some(series) => self.samples_of(series, cells),
-            None => vec![None; usize::from(cells) * DOTS_X],
-        }
-    }
-
-    /// [`Self::samples`] of any series.
-    pub(crate) fn samples_of(&self, series: &Series, cells: u16) -> Vec<Option<Sample>> {
+        let Some(series) = session.insight().series(metric) else {
+            return vec![None; usize::from(cells) * DOTS_X];
+        };
         let window = self.window();
         series
             .columns(window.from, window.to, usize::from(cells) * DOTS_X)

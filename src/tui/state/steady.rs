@@ -1,7 +1,8 @@
-//! What the last frames have shown, so that a playing dashboard does not flicker.
+//! What the last frames have shown, so that a playing table does not flicker. Lanes use none of it,
+//! and no scale is kept here.
 //!
-//! Times are those of the screen, so a note can be read at any speed. A paused frame uses none of
-//! this, and shows exactly its instant. No scale is kept here.
+//! Times are those of the screen, so a table can be read at any speed. A paused frame uses none of
+//! this, and shows exactly its instant.
 
 use std::any::{Any, TypeId};
 use std::fmt;
@@ -27,11 +28,6 @@ pub(crate) enum Part {
     Severities(Pane, usize),
     Lags,
     Queues(ProducerIndex),
-    Stall(ProducerIndex),
-    Errors(ProducerIndex),
-    Bottleneck(ProducerIndex),
-    Outlook(ProducerIndex),
-    Route(ProducerIndex, Option<BrokerIndex>),
     Link(ProducerIndex, BrokerIndex),
     /// The members that lag now, and those that are listed first.
     Lagging(GroupIndex),
@@ -45,12 +41,10 @@ pub(crate) enum Part {
     Segments,
     /// The legend of the transaction lanes.
     Legend,
-    Warning(usize),
-    Headline(usize),
     Comparison,
 }
 
-/// One state of a part. Its value, such as a note's text with its numbers, may change freely.
+/// One state of a part. Its value, such as the figures in its rows, may change freely.
 #[derive(Clone)]
 pub(crate) struct State<K, V> {
     /// Greater is worse.

@@ -10,6 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
+use crate::rehearsal::clock::Clock;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::{Marker, Theme};
@@ -176,17 +177,6 @@ impl Widget for &Chart<'_> {
 
 impl Chart<'_> {
     pub(crate) fn draw(&self, extras: &Extras<'_>, area: Rect, buffer: &mut Buffer) {
-        self.draw_by(None, extras, area, buffer);
-    }
-
-    /// `clock` is the epoch milliseconds of time zero, if the axis shows the time of day.
-    pub(crate) fn draw_by(
-        &self,
-        clock: Option<u64>,
-        extras: &Extras<'_>,
-        area: Rect,
-        buffer: &mut Buffer,
-    ) {
         let area = area.intersection(buffer.area);
         if !self.has_data(extras) {
             text::put(buffer, area, (0, 0), "no data", self.theme.styles.text.dim);
@@ -220,10 +210,10 @@ impl Chart<'_> {
         let axis = TimeAxis {
             theme: self.theme,
             window: self.window,
+            clock: Clock::default(),
             marks: self.marks,
         };
-        axis.draw_by(
-            clock,
+        axis.draw(
             Rect::new(plot.x, plot.bottom(), plot.width, axis_height),
             buffer,
         );

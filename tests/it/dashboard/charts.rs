@@ -2,8 +2,6 @@
 
 use std::process::Command;
 
-use crossterm::event::KeyCode;
-
 use crate::support::stage::Stage;
 
 fn shot(arguments: &str) -> String {
@@ -110,13 +108,13 @@ fn the_first_page_has_the_worst_lane_of_each_kind() {
 
 #[test]
 fn a_wildcard_charts_every_match() {
-    Stage::new("zombie", (120, 36))
-        .at(20.0)
-        .type_in(":chart topic.fares.*.LastStableOffsetLag")
-        .press(&[KeyCode::Enter])
-        .at(25.0)
-        .shows("fares.0 LastStableOffsetLag 0")
-        .shows("fares.2 LastStableOffsetLag 1");
+    let stage = Stage::new("zombie", (120, 36)).at(20.0);
+    let stage = stage
+        .submit("chart topic.fares.*.LastStableOffsetLag")
+        .at(25.0);
+    let screen = stage.shows("LastStableOffsetLag   0 to 2").text();
+    let value = |name| row(&screen, name).split_whitespace().next();
+    assert_eq!([value("fares.0"), value("fares.2")], [Some("0"), Some("1")]);
 }
 
 #[test]
@@ -150,7 +148,7 @@ fn timeline_lanes_and_labels_agree_with_the_transaction_state() {
         assert_in_order(&shot(&format!("{arguments} --pane markers")), parts);
     }
     assert!(!shot("zombie --at 2s --pane markers").contains("version 1"));
-    let screen = shot("marker-cost --at key --size 80x24");
+    let screen = shot("marker-cost --at key --size 80x24 --pane markers");
     let lane = screen.lines().find(|line| line.contains("txn.id fares-e"));
     assert!(lane.is_some_and(|lane| !lane.contains("━··")), "{screen}");
 }

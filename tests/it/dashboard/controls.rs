@@ -511,7 +511,8 @@ fn bare_names_work_where_they_are_unambiguous() {
     );
     let one = one
         .command("chart bufferpool-wait-ratio")
-        .shows("trips bufferpool-wait-ratio");
+        .shows("bufferpool-wait-ratio   0 to 1")
+        .shows("│ trips ");
     let one = one
         .lacks("true-bufferpool")
         .command("chart producer.trips.*queue-time*");

@@ -249,8 +249,9 @@ fn the_summary_shows_current_latency_and_total_harm() {
     let stage = stage.shows("harmed   ✗").shows("latency  ✗").at(26.0);
     let stage = stage.shows("harmed   ✗").shows("latency  ✓").shows("peak");
 
-    // A preset has them on its bottom border.
+    // A preset has the lanes too, or else their values on its bottom border.
     let stage = stage.press(&[KeyCode::F(1)]).resized((80, 23));
+    let stage = stage.shows("│ harmed   ✗").press(&[KeyCode::F(4)]);
     stage.shows("╰ acked/s ✓").shows("harmed ✗");
 }
 

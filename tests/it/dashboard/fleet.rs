@@ -286,8 +286,8 @@ fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
 #[test]
 fn panes_show_their_key_text_without_truncation() {
     for (shot, text) in [
-        ("socket-buffers --at key", "client-only ack-rate"),
-        ("compression-cost --at key --size 80x24", "lz4 ack-rate"),
+        ("socket-buffers --at key", "│ client-only "),
+        ("compression-cost --at key --size 80x24", "│ lz4 "),
         ("serializer-drift --at key --size 80x24", "4 keys │"),
         ("expired-certificate --at key", "certificate expired"),
         (

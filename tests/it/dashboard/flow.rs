@@ -196,20 +196,19 @@ fn the_end_of_a_planned_stop_or_failed_start_is_no_further_failure() {
 }
 
 #[test]
-fn fault_marks_stay_on_the_time_axis() {
-    let screen = Stage::new("tour", SIZE).at(46.0).press(&[F(1)]).text();
-    let marked: Vec<_> = screen
-        .lines()
-        .skip(2)
-        .filter(|it| it.contains('▼') && !it.contains("▼ fault"))
-        .collect();
-    assert!(marked.len() >= 2, "{screen}");
-    assert!(
-        marked
-            .iter()
-            .all(|it| ["└0s", "┬─", "s─"].iter().any(|axis| it.contains(axis))),
-        "{screen}"
-    );
+fn every_preset_has_one_time_axis_with_the_faults_below_it() {
+    let mut stage = Stage::new("tour", SIZE).at(46.0);
+    for preset in 1..=5 {
+        stage = stage.press(&[F(preset)]);
+        let screen = stage.text();
+        let lines_with = |text| {
+            let lines = screen.lines().enumerate();
+            let found = lines.filter(|(_, line)| line.contains(text));
+            found.map(|(y, _)| y).collect::<Vec<_>>()
+        };
+        assert_eq!(lines_with("┬10s"), [1], "{screen}");
+        assert_eq!(lines_with("▼").first(), Some(&2), "{screen}");
+    }
 }
 
 #[test]

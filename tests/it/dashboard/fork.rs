@@ -188,13 +188,27 @@ fn a_forked_dashboard_draws_at_any_terminal_size_without_a_panic() {
 
 #[test]
 fn the_comparison_rows_under_both_branches_label_a_and_b_identically() {
-    let text = filling((200, 60))
-        .press(&[crossterm::event::KeyCode::F(1)])
-        .text();
-    assert_eq!(
-        text.matches("buffered -31.1 MiB  A 32.0 MiB, B 880 KiB")
-            .count(),
-        2,
-        "{text}"
-    );
+    let text = filling((200, 60)).type_in("1e").text();
+    let row = "buffered -31.1 MiB  A 32.0 MiB, B 880 KiB";
+    assert_eq!(text.matches(row).count(), 2, "{text}");
+}
+
+#[test]
+fn the_lanes_of_a_pair_are_equally_high() {
+    for size in [(80, 24), (120, 36), (120, 37), (200, 60)] {
+        let text = filling(size)
+            .press(&[crossterm::event::KeyCode::F(1)])
+            .text();
+        let lines: Vec<_> = text.lines().collect();
+        let has_label = |y: &usize| !lines[*y].starts_with("│  ");
+        let labelled: Vec<_> = (0..lines.len()).filter(has_label).collect();
+
+        // A text stands in the last row of its lane.
+        let pairs = labelled
+            .windows(3)
+            .filter(|it| lines[it[1]].contains(" A │"));
+        let heights: Vec<_> = pairs.map(|it| [it[1] - it[0], it[2] - it[1]]).collect();
+        assert!(!heights.is_empty(), "{text}");
+        assert!(heights.iter().all(|[a, b]| a == b), "{text}");
+    }
 }

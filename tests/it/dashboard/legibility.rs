@@ -8,7 +8,6 @@ use kdrill::sim::fact::{Exception, Fact};
 use kdrill::sim::time::SimSpan;
 use kdrill::tui::model::Detail;
 use kdrill::tui::pane::Pane;
-use kdrill::tui::preset::Preset;
 use kdrill::tui::settings::Settings;
 use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{panel, text};
@@ -125,8 +124,8 @@ fn assert_key_frames_are_legible(tier: Tier) {
         let mut stage = at_key(&name);
         assert_latest_error_is_whole(&name, &stage);
         if stage.run.session.simulation().config().is_transactional() {
-            // The overview has lanes instead of the timeline.
-            stage.run.model.settings.preset = Preset::Transactions;
+            // Only the expanded pane always has the timeline instead of lanes.
+            stage.run.model.detail = Detail::Expanded;
             assert_timeline_is_in_words(&name, &stage);
         }
     }

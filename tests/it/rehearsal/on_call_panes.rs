@@ -10,10 +10,10 @@ use kdrill::headless::rehearse::begin;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
+use kdrill::tui::model::Detail;
 use kdrill::tui::number;
 use kdrill::tui::pane::Pane;
 use kdrill::tui::panel;
-use kdrill::tui::preset::Preset;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -78,15 +78,16 @@ fn stage_of(session: Session, size: (u16, u16)) -> Stage {
     stage
 }
 
-/// In a preset, the panes are tables.
-fn tables(stage: Stage) -> Stage {
-    stage.press(&[KeyCode::F(2)])
+/// An expanded pane is a table.
+fn tables(mut stage: Stage) -> Stage {
+    stage.run.model.detail = Detail::Expanded;
+    stage
 }
 
 /// The line of a pane's table that begins with this name.
 fn line(stage: &Stage, pane: Pane, name: &str) -> String {
     let scene = stage.run.scene();
-    assert!(stage.run.model.settings.preset != Preset::Overview, "lanes");
+    assert!(scene.is_expanded(), "lanes");
     let area = Rect::new(0, 0, 120, 4);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 121, 4));
     panel::read(&scene, pane, area).draw(Rect { x: 1, ..area }, &mut buffer);
@@ -267,13 +268,14 @@ fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
     let stage = stage.type_in("5").shows("records sent/s").shows("Late");
     let stage = stage
         .press(&[KeyCode::F(1)])
-        .shows("shop fill")
-        .shows("03:00:10");
+        .shows("shop, fill 0 to 100%")
+        .shows("03:00:30");
     let stage = stage.press(&[KeyCode::Left]).shows("payer, pinned");
     let stage = stage
         .press(&[KeyCode::F(3)])
-        .shows("Ongoing")
-        .lacks("Buffer fill");
+        .lacks("Buffer fill")
+        .type_in("4e")
+        .shows("Ongoing");
     stage.type_in("i").shows("describe-producers");
 }
 
@@ -345,7 +347,7 @@ fn a_failed_scrape_shows_as_missing_data_while_the_process_works() {
         let session = begin_with(text.replace("timeline = [", faults));
         let mut stage = tables(stage_of(session, MEDIUM)).at(25.0);
         assert_eq!(cells(&stage, Pane::Fill, "payer", 2), ["no", "data"]);
-        stage = stage.shows("no data from 1 broker");
+        stage = stage.type_in("3").shows("no data from 1 broker");
         let series = "kafka_producer_producer_metrics_buffer_total_bytes{producer='payer'}";
         let rate = "irate(kafka_topic_partition_current_offset{topic='pay'}[10s])";
         for (expr, expected) in [

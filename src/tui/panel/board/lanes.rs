@@ -1,4 +1,4 @@
-//! The board's tables as lanes on the overview's time axis. Rows that do not fit share the last
+//! The board's tables as lanes on the summary's time axis. Rows that do not fit share the last
 //! lane. A scrape without a value is drawn as missing data.
 
 use ratatui::layout::Rect;
@@ -11,7 +11,8 @@ use crate::insight::history::Impact;
 use crate::insight::overview::board::{BoardMetric, Table};
 use crate::text::number;
 use crate::tui::panel::Panel;
-use crate::tui::panel::lanes::{LABEL_CELLS, Lane, Lanes, Plot, Space, equalize};
+use crate::tui::panel::lanes::metric::Plotted;
+use crate::tui::panel::lanes::{LABEL_CELLS, Lane, Lanes, Plot, Space, equalize, share_scale};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
@@ -58,6 +59,38 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, pane: Pane, space: Space) -
     super::read(scene, pane, area).map_or_else(Lanes::default, |it| it.lanes(space))
 }
 
+/// The metrics of the selected row of a table, or else of its first or worst.
+pub(in crate::tui::panel) fn trends(scene: &Scene<'_>, pane: Pane, space: Space) -> Vec<Plotted> {
+    let Some(table) = super::read(scene, pane, Rect::ZERO) else {
+        return Vec::new();
+    };
+    let Some(row) = table
+        .selected
+        .map(|it| it.0)
+        .or(table.rows.first().copied())
+    else {
+        return Vec::new();
+    };
+
+    let plotted = |(heading, metric): (&str, BoardMetric)| {
+        let values = table.combined(metric, &[row], space.columns, f64::max);
+        let (format, top) = axis(metric, values.iter().flatten().copied().fold(0.0, f64::max));
+        Plotted {
+            subject: table.name(row),
+            name: heading.to_owned(),
+            current: table.board.value(metric, row),
+            values,
+            top,
+            format,
+            thresholds: Vec::new(),
+        }
+    };
+    let metrics = table.spec.metrics();
+    let metrics = metrics.filter(|it| table.spec.charted.contains(&it.1));
+    let metrics = metrics.filter(|it| table.board.has_had(it.1, row));
+    metrics.take(space.rows.into()).map(plotted).collect()
+}
+
 impl BoardPane<'_> {
     fn lanes(&self, space: Space) -> Lanes {
         let theme = self.theme;
@@ -94,14 +127,10 @@ impl BoardPane<'_> {
             let text = vec![theme.dim("no data").into()];
             lanes.push(Lane::new("", text, Plot::Text(Vec::new())));
         }
-        equalize(&mut lanes, space.rows);
-
-        let mut all: Vec<_> = lanes.iter_mut().filter_map(Lane::bars_mut).collect();
-        let values = all.iter().flat_map(|it| it.values.iter().flatten());
-        let (label, top) = axis(metric, values.copied().fold(0.0, f64::max));
-        for bars in &mut all {
-            bars.scale = Scale::Linear(top);
-        }
+        let lane_rows = (space.rows / lanes.len() as u16).max(1);
+        equalize(&mut lanes, lane_rows);
+        let top = share_scale(&mut lanes, |highest| axis(metric, highest).1);
+        let (label, _) = axis(metric, top);
 
         let mut parts = self.summary();
         if own == height && !rest.is_empty() {
@@ -174,12 +203,13 @@ impl BoardPane<'_> {
     /// The highest value of these rows, or their mean rate. The caller sets the scale.
     fn bars(&self, rows: &[usize], columns: Columns) -> Bars {
         let metric = self.spec.charted[0];
-        let mut values = self.combined(metric, rows, columns, f64::max);
-        if metric == BoardMetric::Rate {
+        let values: Vec<_> = if metric == BoardMetric::Rate {
             let sums = self.combined(metric, rows, columns, |a, b| a + b);
             let mean = |sum: Option<f64>| Some(sum? / rows.len() as f64);
-            values = sums.into_iter().map(mean).collect();
-        }
+            sums.into_iter().map(mean).collect()
+        } else {
+            self.combined(metric, rows, columns, f64::max)
+        };
 
         let lacks_replicas = |column| {
             let (from, to) = columns.times(column);

@@ -16,13 +16,13 @@ use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::{Part, State};
 use crate::tui::widget::chart::{Sample, keep_peaks, plot_columns};
 
 /// Time over which the pool's growth is measured.
 const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
-/// Time after a wait during which a pool still counts as full.
+/// A pool still counts as full for this time after a wait, while less than this share is free.
 const FULL_GRACE: SimSpan = SimSpan::from_seconds(1);
+const FULL_SLACK: f64 = 0.2;
 /// A pool that fills more slowly than in this time is called steady.
 const OUTLOOK_MAX: SimSpan = SimSpan::from_seconds(600);
 
@@ -55,7 +55,7 @@ impl<'a> Fill<'a> {
             top: top(scene),
             threads: view.map_or(0, |view| view.threads.len()),
             outlook: producer.map_or(Outlook::Steady, |producer| {
-                steady_outlook(scene, producer, &buffer)
+                outlook(scene, producer, &buffer)
             }),
             window: scene.window(),
             marks: &scene.marks,
@@ -133,23 +133,6 @@ fn top(scene: &Scene<'_>) -> f64 {
         .max(earlier)
 }
 
-fn steady_outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {
-    let value = outlook(scene, producer, buffer);
-    let rank = match value {
-        Outlook::Steady => 0,
-        Outlook::FullIn { .. } => 1,
-        Outlook::FullSince(_) => 2,
-    };
-    scene.hold(
-        Part::Outlook(producer),
-        State {
-            rank,
-            kind: (),
-            value,
-        },
-    )
-}
-
 /// Forecasts when a producer's pool will be full.
 fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> Outlook {
     let insight = scene.session.insight();
@@ -164,7 +147,8 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
     // A full pool fluctuates: a response frees some batches, and new records take them again.
     let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), FULL_GRACE);
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
-    if no_batch_fits || buffer.waiting_threads > 0 || waited.is_some_and(|share| share > 0.0) {
+    let is_nearly_full = (buffer.available_bytes as f64) < FULL_SLACK * buffer.total_bytes as f64;
+    if no_batch_fits || buffer.waiting_threads > 0 || (is_nearly_full && waited > Some(0.0)) {
         return full_since(scene, producer, settings.batch_size.into());
     }
     // A buffer of young batches only fluctuates.

@@ -12,13 +12,11 @@ use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::queues::PartitionQueue;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
 /// One partition, or the sum of several.
 #[derive(Debug)]
 pub(super) struct Row {
-    pub(super) key: RowKey,
     pub(super) name: String,
     pub(super) partitions: usize,
     /// An index into the routes; `None` for the sum of those that have no row.
@@ -78,8 +76,7 @@ pub(super) fn of(
     let orders: Vec<Vec<(Severity, usize)>> = routes.iter().map(worst_first).collect();
     let lines = share_lines(routes, &orders, height);
 
-    let sum = |key, name, route, queues: &[&PartitionQueue]| Row {
-        key,
+    let sum = |name, route, queues: &[&PartitionQueue]| Row {
         name,
         partitions: queues.len(),
         route,
@@ -102,32 +99,27 @@ pub(super) fn of(
         shown.stable_sort();
         for queue in shown.into_iter().map(|it| &route.queues[it]) {
             let name = names::partition(scene.config(), queue.partition);
-            let key = RowKey::Partition(queue.partition);
             let name = text::visible(&name);
-            rows.push(sum(key, name.into_owned(), Some(index), &[queue]));
+            rows.push(sum(name.into_owned(), Some(index), &[queue]));
         }
         let rest: Vec<_> = order[named..]
             .iter()
             .map(|it| &route.queues[it.1])
             .collect();
-        if let Some(first) = rest.first() {
-            let key = route
-                .leader
-                .map_or(RowKey::Partition(first.partition), RowKey::Broker);
+        if !rest.is_empty() {
             let name = match named {
                 0 => format!("{} queues", rest.len()),
                 _ => format!("+{} more", rest.len()),
             };
-            rows.push(sum(key, name, Some(index), &rest));
+            rows.push(sum(name, Some(index), &rest));
         }
     }
     if !hidden.is_empty() && height > 0 {
-        let key = RowKey::producer(pipeline.view.index.index());
         let name = match rows.len() {
             0 => format!("{} queues", hidden.len()),
             _ => format!("+{} more", hidden.len()),
         };
-        rows.push(sum(key, name, None, &hidden));
+        rows.push(sum(name, None, &hidden));
     }
     rows
 }

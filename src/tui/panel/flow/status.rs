@@ -1,18 +1,14 @@
 //! The status text of the dashboard's flow view: the application's send rate and blocking, and a
 //! description of the producer's bottleneck.
 
-use std::mem::discriminant;
-
 use ratatui::text::{Line, Span};
 
-use crate::compact::SortedSet;
 use crate::insight::accounts::thresholds::FILL_COST;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::names;
 use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::pipeline::{Pipeline, restart_text};
-use crate::insight::statement::Statement;
 use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -24,7 +20,6 @@ use crate::tui::panel::events;
 use crate::tui::panel::wait::TRUTH_SPAN;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
 
 /// Shorter waits come and go, and are shown as a share of time.
@@ -33,7 +28,6 @@ const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
 const SHARE_MIN: f64 = 0.02;
 
 /// A symptom that holds up `send()`, such as blocking or errors.
-#[derive(Clone)]
 struct Stall {
     kind: Kind,
     /// How long or how much.
@@ -42,10 +36,9 @@ struct Stall {
     text: String,
 }
 
-/// Later kinds hide earlier ones.
 #[derive(Clone, Copy)]
 enum Kind {
-    Errors = 1,
+    Errors,
     ShortWaits,
     LongWait,
     Closing,
@@ -63,18 +56,20 @@ impl Kind {
     }
 }
 
-/// The stall to show.
+/// The stall to show. Errors and short waits come and go, unless the backlog is standing.
 fn stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
-    let stall = present_stall(scene, pipeline);
-    let state = State {
-        rank: stall.as_ref().map_or(0, |it| it.kind as u8),
-        kind: (),
-        value: stall,
-    };
-    scene.hold(Part::Stall(pipeline.view.index), state)
+    let is_standing = super::is_standing(scene, pipeline.view.index);
+    present_stall(scene, pipeline).filter(|it| match it.kind {
+        Kind::Paused | Kind::Closing | Kind::LongWait => true,
+        Kind::Errors => is_standing,
+        // The waits were counted at the last sample, and the buffer may have drained since.
+        Kind::ShortWaits => {
+            (is_standing || !scene.shows_lanes(Pane::Fill)) && FILL_COST <= pipeline.view.fill().0
+        }
+    })
 }
 
-/// An outage takes the place of another obstacle at once. A mere sign of load must last to show.
+/// Greater is more worth a row: an outage, another fault, or a mere sign of load.
 pub(in crate::tui::panel) fn rank(obstacle: Option<Obstacle>) -> u8 {
     use Obstacle::{Disconnected, InFlightLimit, Replicas, Retries};
     match obstacle {
@@ -83,63 +78,31 @@ pub(in crate::tui::panel) fn rank(obstacle: Option<Obstacle>) -> u8 {
     }
 }
 
-/// The bottleneck to show, unless another pane has the same sentence.
-fn bottleneck(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
-    let simulation = scene.session.simulation();
-    let producer = pipeline.view.index;
-    let first = pipeline.bottlenecks.first();
-    let statement = first.and_then(|it| Statement::of_bottleneck(it, producer, simulation));
-    let seen = statement.and_then(|it| it.kind.observe(it.subject, simulation)?.seen);
-    let state = State {
-        rank: rank(first.map(|it| it.obstacle)),
-        kind: first.map(|it| {
-            let holder = route_of(pipeline, it).and_then(|it| holder(pipeline, it));
-            let brokers: SortedSet<_> = it
-                .brokers
-                .iter()
-                .copied()
-                .chain(seen.map(|seen| seen.symptom.broker))
-                .collect();
-            (
-                discriminant(&it.obstacle),
-                brokers,
-                holder.map(|it| it.partition),
-            )
-        }),
-        value: (first.and_then(|it| cause(scene, pipeline, it)), statement),
-    };
-    let (text, statement) = scene.hold(Part::Bottleneck(producer), state);
-    text.filter(|_| scene.is_first_to_say(Pane::Fill, statement))
-}
-
-/// What holds a producer up at this instant, from the longest form to the shortest. Its bottleneck
-/// is named only if its backlog `is_standing`, since a short one changes from frame to frame.
-pub(in crate::tui::panel) fn present(
-    scene: &Scene<'_>,
-    pipeline: &Pipeline,
-    is_standing: bool,
-) -> Vec<String> {
-    let stall = present_stall(scene, pipeline);
-    let is_stalled = |it: &Stall| match it.kind {
-        Kind::Paused | Kind::Closing | Kind::LongWait => true,
-        Kind::Errors => is_standing,
-        // The waits were counted at the last sample, and the buffer may have drained since.
-        Kind::ShortWaits => is_standing && FILL_COST <= pipeline.view.fill().0,
-    };
-    let stall = stall.filter(is_stalled);
+/// What holds a producer up at this instant, from the longest form to the shortest.
+pub(in crate::tui::panel) fn notes(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<String> {
+    let stall = stall(scene, pipeline);
     let is_closing = stall
         .as_ref()
         .is_some_and(|it| matches!(it.kind, Kind::Closing));
     let first = pipeline
         .bottlenecks
         .first()
-        .filter(|_| is_standing && !is_closing);
+        .filter(|it| !is_closing && is_lasting(scene, pipeline, it));
     let cause = first.and_then(|it| cause(scene, pipeline, it));
 
     let symptom = stall.map(|it| it.text);
     let both = symptom.as_ref().zip(cause.as_ref());
     let whole = both.map(|(symptom, cause)| format!("{symptom}: {cause}"));
     [whole, cause, symptom].into_iter().flatten().collect()
+}
+
+/// Whether a bottleneck is marked in a row, or is that of a standing backlog. The full view also
+/// has those of the client itself.
+fn is_lasting(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> bool {
+    let mut marked = pipeline.routes.iter().filter(|it| it.obstacle.is_some());
+    marked.any(|it| it.leader.is_none_or(|it| bottleneck.brokers.contains(&it)))
+        || super::is_standing(scene, pipeline.view.index)
+        || (bottleneck.brokers.is_empty() && !scene.shows_lanes(Pane::Fill))
 }
 
 fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
@@ -232,7 +195,7 @@ pub(super) fn lines(
 ) -> Vec<Line<'static>> {
     let producer = pipeline.view.index;
     let mut lines = Vec::new();
-    if scene.hold_flag(Part::Errors(producer), error_rate(scene, pipeline) > 0.0) {
+    if error_rate(scene, pipeline) > 0.0 {
         lines = events::latest_exception(scene, Some(producer), width, height);
     }
 
@@ -250,22 +213,17 @@ fn explanation(
     width: u16,
     height: u16,
 ) -> Vec<Line<'static>> {
-    let stall = stall(scene, pipeline);
-    let is_closing = stall
-        .as_ref()
-        .is_some_and(|it| matches!(it.kind, Kind::Closing));
-    let cause = bottleneck(scene, pipeline).filter(|_| !is_closing);
-    let symptom = stall.map(|it| it.text);
-    let both = symptom.as_ref().zip(cause.as_ref());
-    let whole = both.map(|(symptom, cause)| format!("{symptom}: {cause}"));
-    let main = cause.as_deref().or(symptom.as_deref());
-    let reaction = whole.as_deref().or(main).zip(reaction(scene, pipeline));
+    let notes = notes(scene, pipeline);
+    let reaction = notes.first().zip(reaction(scene, pipeline));
     let longest = reaction.map(|(note, reaction)| format!("{note}; {reaction}"));
+    // The cause, or else the symptom.
+    let main = notes.get(1).or(notes.first()).map(String::as_str);
     let shortened = main.and_then(|it| text::clauses_in(it, width.saturating_sub(2)));
 
     let theme = scene.theme();
     let style = theme.styles.tone.warn;
-    let forms = [longest.as_deref(), whole.as_deref(), main, shortened];
+    let whole = notes.first().map(String::as_str);
+    let forms = [longest.as_deref(), whole, main, shortened];
     forms
         .into_iter()
         .flatten()
@@ -327,7 +285,10 @@ fn cause(scene: &Scene<'_>, pipeline: &Pipeline, bottleneck: &Bottleneck) -> Opt
     let Some(route) = route_of(pipeline, bottleneck) else {
         return Some(cause);
     };
-    Some(match holder(pipeline, route) {
+    // Without a mark in its row, a queue is worth naming only if it crowds the buffer.
+    let holder =
+        holder(pipeline, route).filter(|it| route.obstacle.is_some() || FILL_COST <= it.share);
+    Some(match holder {
         Some(queue) => format!(
             "{} holds {:.0}% of the {} ({})",
             names::partition(scene.config(), queue.partition),
@@ -387,7 +348,7 @@ pub(in crate::tui::panel) fn obstacle_text(
 fn route_of<'a>(pipeline: &'a Pipeline, bottleneck: &Bottleneck) -> Option<&'a Route> {
     pipeline.routes.iter().find(|route| {
         route.leader == bottleneck.brokers.first().copied()
-            && route.obstacle == Some(bottleneck.obstacle)
+            && route.obstacle.is_none_or(|it| it == bottleneck.obstacle)
             && bottleneck.awaited == Awaited::Produce
     })
 }
@@ -404,7 +365,7 @@ pub(in crate::tui::panel) fn holder<'a>(
         .find(|it| SHARE_MIN <= it.share && used / 2.0 < it.share)
 }
 
-fn has_slowed_disk(scene: &Scene<'_>, broker: BrokerIndex) -> bool {
+pub(super) fn has_slowed_disk(scene: &Scene<'_>, broker: BrokerIndex) -> bool {
     is_disk_slowed(broker, scene.session.simulation())
 }
 

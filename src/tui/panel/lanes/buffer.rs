@@ -3,13 +3,14 @@
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::{LABEL_CELLS, Lane, Lanes, Plot, Space, gauge, marked, mean, queues};
+use super::{
+    LABEL_CELLS, Lane, Lanes, Plot, Space, equal_height, equalize, gauge, marked, mean, queues,
+};
 use crate::insight::accounts::thresholds::FILL_COST;
 use crate::insight::history::{History, Impact, Periods, Track};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::pipeline::Pipeline;
-use crate::insight::real_clients::Gauge;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -17,7 +18,8 @@ use crate::sim::view::ProducerView;
 use crate::text::number;
 use crate::tui::panel::wait::{TRUTH_SPAN, top_for};
 use crate::tui::panel::{fill, flow, real_clients};
-use crate::tui::render::scene::Scene;
+use crate::tui::render::scene::{FLEET_MIN, Scene};
+use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::nice_top;
@@ -25,8 +27,6 @@ use crate::tui::widget::lane::{Bars, Scale, appearance};
 
 /// A smaller wait ratio is shown as 0.00.
 const RATIO_MIN: f64 = 0.005;
-/// From this many producers on, each has a cell below the gauge.
-const FLEET_MIN: usize = 8;
 
 /// A pane with a remark instead of lanes.
 fn remark(theme: &Theme, text: &'static str) -> Lanes {
@@ -62,8 +62,8 @@ fn followed<'a>(scene: &Scene<'a>) -> Option<(ProducerIndex, &'a History, &'a Tr
 /// Pane 1: the gauge and the queues beside the history of the fill.
 pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
-    if let Some(gauge) = real_clients::gauge(scene, &real_clients::BUFFER_GAUGES) {
-        return pushed(scene, space, gauge);
+    if let Some(lanes) = real_clients::lanes(scene, Pane::Fill, space) {
+        return lanes;
     }
     let Some((producer, history, track)) = followed(scene) else {
         let has_producer = scene.producer().is_some();
@@ -111,7 +111,7 @@ pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
         values: fill_values(scene, history, &pipeline),
         page: keys.len() as u16,
         keys,
-        listing: None,
+        ..Lanes::default()
     }
 }
 
@@ -192,13 +192,10 @@ fn fill_values(scene: &Scene<'_>, history: &History, pipeline: &Pipeline) -> Vec
         )),
     };
 
-    let own = history.producers.get(&pipeline.view.index);
-    let is_standing = own.is_some_and(|it| {
-        history.current(&it.periods) == Impact::Problem || it.fill.last.impact != Impact::None
-    });
-    let notes = flow::status::present(scene, pipeline, is_standing).into_iter();
-    let notes =
-        notes.map(|it| Span::styled(text::visible(&it).into_owned(), theme.styles.tone.warn));
+    let notes = flow::status::notes(scene, pipeline);
+    let notes = notes
+        .into_iter()
+        .map(|it| Span::styled(text::visible(&it).into_owned(), theme.styles.tone.warn));
     let mut values = Vec::new();
     for note in notes {
         let with_count = |count| Line::from(vec![note.clone(), Span::raw("   "), count]);
@@ -240,8 +237,8 @@ fn ratio_line(
 /// Pane 2: the actual wait ratio, and the reported one or librdkafka's refusals.
 pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
-    if let Some(gauge) = real_clients::gauge(scene, &[Gauge::WaitRatio]) {
-        return pushed(scene, space, gauge);
+    if let Some(lanes) = real_clients::lanes(scene, Pane::Wait, space) {
+        return lanes;
     }
     let Some((producer, _, track)) = followed(scene) else {
         return remark(theme, "");
@@ -284,7 +281,6 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let result = total.clone().unwrap_or_else(|| "never".to_owned());
     let first = Lane {
         result: Some(marked(theme, "blocked", Some(impact), &result)),
-        weight: 2,
         ..Lane::new(label, vec![text], Plot::Bars(bars))
     };
 
@@ -301,8 +297,10 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
         scale = format!("sums of {threads} threads, {scale}");
     }
     let total = total.map(|it| format!("{call} blocked for {it} so far   {scale}"));
+    let mut all = vec![first, second];
+    equalize(&mut all, equal_height(scene, 2, space.rows));
     Lanes {
-        all: vec![first, second],
+        all,
         values: total
             .into_iter()
             .chain([scale])
@@ -361,26 +359,4 @@ fn increases(space: Space, series: &Series) -> Vec<Option<f64>> {
     };
     let totals = space.columns.values(series, |it| it.last);
     totals.into_iter().map(increase).collect()
-}
-
-/// The lane of a value that real clients have pushed, or that their batches show.
-fn pushed(scene: &Scene<'_>, space: Space, gauge: Gauge) -> Lanes {
-    let theme = scene.theme();
-    let Some(real) = scene.session.real_clients() else {
-        return Lanes::default();
-    };
-    let series = real.series(gauge);
-    let top = real_clients::top(gauge, series.total().max);
-    let bars = Bars::new(
-        theme,
-        space.columns.values(series, |it| it.max),
-        Scale::Linear(top),
-    );
-
-    let [value, age] = real_clients::heading(scene, real, gauge);
-    Lanes {
-        all: vec![Lane::new("real", vec![value], Plot::Bars(bars))],
-        values: vec![age],
-        ..Lanes::default()
-    }
 }

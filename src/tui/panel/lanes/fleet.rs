@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use ratatui::text::{Line, Span};
 
 use super::buffer::percent;
-use super::{Lane, Lanes, Plot, Space, equalize};
+use super::{Lane, Lanes, Plot, Space, equal_height, equalize};
 use crate::compact::Sort;
 use crate::insight::history::{History, Impact, ProducerHistory};
 use crate::sim::ids::ProducerIndex;
@@ -60,7 +60,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let cells = cells.min(space.text_cells.saturating_sub(VALUE_CELLS));
     let lane = |unit| lane(scene, history, unit, space, cells);
     let mut lanes: Vec<_> = shown.iter().map(lane).collect();
-    equalize(&mut lanes, space.rows);
+    equalize(&mut lanes, equal_height(scene, page, space.rows));
 
     let count = format!("{page} of {}   0 to 100%", units.len());
     Lanes {
@@ -69,6 +69,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         keys: units.iter().map(|it| it.key).collect(),
         page: page as u16,
         listing: Some(Listing::Lines),
+        ..Lanes::default()
     }
 }
 

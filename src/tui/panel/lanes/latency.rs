@@ -1,139 +1,80 @@
-//! The latency view of the dashboard's second pane: a producer's percentiles by record, and its
-//! slowest record over time.
+//! The latency view of pane 2: a producer's percentiles by record, beside the history of its
+//! slowest record.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::trend::{RunChart, unit};
-use super::{Extent, Listing, Panel, whole};
+use super::{Lane, Lanes, Plot, Space};
 use crate::insight::metrics::latency::by_record::Distribution;
-use crate::kafka::metric_name::MetricUnit::Milliseconds;
-use crate::session::Session;
 use crate::text::number;
-use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
-use crate::tui::style::text;
-use crate::tui::widget::chart::Sample;
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::lane::{Bars, Scale};
 
-const CHART_HEIGHT_MIN: u16 = 3;
+/// The least top of the scale, in seconds.
+const TOP_MIN: f64 = 10.0;
 
-#[derive(Debug)]
-pub(super) struct LatencyPane<'a> {
-    scene: &'a Scene<'a>,
-    latency: Distribution<'a>,
+/// The top of a logarithmic scale that holds this many seconds.
+pub(super) fn top(seconds: f64) -> f64 {
+    libm::pow(10.0, libm::log10(seconds).ceil()).max(TOP_MIN)
 }
 
-impl<'a> LatencyPane<'a> {
-    pub(super) fn read(scene: &'a Scene<'a>) -> Self {
-        let session = scene.session;
-        Self {
-            scene,
-            latency: session
-                .insight()
-                .record_latency(session.simulation(), scene.producer()),
+pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+    let theme = scene.theme();
+    let insight = scene.session.insight();
+    let producer = scene.producer();
+    let latency = insight.record_latency(scene.session.simulation(), producer);
+
+    let own = producer.and_then(|it| insight.latency().by_record.producer(it));
+    let millis = own.and_then(|it| it.slowest.as_ref());
+    let values = millis.map_or_else(Vec::new, |it| space.columns.values(it, |it| it.max / 1e3));
+    // A period without records has no latency.
+    let values = values.into_iter().map(|it| it.or(Some(0.0))).collect();
+    let top = top(millis.map_or(0.0, |it| it.total().max / 1e3));
+    let history = producer.and_then(|it| scene.history()?.producers.get(&it));
+    let bars = Bars {
+        impacts: space
+            .columns
+            .impacts(history.iter().flat_map(|it| it.periods.all())),
+        ..Bars::new(theme, values, Scale::Logarithmic(top))
+    };
+
+    let mut text = vec![percentiles(theme, &latency)];
+    for (late, label) in [
+        (latency.backlog, "late before send()"),
+        (latency.late, "late"),
+    ] {
+        if late.records > 0 {
+            let count = format!(
+                "{}{} {label}",
+                theme.glyphs.alert,
+                number::count(late.records)
+            );
+            text.push(Line::styled(count, theme.styles.tone.warn));
         }
     }
 
-    fn percentiles(&self) -> Line<'static> {
-        let theme = self.scene.theme();
-        let mut line = Line::default();
-        for (name, quantile) in [("p50 ", 0.5), (" p99 ", 0.99), (" max ", 1.0)] {
-            let value = self
-                .latency
-                .quantile(quantile)
-                .map_or(theme.glyphs.none.to_owned(), number::span);
-            line.push_span(theme.dim(name));
-            line.push_span(Span::styled(value, theme.styles.text.strong));
-        }
-        line
-    }
-
-    /// As many of its parts as fit.
-    fn legend(&self, width: u16) -> Line<'static> {
-        let theme = self.scene.theme();
-        let mut line = Line::default();
-        for (late, label) in [
-            (self.latency.backlog, "late before send()"),
-            (self.latency.late, "late"),
-        ] {
-            if late.records > 0 {
-                let text = format!(
-                    "{}{} {label}  ",
-                    theme.glyphs.alert,
-                    number::count(late.records)
-                );
-                line.push_span(Span::styled(text, theme.styles.tone.warn));
-            }
-        }
-        line.push_span(theme.dim("slowest record:"));
-        while line.spans.len() > 1 && line.width() > width.into() {
-            line.spans.pop();
-        }
-        line
-    }
-
-    /// The maximum of each column, since a mean would flatten a short stall in a long run.
-    fn samples(&self, session: &Session, columns: usize) -> Vec<Option<Sample>> {
-        let window = self.scene.window();
-        let latencies = &session.insight().latency().by_record;
-        let series = self
-            .scene
-            .producer()
-            .and_then(|it| latencies.producer(it)?.slowest.as_ref());
-        let buckets = series
-            .into_iter()
-            .flat_map(|it| it.columns(window.from, window.to, columns));
-        buckets
-            .map(|it| (!it.is_empty()).then(|| Sample::of(it.max)))
-            .collect()
-    }
-
-    fn draw_chart(&self, area: Rect, buffer: &mut Buffer) {
-        let scene = self.scene;
-        let runs = [
-            Some(scene.session),
-            scene.other().map(|it| it.session),
-            scene.overlaid(),
-        ];
-        let peaks = runs
-            .into_iter()
-            .flatten()
-            .flat_map(|it| self.samples(it, 1));
-        let top = unit::top(
-            Milliseconds,
-            peaks.flatten().map(|it| it.max).fold(1.0, f64::max),
-        );
-        let chart = RunChart {
-            top,
-            label: unit::label(Milliseconds),
-            thresholds: &[],
-            samples: &|session, columns| self.samples(session, columns),
-        };
-        chart.draw(scene, area, buffer);
+    let scale = format!("logarithmic, 1 ms to {} s", number::short(top));
+    let titles = [
+        format!("percentiles so far; slowest record, {scale}"),
+        scale,
+    ];
+    Lanes {
+        all: vec![Lane {
+            is_list: true,
+            ..Lane::new("latency", text, Plot::Bars(bars))
+        }],
+        values: titles.map(|it| theme.dim(it).into()).into(),
+        ..Lanes::default()
     }
 }
 
-impl Panel for LatencyPane<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        Line::default()
+fn percentiles(theme: &Theme, latency: &Distribution<'_>) -> Line<'static> {
+    let mut line = Line::default();
+    for (name, quantile) in [("p50 ", 0.5), (" p99 ", 0.99), (" max ", 1.0)] {
+        let value = latency.quantile(quantile);
+        let value = value.map_or(theme.glyphs.none.to_owned(), number::span);
+        line.push_span(theme.dim(name));
+        line.push_span(Span::styled(value, theme.styles.text.strong));
     }
-
-    fn extent(&self, area: Rect) -> Extent {
-        whole(area)
-    }
-
-    fn listing(&self) -> Listing {
-        Listing::None
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let lines = [self.percentiles(), self.legend(area.width)];
-        let chart = below(area, lines.len() as u16);
-        if chart.height < CHART_HEIGHT_MIN {
-            return text::put_lines(buffer, area, &lines[..1]);
-        }
-        text::put_lines(buffer, area, &lines);
-        self.draw_chart(chart, buffer);
-    }
+    line
 }

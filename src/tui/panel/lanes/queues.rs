@@ -13,7 +13,6 @@ use crate::insight::history::Impact;
 use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, Route, connection};
 use crate::insight::pipeline::Pipeline;
-use crate::sim::time::SimSpan;
 use crate::tui::panel::flow::{self, status};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
@@ -24,29 +23,6 @@ use crate::tui::widget::lane::appearance;
 /// The cells of a row after its name: the share, the slots and an obstacle.
 const VALUE_CELLS: u16 = 22;
 const NAME_CELLS_MAX: u16 = 20;
-/// A queue that has waited for this long does not come and go between two frames.
-const STANDING: SimSpan = SimSpan::from_seconds(1);
-
-/// The obstacle to show for a route. A mere sign of load needs a standing queue, and a fault needs
-/// records that it has delayed in the last second.
-fn obstacle(scene: &Scene<'_>, pipeline: &Pipeline, route: &Route) -> Option<Obstacle> {
-    let mut queues = route.queues.iter().filter(|it| it.len() > 0);
-    let is_standing = queues.any(|it| it.oldest + STANDING < pipeline.overdue);
-    if is_standing || route.obstacle.is_some_and(Obstacle::is_outage) {
-        return route.obstacle;
-    }
-
-    let history = scene.history()?;
-    let is_recent = |periods| history.current(periods) != Impact::None;
-    let own = &history.producers.get(&pipeline.view.index)?.periods;
-    let delays = route.queues.iter();
-    let mut delays = delays.filter_map(|it| history.partitions.delays.get(&it.partition));
-    if !is_recent(own) || !delays.any(is_recent) {
-        return None;
-    }
-    let fault = pipeline.fault_on(route, scene.session.simulation());
-    fault.filter(|it| flow::is_visible(scene, *it))
-}
 
 /// The rows that fit below the gauge, each with what it selects. If not every leader gets one,
 /// those with an obstacle do, and the rest share the last.
@@ -57,9 +33,7 @@ pub(super) fn rows(
 ) -> Vec<(Option<RowKey>, Line<'static>)> {
     let height = usize::from(space.rows);
     let routes = pipeline.routes.iter();
-    let mut routes: Vec<_> = routes
-        .map(|it| (it, obstacle(scene, pipeline, it)))
-        .collect();
+    let mut routes: Vec<_> = routes.map(|it| (it, it.obstacle)).collect();
 
     let mut rest = Vec::new();
     if height < routes.len() {

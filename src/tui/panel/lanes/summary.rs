@@ -1,4 +1,4 @@
-//! The top lanes of the overview: the time axis, the faults, and the summary of the run.
+//! The top lanes of the dashboard: the time axis, the faults, and the summary of the run.
 //!
 //! Harmed records are totals. Every other value describes the displayed instant, and has a note on
 //! its worst value once that is in the past.
@@ -7,13 +7,12 @@ use std::cmp::Reverse;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::{
-    LABEL_CELLS, Lane, LanePane, Lanes, Plot, Space, draw_axis, faults, marked, mean, moment,
-    push_right,
+    LABEL_CELLS, Lane, LanePane, Lanes, Plot, Space, draw_axis, faults, latency, marked, mean,
+    moment, push_right,
 };
 use crate::compact::Sort;
 use crate::insight::accounts::thresholds::WAIT_COST;
@@ -31,15 +30,12 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::panel::{Panel, board};
 use crate::tui::render::layout::lanes::axis;
-use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::frame::{Title, inside};
 use crate::tui::widget::lane::{Bars, Scale};
 
-/// The least top of the latency's scale, in seconds.
-const LATENCY_TOP_MIN: f64 = 10.0;
 /// A rate may exceed its schedule by this factor before the scale grows.
 const RATE_TOLERANCE: f64 = 1.2;
 /// The cells of each value on a border. They are fixed, so that a value seldom moves the next.
@@ -173,8 +169,12 @@ fn rows(scene: &Scene<'_>) -> Vec<ReadRow> {
     shown.map(|(row, _)| row).collect()
 }
 
-/// The number of the summary's lanes, with that of the faults.
+/// The number of the summary's lanes, with that of the faults. The few calls of a script need no
+/// others beside the panes that it has chosen.
 pub(crate) fn lanes(scene: &Scene<'_>) -> u16 {
+    if scene.is_scripted() && !scene.session.is_live() && !scene.is_default_layout() {
+        return 1;
+    }
     1 + (rows(scene).len() + board::lanes::totals(scene).len()) as u16
 }
 
@@ -220,46 +220,47 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     LanePane::read(scene, area, &read).draw(area, buffer);
 }
 
-/// Writes as many of the summary's values as fit on a border, the worst first, for a layout without
-/// its lanes.
-pub(crate) fn draw_brief(scene: &Scene<'_>, border: Rect, buffer: &mut Buffer) {
+/// The values of the summary that have no lane, each with its column on a border. As many as fit
+/// into `width` are chosen, the worst first.
+pub(crate) fn brief(scene: &Scene<'_>, width: u16) -> Vec<(u16, Line<'static>)> {
     let Some(history) = scene.history() else {
-        return;
+        return Vec::new();
     };
-    let mut space = Space::of(scene, border);
-    space.columns.count = 1;
+    let mut space = Space::of(scene, Rect::ZERO);
     space.text_cells = BRIEF_CELLS;
     let reader = Reader {
         scene,
         history,
         space,
     };
-    let rows = rows(scene).into_iter().map(|row| row(&reader));
-    let mut rows: Vec<_> = rows.enumerate().collect();
+
+    let lanes = inside(scene.summary()).height.saturating_sub(1);
+    let rows = rows(scene).into_iter().skip(lanes.into());
+    let mut rows: Vec<_> = rows.map(|row| row(&reader)).enumerate().collect();
     rows.stable_sort_by_key(|(_, row)| Reverse(row.impact.unwrap_or_default()));
-    rows.truncate((border.width / BRIEF_CELLS).into());
+    rows.truncate((width / BRIEF_CELLS).into());
     rows.stable_sort_by_key(|(order, _)| *order);
 
     let mut x = 0;
+    let mut values = Vec::new();
     for (_, row) in rows {
         let value = row.summaries().last().map_or("", String::as_str);
         let mut line = marked(scene.theme(), "", row.impact, value);
         line.spans[0] = scene.theme().plain(format!(" {} ", row.label));
         line.push_span(" ");
 
-        let cells = line.width() as u16;
-        let area = right_of(border, x);
-        let width = cells.min(area.width);
-        buffer.set_style(Rect { width, ..area }, Style::reset());
-        text::put_line(buffer, area, 0, &line);
-        x += cells.max(BRIEF_CELLS);
+        let cells = (line.width() as u16).max(BRIEF_CELLS);
+        values.push((x, line));
+        x += cells;
     }
+    values
 }
 
 /// `23.500s`, or `25:00.000` in a long run.
-fn clock(scene: &Scene<'_>, at: SimTime) -> String {
-    if at < MINUTES_FROM || scene.session.clock().0.is_some() {
-        return scene.session.clock().time(at);
+pub(in crate::tui::panel) fn clock(scene: &Scene<'_>, at: SimTime) -> String {
+    let clock = scene.session.clock();
+    if at < MINUTES_FROM || clock.0.is_some() {
+        return clock.time(at);
     }
     let millis = at.as_millis();
     let seconds = millis / 1_000 % 60;
@@ -425,8 +426,7 @@ impl Reader<'_> {
 
     fn latency(&self) -> Row {
         let track = &self.history.latency;
-        let top = libm::pow(10.0, libm::log10(track.series.total().max).ceil());
-        let scale = Scale::Logarithmic(top.max(LATENCY_TOP_MIN));
+        let scale = Scale::Logarithmic(latency::top(track.series.total().max));
         let mut row = self.row("latency", track, false, scale);
         row.weight = 3;
 

@@ -1,7 +1,7 @@
 //! Chooses the columns of the load pane's tables, from the scenario, the pane's width and the sort
 //! order. The state of the run has no say, so no column comes or goes.
 
-use super::{compares_bytes, compares_topics};
+use super::compares_bytes;
 use crate::compact::Sort;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
@@ -94,7 +94,7 @@ impl Request<'_> {
         };
         let has_bytes = compares_bytes(scene);
         let has_byte_rates = has_bytes && self.value == Field::Rate;
-        let has_skew = self.name.0 == Field::Topic && compares_topics(scene) && !has_bytes;
+        let has_skew = self.name.0 == Field::Topic && scene.compares_topics() && !has_bytes;
         let needed = [
             (self.sorted, true),
             (Field::Bytes, has_byte_rates),

@@ -20,7 +20,9 @@ use crate::insight::skew::load::TopicLoad;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
-use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space, mean};
+use crate::tui::panel::lanes::{
+    Lane, Lanes, Plot, Space, equal_height, equalize, mean, share_scale,
+};
 use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
@@ -52,6 +54,8 @@ struct Topic {
     /// The sum of its bars, and their number.
     total: f64,
     partitions: usize,
+    /// The longest bar of a partition that is not hot.
+    usual_max: f64,
 }
 
 struct Reader<'a> {
@@ -110,36 +114,21 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     );
     let mut lanes: Vec<_> = shown.iter().map(|it| reader.lane(it, shortener)).collect();
     lanes.extend((!units.is_empty()).then(|| reader.others(&units, page == 0)));
+    // Such a load has no steady rate that could set the scale.
     if reader.shows_totals {
-        share_scale(&mut lanes);
+        share_scale(&mut lanes, |highest| highest.max(1.0));
     }
 
     // Rows for partitions that the timeline has yet to add stay free.
-    let planned = count(scene).max(lanes.len() as u16).max(1);
-    for lane in &mut lanes {
-        lane.weight = 0;
-        lane.height = if scene.is_comparison() {
-            1
-        } else {
-            (space.rows / planned).max(1)
-        };
-    }
+    let planned = lanes.len().max(count(scene).into());
+    equalize(&mut lanes, equal_height(scene, planned, space.rows));
     Lanes {
         all: lanes,
         values: reader.values(),
         keys,
         page: page as u16,
         listing: Some(Listing::table(&SORT_KEYS)),
-    }
-}
-
-/// Scales the history of a load without a steady rate by its highest value.
-fn share_scale(lanes: &mut [Lane]) {
-    let mut all: Vec<_> = lanes.iter_mut().filter_map(Lane::bars_mut).collect();
-    let values = all.iter().flat_map(|it| it.values.iter().flatten());
-    let top = values.copied().fold(1.0, f64::max);
-    for bars in &mut all {
-        bars.scale = Scale::Linear(top);
+        ..Lanes::default()
     }
 }
 
@@ -184,8 +173,14 @@ impl<'a> Reader<'a> {
             if self.topics.get(&index).is_none() {
                 let partitions = of_topic(all, index);
                 let is_judged = partitions.len() > 1 && self.topics.len() < SKEWED_TOPICS_MAX;
+                let load = is_judged.then(|| load(self.scene, index)).flatten();
+                let hot = load.as_ref().filter(|it| !it.hot.is_empty());
+                let usual = partitions.chunks(1);
+                let usual =
+                    usual.filter(|it| hot.is_some_and(|hot| hot.hot(it[0].index).is_none()));
                 let topic = Topic {
-                    load: is_judged.then(|| load(self.scene, index)).flatten(),
+                    usual_max: usual.map(|it| self.value(it)).fold(0.0, f64::max),
+                    load,
                     division: self.segments.divide(partitions),
                     total: self.value(partitions),
                     partitions: partitions.len(),
@@ -394,15 +389,11 @@ impl<'a> Reader<'a> {
                 [format!("{count} of {} unavailable", unit.len()), brief]
             }
             None => ["offline: no leader", "no leader"].map(str::to_owned),
-            Some(leader) if simulation.is_broker_down(leader) => {
-                let name = names::broker(scene.config(), leader);
-                [format!("broker {name} down"), "leader down".to_owned()]
-            }
             Some(_) if Health::of(view) == Health::UnderMinIsr => {
                 let detail = format!("under min ISR: {} of {}", view.isr.len(), view.min_isr);
                 [detail, "< min ISR".to_owned()]
             }
-            Some(_) => ["a needed replica is down", "replica down"].map(str::to_owned),
+            Some(_) => notes::unnoticed_outage(scene, view)?,
         })
     }
 
@@ -410,7 +401,7 @@ impl<'a> Reader<'a> {
     fn note(&self, unit: Unit<'_>, topic: Option<&Topic>) -> Span<'static> {
         let theme = self.scene.theme();
         // A partition is judged over several seconds, in which its rate may have fallen.
-        let topic = topic.filter(|it| it.total < self.value(unit) * it.partitions as f64);
+        let topic = topic.filter(|it| it.usual_max < self.value(unit));
         let load = topic.and_then(|it| it.load.as_ref().filter(|load| load.is_current()));
         match (load.and_then(|it| it.hot(unit[0].index)), unit[0].leader) {
             _ if self.by_topic => theme.dim(format!(" {}{}", theme.glyphs.times, unit.len())),

@@ -3,20 +3,21 @@
 
 use ratatui::style::Style;
 
+use super::read::rates;
 use super::segments::service;
 use crate::compact::Sort;
 use crate::insight::accounts::Health;
 use crate::insight::events::message::count;
+use crate::insight::history::is_available;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
-use crate::insight::obstacle::Obstacle;
 use crate::insight::placing::{Placer, placers};
 use crate::insight::skew::load::{Hot, Reason, unaware_producer};
 use crate::kafka::config::shown;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::panel::flow::status::obstacle_text;
-use crate::tui::render::scene::Scene;
+use crate::tui::render::scene::{COMPARED_TOPICS_MAX, Scene};
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -25,8 +26,6 @@ use crate::tui::style::theme::Theme;
 const CAUSES_MAX: usize = 3;
 /// The traits of a load that come before its settings.
 const FIXED_TRAITS: usize = 4;
-/// More topics than this are no comparison.
-pub(super) const COMPARED_TOPICS_MAX: usize = 8;
 
 /// Greater is worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -133,29 +132,45 @@ pub(super) fn of(scene: &Scene<'_>, view: &PartitionView, hot: &[Hot]) -> Option
             Some(detail),
         ));
     }
+    if let Some([text, _]) = unnoticed_outage(scene, view) {
+        return Some(Note::new(theme, Tone::Failure, &text, None));
+    }
     if has_lost_records(scene, view) {
         return Some(Note::new(theme, Tone::Failure, "lost acked records", None));
     }
-    let mut state = State {
-        rank: 0,
-        kind: None,
-        value: None,
-    };
-    if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
+
+    let value = if let Some(rank) = hot.iter().position(|it| it.partition == view.index) {
         // The bar shows the last second, whose multiple can differ.
         let factor = hot[rank].factor;
         let window = hot[rank].window_brief();
         let headline = format!("{factor:.1}{} mean {window}", theme.glyphs.times);
         let is_explained = rank < CAUSES_MAX && !scene.is_secret();
         let cause = is_explained.then(|| cause(scene, &hot[rank], view));
-        state.rank = 2;
-        state.value = Some(Note::new(theme, Tone::Warning, &headline, cause));
-    } else if let Some(backlog) = backlog(scene, view) {
-        state = backlog;
-    }
+        Some(Note::new(theme, Tone::Warning, &headline, cause))
+    } else {
+        backlog(scene, view)
+    };
+    // Both describe the last few seconds, in which a sticky partitioner comes and goes.
+    let state = State {
+        rank: value.is_some().into(),
+        kind: (),
+        value,
+    };
     scene
         .hold(Part::Note(view.index), state)
         .or_else(|| unused(scene, view))
+}
+
+/// The crash that stops a partition's writes before the controller has noticed it: in full and in
+/// brief.
+pub(super) fn unnoticed_outage(scene: &Scene<'_>, view: &PartitionView) -> Option<[String; 2]> {
+    let simulation = scene.session.simulation();
+    let leader = view.leader.filter(|_| !is_available(view, simulation))?;
+    if !simulation.is_broker_down(leader) {
+        return Some(["a needed replica is down", "replica down"].map(str::to_owned));
+    }
+    let name = names::broker(scene.config(), leader);
+    Some([format!("broker {name} down"), "leader down".to_owned()])
 }
 
 /// Why a partition is hot, in a few words.
@@ -173,10 +188,7 @@ pub(super) fn cause(scene: &Scene<'_>, hot: &Hot, view: &PartitionView) -> Strin
 }
 
 /// The note of a partition that has stalled or that a fault holds up, while others flow.
-fn backlog(
-    scene: &Scene<'_>,
-    view: &PartitionView,
-) -> Option<State<Option<Obstacle>, Option<Note>>> {
+fn backlog(scene: &Scene<'_>, view: &PartitionView) -> Option<Note> {
     let backlogs = scene.backlogs();
     let producer = backlogs.producer(view.index)?;
     scene
@@ -186,19 +198,13 @@ fn backlog(
         .iter()
         .find(|it| !backlogs.has(it) && it.records_in > 0)?;
 
-    let traffic = scene.session.insight().sampler().traffic().recent();
-    let fault = backlogs.fault(view, scene.session.simulation());
-    let cause = match fault {
+    let cause = match backlogs.fault(view, scene.session.simulation()) {
         Some(_) if scene.is_secret() => None,
         Some(it) => Some(obstacle_text(scene, it, &[view.leader?], producer)),
-        None if traffic.rates(view.index)?.records == 0.0 => Some("no record arrives".to_owned()),
+        None if rates(scene, view)?.records == 0.0 => None,
         None => return None,
     };
-    Some(State {
-        rank: 1,
-        kind: fault,
-        value: Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause)),
-    })
+    Some(Note::new(scene.theme(), Tone::Warning, "backlog", cause))
 }
 
 /// The note for an added partition that a producer has not discovered.

@@ -9,7 +9,7 @@ use super::notes::{Note, Tone};
 use super::segments::Segments;
 use super::severity::{self, Lags};
 use super::table::{self, Visible};
-use super::{BarTable, Partitions, Row, SORT_KEYS};
+use super::{BarTable, Partitions, Row, SORT_KEYS, scale, topic_rate};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
@@ -111,7 +111,13 @@ impl<'a> Partitions<'a> {
         lags: &Lags,
         loads: &[TopicLoad],
     ) -> Self {
-        let least_even = loads.iter().max_by(|one, other| {
+        // A ratio needs traffic, or a hot partition whose note gives the period.
+        let is_busy = |load: &&TopicLoad| {
+            scale::shows_totals(scene)
+                || !load.hot.is_empty()
+                || topic_rate(scene, load.spread.fullest.name().topic) > 0.0
+        };
+        let least_even = loads.iter().filter(is_busy).max_by(|one, other| {
             one.spread
                 .max_over_mean
                 .total_cmp(&other.spread.max_over_mean)

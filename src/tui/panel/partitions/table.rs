@@ -4,16 +4,16 @@ use ratatui::text::Span;
 
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, HISTORY_CELLS, Request};
-use super::notes::{self, COMPARED_TOPICS_MAX, Note, Tone};
+use super::notes::{self, Note, Tone};
 use super::segments::{Division, Segments};
-use super::{Row, compares_topics, has_markers, scale, sorted_field};
+use super::{Row, has_markers, scale, sorted_field};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::skew::load::{Hot, TopicLoad};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
-use crate::tui::render::scene::Scene;
+use crate::tui::render::scene::{COMPARED_TOPICS_MAX, Scene};
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;
@@ -73,7 +73,7 @@ pub(super) fn build<'a>(
     };
     segments.shows_totals = shows_totals;
     let mut topics = topics(scene, rows, visible, segments, &value);
-    let has_notes = compares_topics(scene) && NOTES_WIDTH_MIN <= width;
+    let has_notes = scene.compares_topics() && NOTES_WIDTH_MIN <= width;
     let (fields, columns) = columns(scene, has_notes, width);
     if fields.contains(&Field::History) {
         for &index in visible.indices {

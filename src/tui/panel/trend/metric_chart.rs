@@ -1,88 +1,57 @@
-//! The dashboard's chart view: plots the metrics that the user names with the `chart` command.
+//! The dashboard's chart view: a lane for each metric that the user names with the `chart` command.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::text::Line;
 
-use super::{Scaling, Trend, WIDTH_MIN, areas_for_all, draw_all};
+use super::{Trend, plotted};
 use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{Metric, ProducerFigure};
 use crate::kafka::metric_name::MetricKind;
-use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
 use crate::text::number;
+use crate::tui::panel::lanes::{Lanes, Space, metric};
 use crate::tui::render::scene::Scene;
-use crate::tui::style::text;
 
-/// In a narrower pane, a title has no room for its unit.
-const UNIT_WIDTH_MIN: u16 = 100;
+/// If not all metrics fit, those with the highest peaks are shown.
+pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+    let sampler = scene.session.insight().sampler();
+    let mut metrics = scene.model.view().charted.clone();
+    metrics.retain(|it| sampler.series_of(*it).is_some());
+    let hidden = metrics.len().saturating_sub(space.rows.into());
+    if hidden > 0 {
+        metrics.stable_sort_by(|a, b| scene.peak(*b).total_cmp(&scene.peak(*a)));
+        metrics.truncate(space.rows.into());
+    }
 
-/// Draws one chart per metric. If not all fit, those with the highest peaks are shown.
-pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: &mut Buffer) {
-    let mut area = area.intersection(buffer.area);
-    let dim = scene.theme().styles.text.dim;
-    if area.width < WIDTH_MIN || area.height < 2 {
-        text::put(buffer, area, (0, 0), "too small for a chart", dim);
-        return;
+    let trends: Vec<_> = metrics.iter().map(|it| trend(scene, *it)).collect();
+    let mut lanes = metric::lanes(scene, plotted(scene, &trends, space), space, true);
+
+    let hidden = (hidden > 0).then(|| format!("{hidden} more not shown"));
+    let ramp = metrics.iter().find_map(|&it| ramp_note(scene, it));
+    let mut title = lanes.values.first().cloned().unwrap_or_default();
+    for note in hidden.into_iter().chain(ramp) {
+        let gap = if title == Line::default() { "" } else { "   " };
+        title.push_span(scene.theme().dim(format!("{gap}{note}")));
+        lanes.values.insert(0, title.clone());
     }
-    if area.height > 2
-        && let Some(note) = metrics.iter().find_map(|&it| ramp_note(scene, it))
-    {
-        area.height -= 1;
-        let whole = Rect {
-            height: area.height + 1,
-            ..area
-        };
-        let note = text::fit(&note, area.width, scene.theme().glyphs.ellipsis);
-        text::put(buffer, whole, (0, area.height), &note, dim);
-    }
-    let trend = |&metric: &MetricId| {
-        let path = metric.path(scene.config());
-        let definition = metric.definition();
-        let name = short_name(&path, definition.name).unwrap_or(path);
-        // The labels of other units name them.
-        let name = match definition.unit {
-            MetricUnit::RecordsPerSecond if area.width >= UNIT_WIDTH_MIN => name + " (records/s)",
-            _ => name,
-        };
-        Trend { name, metric }
-    };
-    let mut trends: Vec<_> = metrics.iter().map(trend).collect();
-    let wanted = u16::try_from(trends.len()).unwrap_or(u16::MAX);
-    if areas_for_all(area, wanted).len() < trends.len() {
-        let peak = |trend: &Trend| {
-            trend
-                .series(scene)
-                .map_or(0.0, |it| it.total().max.max(0.0))
-        };
-        trends.stable_sort_by(|a, b| peak(b).total_cmp(&peak(a)));
-        let whole = area;
-        area.height -= 1;
-        let hidden = trends
-            .len()
-            .saturating_sub(areas_for_all(area, wanted).len());
-        if hidden > 0 {
-            let note = format!("{hidden} more not shown; highest peaks first");
-            text::put(buffer, whole, (0, area.height), &note, dim);
-        }
-    }
-    draw_all(
-        scene,
-        &trends,
-        Scaling::Shared,
-        &areas_for_all(area, wanted),
-        buffer,
-    );
+    lanes
 }
 
-/// `app ack-rate` for the path `producer.app.kdrill-ack-rate`, which ends with `name`.
-fn short_name(path: &str, name: &str) -> Option<String> {
-    let subject = path.strip_suffix(name)?.strip_suffix('.')?;
-    let mut kinds = ["producer.", "topic.", "group."].into_iter();
+/// The subject `app` and the name `ack-rate`, for the path `producer.app.kdrill-ack-rate`.
+fn trend(scene: &Scene<'_>, metric: MetricId) -> Trend {
+    let path = metric.path(scene.config());
+    let name = metric.definition().name;
+    let subject = path.strip_suffix(name).and_then(|it| it.strip_suffix('.'));
+    let (subject, name) = subject.map_or(("", path.as_str()), |it| (it, name));
+    let mut kinds = ["producer.", "topic.", "consumer.", "txn."].into_iter();
     let subject = kinds
-        .find_map(|kind| subject.strip_prefix(kind))
+        .find_map(|it| subject.strip_prefix(it))
         .unwrap_or(subject);
-    Some(format!("{subject} {}", name.trim_start_matches("kdrill-")))
+    Trend {
+        subject: subject.to_owned(),
+        name: name.trim_start_matches("kdrill-").to_owned(),
+        metric,
+    }
 }
 
 /// Explains a Java client's rate, if the chart includes the time in which its windows fill.
@@ -96,6 +65,6 @@ fn ramp_note(scene: &Scene<'_>, metric: MetricId) -> Option<String> {
     let end = scene.config().producers[producer.index()].start + ramp;
     (client.kind() == MetricKind::Rate && scene.window().from < end).then(|| {
         let end = number::moment(end);
-        format!("Java's rates read too low until {end}, while their windows fill")
+        format!("Java's rates read too low until {end}")
     })
 }

@@ -1,4 +1,4 @@
-//! Axis limits and value labels of the dashboard's charts, for each metric unit.
+//! The scales and value labels of the dashboard's metrics, for each metric unit.
 
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;

@@ -1,4 +1,4 @@
-//! Draws one slot of the dashboard: its title, its pane, trend charts in any spare lines and, in a
+//! Draws one slot of the dashboard: its title, its pane, lanes in any spare lines and, in a
 //! forked run, a row comparing it with the other branch.
 
 use ratatui::buffer::Buffer;
@@ -36,8 +36,7 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     } else {
         panel.draw(Rect { height, ..area }, buffer);
     }
-    // The flow view highlights its own part of the pane.
-    if scene.model.is_focused(pane) && scene.pane_view(pane) != View::Flow {
+    if scene.model.is_focused(pane) {
         draw_selection(buffer, scene, &rows, panel.extent(area), area);
     }
     if let Some(row) = difference::row(scene, pane, area.width) {
@@ -45,8 +44,8 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     }
 }
 
-/// Writes the keys of the panes that the layout leaves out on the bottom border. Outside the
-/// overview, those are only the main ones, after the summary's values.
+/// Writes on the bottom border what the layout leaves out: values of the summary, and the keys of
+/// panes. Outside the overview, those are only the main panes.
 pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
     let body = slots.iter().map(|slot| slot.outline).reduce(Rect::union);
     let Some(body) = body.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
@@ -77,15 +76,13 @@ pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
             }
         }
     }
-    if !scene.is_default_layout() {
-        let width = border.width.saturating_sub(line.width() as u16);
-        summary::draw_brief(scene, Rect { width, ..border }, buffer);
-    }
-    if line.spans.len() > 1
-        && let Some(x) = border.width.checked_sub(line.width() as u16)
-    {
+
+    let x = border.width.saturating_sub(line.width() as u16);
+    let keys = (line.spans.len() > 1).then_some((x, line));
+    for (x, line) in summary::brief(scene, x).into_iter().chain(keys) {
         let area = right_of(border, x);
-        buffer.set_style(area, Style::reset());
+        let width = area.width.min(line.width() as u16);
+        buffer.set_style(Rect { width, ..area }, Style::reset());
         text::put_line(buffer, area, 0, &line);
     }
 }

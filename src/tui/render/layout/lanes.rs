@@ -199,15 +199,16 @@ impl Content {
     }
 }
 
-/// The outline of the summary, given the slots of the overview in `body`.
+/// The outline of the summary above these slots. Only a column on the right begins beside it.
 pub(crate) fn summary(body: Rect, slots: &[Slot]) -> Rect {
     let first = slots.first().map_or(Rect::ZERO, |it| it.outline);
+    let has_column = slots.iter().any(|it| it.outline.y == body.y);
     match first.y.saturating_sub(body.y) {
         0 => Rect::ZERO,
         rows => Rect {
-            y: body.y,
+            width: if has_column { first.width } else { body.width },
             height: rows + 1,
-            ..first
+            ..body
         },
     }
 }

@@ -5,20 +5,18 @@ use ratatui::layout::Rect;
 
 use super::lanes::{Content, MAIN_PERCENT, WIDTH_WIDE};
 use super::overview::Usage;
-use super::{Slot, columns, one, rows};
+use super::{Slot, below, columns, one, rows};
 use crate::tui::state::pane::Pane::{
     self, Cluster, Events, Expectations, Fill, Markers, Partitions, Wait,
 };
 use crate::tui::state::preset::Preset;
 
-/// A row's weight in the height, and its slots with their weights in the width. A slot shows its
-/// first pane, and names the others in its title.
-type Row = (u16, &'static [(u16, &'static [Pane])]);
+/// A row's weight in the height, and its pane.
+type Row = (u16, &'static [Pane]);
 
-const PLAYBOOK: &[(u16, &[Pane])] = &[(1, &[Expectations])];
-const BUFFERS: &[(u16, &[Pane])] = &[(1, &[Fill]), (1, &[Wait])];
+const PLAYBOOK: &[Pane] = &[Expectations];
 /// The column beside the lanes on a wide screen.
-const SIDE: &[Row] = &[(1, PLAYBOOK), (1, &[(1, &[Cluster])])];
+const SIDE: &[Row] = &[(1, PLAYBOOK), (1, &[Cluster])];
 /// From this width on, the logs are beside the playbook.
 const WIDTH_BOTH: u16 = 110;
 const PLAYBOOK_PERCENT: u16 = 40;
@@ -45,24 +43,23 @@ fn overview(body: Rect, content: Content, focus: Pane) -> Vec<Slot> {
     slots
 }
 
-/// The slots of a body. A focused pane that a preset lacks takes all rows but the first.
+/// The slots below the summary. A focused pane that a preset lacks takes all rows but the first.
 pub(in crate::tui) fn slots(body: Rect, preset: Preset, usage: Usage) -> Vec<Slot> {
     let focus = usage.focus;
     let layout: &[Row] = match preset {
         Preset::Overview => return overview(body, usage.content, focus),
-        Preset::Producer => &[(2, PLAYBOOK), (5, BUFFERS)],
-        Preset::Partitions => &[(2, PLAYBOOK), (5, &[(1, &[Partitions])])],
-        Preset::Transactions => &[(2, PLAYBOOK), (5, &[(1, &[Markers])])],
-        Preset::Cluster => &[(2, PLAYBOOK), (5, &[(1, &[Cluster])])],
-        Preset::Rehearsal => &[(1, PLAYBOOK), (1, &[(1, &[Events])])],
+        Preset::Producer => &[(2, PLAYBOOK), (3, &[Fill]), (2, &[Wait])],
+        Preset::Partitions => &[(2, PLAYBOOK), (5, &[Partitions])],
+        Preset::Transactions => &[(2, PLAYBOOK), (5, &[Markers])],
+        Preset::Cluster => &[(2, PLAYBOOK), (5, &[Cluster])],
+        Preset::Rehearsal => &[(1, PLAYBOOK), (1, &[Events])],
     };
+
+    let body = below(body, usage.content.summary + 1);
     let mut slots = divide(body, layout);
     if slots.iter().all(|it| it.panes[0] != focus) {
         let [_, rest] = rows(body, slots[0].outline.height);
-        slots.truncate(layout[0].1.len());
-        for slot in &mut slots {
-            slot.panes = slot.panes[0].alone();
-        }
+        slots.truncate(1);
         slots.push(one(rest, focus.alone()));
     }
     slots
@@ -71,17 +68,12 @@ pub(in crate::tui) fn slots(body: Rect, preset: Preset, usage: Usage) -> Vec<Slo
 fn divide(body: Rect, layout: &[Row]) -> Vec<Slot> {
     let mut slots = Vec::new();
     let mut rest = body;
-    for (index, &(weight, cells)) in layout.iter().enumerate() {
+    for (index, &(weight, panes)) in layout.iter().enumerate() {
         let total: u16 = layout[index..].iter().map(|it| it.0).sum();
         let lines = u32::from(rest.height.saturating_sub(1)) * u32::from(weight) / u32::from(total);
-        let [mut row, below] = rows(rest, lines as u16 + 1);
-        rest = below;
-        for (index, &(weight, panes)) in cells.iter().enumerate() {
-            let total: u16 = cells[index..].iter().map(|it| it.0).sum();
-            let [outline, right] = columns(row, 100 * weight / total);
-            row = right;
-            slots.push(one(outline, panes));
-        }
+        let outline;
+        [outline, rest] = rows(rest, lines as u16 + 1);
+        slots.push(one(outline, panes));
     }
     slots
 }

@@ -1,4 +1,4 @@
-//! The dashboard's default (overview) layout, and that of a scenario's own panes.
+//! The dashboard's default (overview) layout, and that of a preset or a scenario's own panes.
 //!
 //! Invariant: a layout depends on the scenario, the terminal's size and the user's keys, and never
 //! on the state of the run.
@@ -11,12 +11,25 @@ use crate::compact::Sort;
 use crate::tui::state::pane::Pane;
 use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings};
 
-/// Below this width, the wait ratio and the activity need a larger share of a row.
+/// Below this width, the activity needs more lines.
 const WIDTH_FULL: u16 = 100;
+/// The least width of a pane beside another.
+const PANE_WIDTH_MIN: u16 = 38;
+/// A row of panes is left out unless each row gets this many lines, or all that it needs.
+const ROW_LINES_MIN: u16 = 3;
 /// The lines for notes below the brokers or the consumers.
 const NOTE_LINES: u16 = 3;
-/// Percent of the width for the wider of two panes.
-pub(super) const LEFT: u16 = 63;
+/// Percent of the width for a pane beside the ledger.
+const BESIDE_LEDGER: u16 = 63;
+
+/// The lanes of one pane.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LaneRows {
+    /// The rows that it needs to show them all.
+    pub(crate) least: u16,
+    /// The greatest multiple of these rows that is still useful.
+    pub(crate) factor_max: u16,
+}
 
 /// What decides a layout besides [`Wants`].
 #[derive(Clone, Copy, Debug)]
@@ -26,9 +39,11 @@ pub(crate) struct Usage {
     pub(crate) shared: Pane,
     /// What the overview has to show.
     pub(crate) content: Content,
+    /// Those of the four main panes that are drawn as lanes.
+    pub(crate) lanes: [Option<LaneRows>; 4],
     /// The lines that the log view can fill; 0 unless it was asked for.
     pub(crate) log_lines: u16,
-    /// The lines that pane 3 can fill; 0 for those of a table of all partitions.
+    /// The lines that the table of pane 3 can fill.
     pub(crate) load_lines: u16,
     /// The producers that the ledger can compare, one per line; 0 if it shows only totals.
     pub(crate) compared: u16,
@@ -44,10 +59,15 @@ impl Usage {
                 has_playbook: wants.playbook > 0,
                 ..Content::default()
             },
+            lanes: [None; 4],
             log_lines: 0,
-            load_lines: 0,
+            load_lines: wants.partitions.saturating_add(2),
             compared: 0,
         }
+    }
+
+    fn lanes(self, pane: Pane) -> Option<LaneRows> {
+        *self.lanes.get(pane.index())?
     }
 }
 
@@ -59,58 +79,80 @@ pub(crate) fn shown(panes: &[Pane], focus: Pane, shared: Pane) -> Pane {
     chosen.unwrap_or(panes[0])
 }
 
-/// One or two slots side by side, and the percent of the width that the first has.
-type Band = (Vec<&'static [Pane]>, u16);
+/// Slots side by side. The band of the summary has none.
+type Band = Vec<&'static [Pane]>;
 
-fn alone(pane: Pane) -> Band {
-    (vec![pane.alone()], 100)
-}
-
-fn pair(left: Pane, right: &'static [Pane], percent: u16) -> Band {
-    (vec![left.alone(), right], percent)
-}
-
-/// The slots of a scenario's own rows. A focused pane that they lack gets a row in the order of its
-/// digit, and the last rows give way if there is no room for all.
+/// The slots of the rows of a preset or a scenario, below the summary. Panes with lanes come first
+/// and take the whole width, so that they share the summary's time axis. The last rows give way if
+/// there is no room for all.
 pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usage) -> Vec<Slot> {
-    /// The least height of a row, with its border.
-    const ROW_MIN: u16 = 5;
+    let focus = usage.focus;
     let demand = Demand {
         wants,
         usage,
-        is_chosen: true,
+        lead: Some(rows.iter().flatten().copied().next().unwrap_or(focus)),
+        height: body.height,
     };
 
-    let mut rows = rows.to_vec();
-    if !rows.iter().flatten().any(|it| *it == usage.focus) {
-        let index = rows.iter().take_while(|it| it[0] < usage.focus).count();
-        rows.insert(index, vec![usage.focus]);
-    }
-    while rows.len() > usize::from((body.height / ROW_MIN).max(1))
-        && let Some(last) = rows.iter().rposition(|it| !it.contains(&usage.focus))
+    let mut bands = bands(rows, wants, usage, body.width);
+    let lines = |band: &Band| 1 + demand.band_claim(band, body).lines.min(ROW_LINES_MIN);
+    let available = body
+        .height
+        .saturating_sub(1 + 2 * usage.content.summary.min(1));
+    while bands.iter().map(lines).sum::<u16>() > available
+        && let Some(last) = bands.iter().rposition(|it| !it.contains(&focus.alone()))
     {
-        rows.remove(last);
+        bands.remove(last);
     }
 
-    let bands: Vec<_> = rows.iter().map(|row| band(row, body.width)).collect();
+    if usage.content.summary > 0 {
+        bands.insert(0, Vec::new());
+    }
     demand.stack(body, &bands)
 }
 
-fn band(row: &[Pane], width: u16) -> Band {
-    match *row {
-        [left, right] => pair(left, right.alone(), left_percent(left, right, width)),
-        _ => alone(row[0]),
+/// The bands of these rows. A focused pane that they lack gets one in the order of its digit.
+fn bands(rows: &[Vec<Pane>], wants: Wants, usage: Usage, width: u16) -> Vec<Band> {
+    let focus = usage.focus;
+    let mut rows = rows.to_vec();
+    if !rows.iter().flatten().any(|it| *it == focus) {
+        let index = rows.iter().take_while(|it| it.first() < Some(&focus));
+        rows.insert(index.count(), vec![focus]);
     }
+
+    let has_lanes = |pane: &Pane| usage.lanes(*pane).is_some();
+    let lanes = rows.iter().flatten().filter(|it| has_lanes(it));
+    let mut bands: Vec<_> = lanes.map(|it| vec![it.alone()]).collect();
+    let has_markers = !wants.has_no_markers() || usage.log_lines > 0 || focus == Markers;
+    for mut row in rows {
+        let is_shared = row.len() > 1;
+        row.retain(|it| !has_lanes(it) && (*it != Markers || has_markers || !is_shared));
+        while row.len() > (width / PANE_WIDTH_MIN).max(1).into()
+            && let Some(last) = row.iter().rposition(|it| *it != focus)
+        {
+            row.remove(last);
+        }
+        if !row.is_empty() {
+            bands.push(row.into_iter().map(Pane::alone).collect());
+        }
+    }
+    bands
 }
 
-/// The share of a row for its left pane. The ledger and the wait ratio need the least width.
-fn left_percent(left: Pane, right: Pane, width: u16) -> u16 {
-    match (left, right) {
-        (Fill, _) | (_, Ledger) => LEFT,
-        (Wait, Partitions) if width < WIDTH_FULL => 48,
-        (Wait, Partitions) | (Ledger, _) => 100 - LEFT,
-        _ => 52,
-    }
+/// The outline of each slot of a band in `area`. The ledger needs the least width.
+fn outlines(band: &Band, mut area: Rect) -> Vec<Rect> {
+    let outline = |index: usize| {
+        let percent = match band[index..] {
+            [_, [Ledger]] => BESIDE_LEDGER,
+            [[Ledger], _] => 100 - BESIDE_LEDGER,
+            [_, _] => 52,
+            ref rest => 100 / rest.len() as u16,
+        };
+        let left;
+        [left, area] = columns(area, percent);
+        left
+    };
+    (0..band.len()).map(outline).collect()
 }
 
 /// The slots of the overview, in the order of their digits. Panes 5 to 9 have a column on a wide
@@ -131,10 +173,11 @@ pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
     let demand = Demand {
         wants: Wants { machines, ..wants },
         usage,
-        is_chosen: false,
+        lead: None,
+        height: body.height,
     };
-    let activity = (vec![&[Warnings, Events][..]], 100);
-    let bands = [activity, alone(Cluster), alone(Expectations), alone(Ledger)];
+    let panes: [&[Pane]; 4] = [&[Warnings, Events], &[Cluster], &[Expectations], &[Ledger]];
+    let bands = panes.map(|it| vec![it]);
     slots.extend(demand.stack(right, &bands));
     slots.stable_sort_by_key(|slot| slot.panes[0]);
     slots
@@ -144,8 +187,10 @@ pub(crate) fn slots(body: Rect, wants: Wants, usage: Usage) -> Vec<Slot> {
 struct Demand {
     wants: Wants,
     usage: Usage,
-    /// Whether the panes are a scenario's own choice, which leaves more lines for each.
-    is_chosen: bool,
+    /// The first pane of a preset or a scenario. Their few panes leave more lines for each.
+    lead: Option<Pane>,
+    /// The lines that all panes share.
+    height: u16,
 }
 
 /// A pane's request for lines.
@@ -159,34 +204,56 @@ struct Claim {
 }
 
 impl Demand {
+    /// The summary yields to a lead pane that has no lanes, and keeps its time axis and faults.
+    fn summary_claim(self) -> Claim {
+        let content = self.usage.content;
+        let is_led_by_lanes = self.lead.is_some_and(|it| self.usage.lanes(it).is_some());
+        Claim {
+            weight: if is_led_by_lanes { 20 } else { 1 },
+            lines: content.summary + content.overlaps + 2 * u16::from(content.is_comparison),
+            stretch: 2 * u16::from(content.summary > 1),
+        }
+    }
+
+    /// Lanes grow all at once, until the lead pane has half of the lines and another a quarter.
+    fn lane_claim(self, pane: Pane, rows: LaneRows) -> Claim {
+        let share = if self.lead == Some(pane) { 2 } else { 1 };
+        let least = rows.least.max(1);
+        let factor = (self.height / 4 * share / least).clamp(1, rows.factor_max);
+        Claim {
+            weight: 10 * share,
+            lines: least * factor,
+            stretch: share * u16::from(pane == Fill),
+        }
+    }
+
     fn claim(self, pane: Pane, width: u16) -> Claim {
         let wants = self.wants;
         let usage = self.usage;
+        if let Some(rows) = usage.lanes(pane) {
+            return self.lane_claim(pane, rows);
+        }
+
+        let is_chosen = self.lead.is_some();
         let machines = wants.machines.saturating_add(1);
         let (weight, lines, stretch) = match pane {
-            Markers if self.is_chosen && usage.log_lines > 0 => (20, usage.log_lines, 3),
-            Markers if self.is_chosen && wants.lanes > 0 => (20, wants.lanes, 3),
-            Partitions if self.is_chosen => (20, usage.load_lines.saturating_add(1), 2),
-            Cluster if self.is_chosen => (14, machines.saturating_add(NOTE_LINES), 2),
-            Ledger if self.is_chosen && usage.compared > 0 => (14, usage.compared + 2, 0),
-            Ledger if self.is_chosen && width < 72 => (7, 6, 0),
-            Ledger if self.is_chosen => (7, 2, 0),
-            Warnings if self.is_chosen => (5, if width < WIDTH_FULL { 8 } else { 6 }, 1),
             Fill => (11, 11, 3),
             Wait => (10, 9, 2),
-            // With a heading, and a line for the cause and the hottest keys.
-            Partitions if usage.load_lines > 0 => (9, usage.load_lines, 2),
-            Partitions => (9, wants.partitions.saturating_add(2), 2),
-            Markers if usage.log_lines > 0 => (10, usage.log_lines, 0),
-            Markers if wants.lanes > 0 => (8, wants.lanes, 0),
+            Partitions => (20, usage.load_lines.saturating_add(1), 2),
+            Markers if usage.log_lines > 0 => (20, usage.log_lines, 3),
+            Markers if wants.lanes > 0 => (20, wants.lanes, 3),
             Markers if wants.consumers > 0 => (8, wants.consumers.saturating_add(NOTE_LINES), 1),
             Markers => (6, 6, 0),
+            Cluster if is_chosen => (14, machines.saturating_add(NOTE_LINES), 2),
             Cluster => (7, machines, 1),
+            Warnings if is_chosen => (5, if width < WIDTH_FULL { 8 } else { 6 }, 1),
             Warnings => (5, 6, 2),
             Events => (7, 8, 2),
             Expectations if wants.playbook > 0 => (9, wants.playbook, 0),
             Expectations => (6, wants.expectations, 0),
-            Ledger => (5, LEDGER_LINES, 0),
+            Ledger if !is_chosen => (5, LEDGER_LINES, 0),
+            Ledger if usage.compared > 0 => (14, usage.compared + 2, 0),
+            Ledger => (7, if width < 72 { 6 } else { 2 }, 0),
         };
         Claim {
             weight,
@@ -195,12 +262,16 @@ impl Demand {
         }
     }
 
-    fn band_claim(self, (slots, percent): &Band, area: Rect) -> Claim {
-        let panes = slots
+    fn band_claim(self, band: &Band, area: Rect) -> Claim {
+        if band.is_empty() {
+            return self.summary_claim();
+        }
+
+        let panes = band
             .iter()
             .map(|it| shown(it, self.usage.focus, self.usage.shared));
         let claims = panes
-            .zip(columns(area, *percent))
+            .zip(outlines(band, area))
             .map(|(pane, outline)| self.claim(pane, outline.width));
         claims.fold(
             Claim {
@@ -232,20 +303,15 @@ fn stack(area: Rect, bands: &[Band], claims: &[Claim]) -> Vec<Slot> {
         };
         let short = neediest(&|it| claims[it].weight * u16::from(heights[it] < claims[it].lines));
         let next = short.or_else(|| neediest(&|it| claims[it].stretch));
-        heights[next.unwrap_or(0)] += 1;
+        heights[next.unwrap_or(bands.len() - 1)] += 1;
     }
     let mut rest = area;
     let mut slots = Vec::new();
-    for ((panes, percent), height) in bands.iter().zip(heights) {
-        let [band, below] = rows(rest, height + 2);
-        rest = below;
-        let outlines = columns(band, *percent);
-        slots.extend(
-            outlines
-                .into_iter()
-                .zip(panes)
-                .map(|(it, panes)| one(it, panes)),
-        );
+    for (band, height) in bands.iter().zip(heights) {
+        let row;
+        [row, rest] = rows(rest, height + 2);
+        let outlines = outlines(band, row).into_iter();
+        slots.extend(outlines.zip(band).map(|(it, panes)| one(it, panes)));
     }
     slots
 }

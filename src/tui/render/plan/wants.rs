@@ -7,7 +7,7 @@ use crate::insight::overview::board::Table;
 use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
 use crate::tui::render::layout::Wants;
 use crate::tui::render::layout::lanes::Content;
-use crate::tui::render::layout::overview::Usage;
+use crate::tui::render::layout::overview::{LaneRows, Usage};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
@@ -42,10 +42,12 @@ impl Scene<'_> {
 
     pub(super) fn usage(&self) -> Usage {
         let config = self.initial_config();
+        let content = self.overview_content();
         Usage {
             focus: self.model.focus,
             shared: self.model.shared,
-            content: self.overview_content(),
+            content,
+            lanes: Pane::MAIN.map(|it| self.lane_rows(it, content)),
             log_lines: if self.is_log_asked_for() {
                 partition_log::lines(self)
             } else {
@@ -59,8 +61,21 @@ impl Scene<'_> {
         }
     }
 
+    fn lane_rows(&self, pane: Pane, content: Content) -> Option<LaneRows> {
+        let (least, factor_max) = match (pane, self.pane_view(pane)) {
+            _ if !self.shows_lanes(pane) => return None,
+            (_, View::Chart) => (cells(self.model.view().charted.len()), 6),
+            (_, View::Latency) => (3, 2),
+            (Pane::Fill, _) => (4, 1),
+            (Pane::Wait, _) => (2, 2),
+            (Pane::Partitions, _) => (content.partitions, 3),
+            _ => (content.markers.unwrap_or(0), 1),
+        };
+        Some(LaneRows { least, factor_max })
+    }
+
     fn overview_content(&self) -> Content {
-        if !self.is_default_layout() {
+        if self.is_expanded() {
             return Content::default();
         }
 
@@ -73,7 +88,9 @@ impl Scene<'_> {
             overlaps: lanes::overlaps(self),
             partitions: partitions::lanes::count(self),
             markers: has_markers.then(|| cells(clients + partitions)),
-            has_view: Pane::MAIN.map(|it| !self.shows_lanes(it)),
+            has_view: Pane::MAIN.map(|it| {
+                !self.shows_lanes(it) || matches!(self.pane_view(it), View::Chart | View::Latency)
+            }),
             has_playbook: self.session.rehearsal().is_some(),
             is_comparison: self.is_comparison(),
             producers: None,

@@ -1,9 +1,9 @@
-//! `Scene` queries for the dashboard's operator (on-call) mode: the board of exported metrics, the
-//! producer selected on it, and the time-of-day clock.
+//! `Scene` queries for the dashboard's operator (on-call) mode: the board of exported metrics, and
+//! the producer selected on it.
 
 use super::Scene;
 use crate::insight::overview::board::{Board, Table};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 use crate::tui::state::zoom::TimeWindow;
@@ -41,12 +41,6 @@ impl<'a> Scene<'a> {
                 .position(|it| it.name == name)
         };
         named().unwrap_or(self.producer)
-    }
-
-    /// On call, the epoch milliseconds of time zero: axes then show the time of day.
-    pub(crate) fn clock(&self) -> Option<u64> {
-        let epoch_ms = self.session.simulation().epoch_ms(SimTime::ZERO) as u64;
-        self.model.is_on_call().then_some(epoch_ms)
     }
 
     /// The window of the charts, without the future.

@@ -1,9 +1,11 @@
-//! The rules that keep a frame quiet: states are held while the run plays, and a
-//! sentence appears once.
+//! The rules that keep a frame quiet: rows keep their order while the run plays, and a sentence
+//! appears once.
 
 use std::cmp::Reverse;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
+
+use ratatui::layout::Rect;
 
 use super::Scene;
 use crate::compact::{Sort, SortedMap};
@@ -22,6 +24,7 @@ pub(super) struct Shared {
     backlogs: OnceLock<Backlogs>,
     changes: OnceLock<Vec<Change>>,
     shows_events: OnceLock<bool>,
+    summary: OnceLock<Rect>,
     speakers: Mutex<SortedMap<Statement, Pane>>,
 }
 
@@ -69,16 +72,6 @@ impl Scene<'_> {
         V: Clone + Send + 'static,
     {
         self.remembering(part, |held, clock| Held::show(held, state, clock))
-    }
-
-    /// Whether a condition holds, or has just held.
-    pub(crate) fn hold_flag(&self, part: Part, holds: bool) -> bool {
-        let state = State {
-            rank: holds.into(),
-            kind: (),
-            value: holds,
-        };
-        self.hold(part, state)
     }
 
     /// A value that changes only once it has settled.
@@ -134,6 +127,15 @@ impl Scene<'_> {
 
     pub(crate) fn shows_events(&self) -> bool {
         self.shared.shows_events.get() == Some(&true)
+    }
+
+    pub(in crate::tui::render) fn set_summary(&self, outline: Rect) {
+        self.shared.summary.get_or_init(|| outline);
+    }
+
+    /// The outline of the summary in this frame's layout; empty if it has none.
+    pub(crate) fn summary(&self) -> Rect {
+        self.shared.summary.get().copied().unwrap_or_default()
     }
 
     /// Whether no other pane has made this statement. If so, it belongs to `pane`. Nothing is left

@@ -2,6 +2,7 @@
 //! a run, and which one it shows.
 
 use super::Scene;
+use crate::command::prompt::Mode;
 use crate::sim::ids::TopicIndex;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
@@ -9,8 +10,10 @@ use crate::tui::state::view::View;
 
 /// Several topics with more partitions than this are rolled up.
 const PARTITIONS_LISTED_MAX: usize = 24;
-/// From this many producers on, their table comes before the expectations.
-const FLEET_MIN: usize = 8;
+/// From this many producers on, they are shown together before any one of them.
+pub(crate) const FLEET_MIN: usize = 8;
+/// More topics than this are no comparison.
+pub(crate) const COMPARED_TOPICS_MAX: usize = 8;
 
 impl Scene<'_> {
     /// The views of a pane in this run, the default first.
@@ -56,18 +59,38 @@ impl Scene<'_> {
         chosen.filter(|it| views.contains(it)).unwrap_or(views[0])
     }
 
-    /// Whether a pane is drawn as lanes on the overview's time axis. Sorting needs a table, and
-    /// scripted transactions have an axis by event.
+    /// Whether a pane is drawn as lanes. An expanded main pane and plain mode have the full view,
+    /// sorting needs a table, and scripted transactions have an axis by event.
     pub(crate) fn shows_lanes(&self, pane: Pane) -> bool {
         let is_unsorted = self.model.orders[pane.index()] == Order::default();
         match (pane, self.pane_view(pane)) {
-            (Pane::Fill, View::Producers) => true,
-            _ if !self.is_default_layout() => false,
+            (Pane::Fill, View::Producers)
+            | (Pane::Cluster, View::Metrics)
+            | (_, View::Chart | View::Latency) => true,
+            (Pane::Fill | Pane::Wait, View::Flow | View::Standard) if self.is_real_producer() => {
+                true
+            }
+            _ if self.is_expanded() || self.is_plain() => false,
             (Pane::Fill, View::Flow) | (Pane::Wait, View::Standard) => true,
-            (Pane::Partitions, View::Standard | View::Topics) => is_unsorted,
+            // A lesson that compares topics needs their bytes, and how their producers differ.
+            (Pane::Partitions, View::Standard | View::Topics) => {
+                let is_chosen = self.model.settings.scenario_rows().is_some();
+                is_unsorted && !(is_chosen && self.compares_topics())
+            }
             (Pane::Markers, View::Standard) => self.has_routine_transactions(),
             _ => is_unsorted && self.table(pane).is_some(),
         }
+    }
+
+    /// Whether panes are printed as text, without their history.
+    fn is_plain(&self) -> bool {
+        self.model.view().front_end == Some(Mode::Plain)
+    }
+
+    /// Whether pane 3 shows a few topics side by side.
+    pub(crate) fn compares_topics(&self) -> bool {
+        let topics = self.initial_config().topics.len();
+        self.topic().is_none() && (2..=COMPARED_TOPICS_MAX).contains(&topics)
     }
 
     /// Whether pane 1 is expanded in a fleet. A released key script expects the flow's rows there.

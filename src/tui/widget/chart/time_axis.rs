@@ -4,6 +4,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::rehearsal::clock::Clock;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::state::zoom::TimeWindow;
@@ -21,20 +22,16 @@ const TICK_JOINT: usize = 0b1110;
 pub(crate) struct TimeAxis<'a> {
     pub(crate) theme: &'a Theme,
     pub(crate) window: TimeWindow,
+    pub(crate) clock: Clock,
     pub(crate) marks: &'a [Mark],
 }
 
 impl TimeAxis<'_> {
-    /// Draws the axis with labels in simulated time.
-    pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.draw_by(None, area, buffer);
-    }
-
     /// Draws a tick and a label for each round time over the line of a border.
-    pub(crate) fn draw_on_border(&self, clock: Option<u64>, area: Rect, buffer: &mut Buffer) {
+    pub(crate) fn draw_on_border(&self, area: Rect, buffer: &mut Buffer) {
         let tick = self.theme.glyphs.joints[TICK_JOINT];
         let mut free = 0;
-        for (at, label) in self.ticks(clock, area.width) {
+        for (at, label) in self.ticks(area.width) {
             let label = format!("{tick}{label}");
             if let Some(x) = self.window.column(at, area.width)
                 && free <= x
@@ -45,13 +42,13 @@ impl TimeAxis<'_> {
         }
     }
 
-    /// Round times and their labels. With a `clock`, they are round times of day.
-    fn ticks(&self, clock: Option<u64>, width: u16) -> Vec<(SimTime, String)> {
-        let Some(epoch_ms) = clock else {
+    /// Round times and their labels. They are round times of day, if the clock shows those.
+    fn ticks(&self, width: u16) -> Vec<(SimTime, String)> {
+        let Clock(Some(epoch_ms)) = self.clock else {
             let ticks = self.window.ticks((width / TICK_CELLS).max(1)).into_iter();
             return ticks.map(|at| (at, number::moment(at))).collect();
         };
-        let offset = SimSpan::from_millis(epoch_ms % DAY_MS);
+        let offset = SimSpan::from_millis(epoch_ms as u64 % DAY_MS);
         let day = TimeWindow {
             from: self.window.from + offset,
             to: self.window.to + offset,
@@ -65,8 +62,7 @@ impl TimeAxis<'_> {
     }
 
     /// In two rows, draws a line with marks above the labels; in one row, both are on it.
-    /// `clock` is the epoch milliseconds of time zero, for labels in UTC.
-    pub(crate) fn draw_by(&self, clock: Option<u64>, area: Rect, buffer: &mut Buffer) {
+    pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let glyphs = self.theme.glyphs;
         let style = self.theme.styles.chart.axis;
         text::put(
@@ -82,7 +78,7 @@ impl TimeAxis<'_> {
             .filter_map(|mark| Some((self.window.column(mark.at, area.width)?, mark.kind)))
             .collect();
         let mut free = 0;
-        for (at, label) in self.ticks(clock, area.width) {
+        for (at, label) in self.ticks(area.width) {
             let width = text::width(&label);
             let is_clear =
                 |&x: &u16| row > 0 || marks.iter().all(|it| !(x..x + width).contains(&it.0));

@@ -1,4 +1,4 @@
-//! The lanes of pane 4: the transactions of loads and real clients on the overview's time axis.
+//! The lanes of pane 4: the transactions of loads and real clients on the summary's time axis.
 
 use ratatui::text::{Line, Span};
 
@@ -48,7 +48,9 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
             Subject::Coordinator(_) => theme.styles.text.dim,
             _ => theme.styles.text.plain,
         };
-        let name = shortener.fit(&row.name, cells);
+        let id = row.name.strip_prefix(row::ID_PREFIX);
+        let name = id.filter(|_| cells < text::width(&row.name));
+        let name = shortener.fit(name.unwrap_or(&row.name), cells);
         let mut text = Line::from(Span::styled(format!("{name:0$} ", cells.into()), style));
         let width = space.text_cells.saturating_sub(cells + 1);
         text.extend(row.status_line(scene, &transactions, width));

@@ -19,6 +19,9 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::Part;
 use crate::tui::style::text;
 
+/// What precedes a `transactional.id` in the name of its lane.
+pub(super) const ID_PREFIX: &str = "txn.id ";
+
 /// With more transactions than this, their counts matter more than the details of the latest.
 const FEW_TRANSACTIONS: u64 = 3;
 /// For this long after a routine commit, a row does not show the phases of the next transaction.
@@ -70,7 +73,7 @@ pub(super) fn groups<'a>(scene: &Scene<'a>) -> [Vec<Row<'a>>; 3] {
     let coordinators = history.coordinators.iter().filter_map(|(id, lane)| {
         row(
             Subject::Coordinator(id),
-            &format!("txn.id {id}"),
+            &format!("{ID_PREFIX}{id}"),
             "coordinator",
             lane,
         )

@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 
 use super::strip::{Bins, Detail, Strip};
 use crate::compact::Sort;
+use crate::rehearsal::clock::Clock;
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::style::text;
@@ -94,6 +95,7 @@ impl Scale {
             return TimeAxis {
                 theme,
                 window,
+                clock: Clock::default(),
                 marks,
             }
             .draw(area, buffer);
