@@ -50,6 +50,10 @@ pub(super) fn open_if_for_serve(
     }
     let open = |overrides| open_for(Clients::Real, source.clone(), overrides);
     let with_added = with_added_producer(overrides);
+    let mut with_other = overrides.clone();
+    with_other
+        .set
+        .insert(0, format!("producer.not-{ADDED_PRODUCER}={{}}"));
     let (loaded, producer) = match open(overrides) {
         Ok(loaded) => {
             let mut producers = loaded.config.first_producers().iter();
@@ -58,6 +62,12 @@ pub(super) fn open_if_for_serve(
             (loaded, name)
         }
         Err(without) => match open(&with_added) {
+            // Any override makes the errors of a lesson's view lapse.
+            Ok(loaded)
+                if loaded.config.first_producers().len() > 1 && open(&with_other).is_ok() =>
+            {
+                return None;
+            }
             Ok(loaded) => (loaded, ADDED_PRODUCER.to_owned()),
             Err(with) => return (with.count() < without.count()).then_some(Err(with)),
         },

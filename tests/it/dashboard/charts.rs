@@ -152,3 +152,19 @@ fn timeline_lanes_and_labels_agree_with_the_transaction_state() {
     let lane = screen.lines().find(|line| line.contains("txn.id fares-e"));
     assert!(lane.is_some_and(|lane| !lane.contains("━··")), "{screen}");
 }
+
+#[test]
+fn an_error_in_the_view_does_not_suggest_real_clients() {
+    let sandbox = crate::support::sandbox::Sandbox::empty();
+    let text = "scenario.duration = '9s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 10 }] }]
+        view.panes = ['chart', 'latency']";
+    sandbox.write("run.toml", text);
+    let error = sandbox.run("shot run.toml", 2).err;
+    assert!(
+        error.contains("a second time") && !error.contains("serve"),
+        "{error}"
+    );
+}
