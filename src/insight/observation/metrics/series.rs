@@ -9,6 +9,7 @@
 //! - There are never more than `buckets_max` buckets.
 //! - Clones share the sealed chunks, so that a snapshot of a run is cheap.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::sim::time::{SimSpan, SimTime};
@@ -208,36 +209,74 @@ impl Series {
             (past * columns as u128 / u128::from(width)) as usize
         };
         let skipped = from.since(self.bucket_start(0)).as_nanos() / span.max(1);
-        // The first time after a column. It saves a division for each bucket.
+        // The first time after a column.
         let end_of = |column: usize| {
             let past = ((column as u128 + 1) * u128::from(width)).div_ceil(columns as u128);
             from.as_nanos().saturating_add(past as u64)
         };
-        let is_narrow = span <= width / columns as u64;
-        let mut first = 0;
-        let mut first_end = end_of(0);
-        for (start, bucket) in self
-            .timed()
-            .skip(usize::try_from(skipped).unwrap_or(usize::MAX))
-        {
-            if to <= start {
-                break;
+        let skipped = usize::try_from(skipped).unwrap_or(usize::MAX);
+
+        // A bucket that is narrower than a column belongs to the column it begins in.
+        if span <= width / columns as u64 {
+            let origin = self.bucket_start(0).as_nanos();
+            let mut first = skipped;
+            for (column, merged) in row.iter_mut().enumerate() {
+                let end = end_of(column).saturating_sub(origin).div_ceil(span.max(1));
+                let end = usize::try_from(end).unwrap_or(usize::MAX).min(self.len());
+                *merged = self.merged(first..end);
+                first = first.max(end);
             }
-            if first_end <= start.as_nanos() {
-                first = column_of(start.as_nanos());
-                first_end = end_of(first);
-            }
-            // A bucket that is narrower than a column belongs to the column it begins in.
-            if is_narrow {
-                row[first].append(bucket);
-                continue;
-            }
+            return row;
+        }
+
+        let timed = self.timed().skip(skipped);
+        for (start, bucket) in timed.take_while(|(start, _)| *start < to) {
+            let first = column_of(start.as_nanos());
             let last = column_of(start.as_nanos().saturating_add(span - 1));
             for column in row.iter_mut().take(last.saturating_add(1)).skip(first) {
                 column.append(bucket);
             }
         }
         row
+    }
+
+    /// The aggregate of these buckets.
+    fn merged(&self, mut range: Range<usize>) -> Bucket {
+        let mut merged = Bucket {
+            min: f64::INFINITY,
+            max: f64::NEG_INFINITY,
+            ..Bucket::EMPTY
+        };
+        while !range.is_empty() {
+            let sealed = self.sealed.get(range.start / CHUNK);
+            let chunk = sealed.map_or(&self.open[..], |it| &it[..]);
+            let buckets = &chunk[range.start % CHUNK..];
+            let buckets = &buckets[..buckets.len().min(range.len())];
+            range.start += buckets.len();
+
+            // A plain comparison skips the NaN of an empty bucket, and is quicker than `f64::min`.
+            for it in buckets {
+                merged.min = if it.min < merged.min {
+                    it.min
+                } else {
+                    merged.min
+                };
+                merged.max = if it.max > merged.max {
+                    it.max
+                } else {
+                    merged.max
+                };
+                merged.sum += it.sum;
+                merged.count += it.count;
+            }
+            let last = buckets.iter().rfind(|it| !it.is_empty());
+            merged.last = last.map_or(merged.last, |it| it.last);
+        }
+        if merged.is_empty() {
+            Bucket::EMPTY
+        } else {
+            merged
+        }
     }
 
     /// Bytes that this series holds, shared ones included.
@@ -398,6 +437,24 @@ mod tests {
             let drawn = series.columns(SimTime::ZERO, end, columns);
             let count: u64 = drawn.iter().map(|column| column.count).sum();
             prop_assert_eq!(count, values.len() as u64);
+        }
+
+        #[test]
+        fn a_wide_column_is_the_aggregate_of_the_samples_in_its_period(
+            values in prop::collection::vec(prop::option::of(0u8..100), 1..300),
+            columns in 1usize..20,
+            samples_per_column in 1usize..40,
+        ) {
+            let series = series(512, values.iter().map(|v| v.map(f64::from)));
+            let end = SimTime::from_millis(100 * (columns * samples_per_column) as u64);
+            let drawn = series.columns(SimTime::ZERO, end, columns);
+            for (column, samples) in drawn.iter().zip(values.chunks(samples_per_column)) {
+                let mut expected = Bucket::EMPTY;
+                for sample in samples {
+                    expected.push(sample.map(f64::from));
+                }
+                prop_assert!(*column == expected || (column.is_empty() && expected.is_empty()));
+            }
         }
 
         #[test]

@@ -40,6 +40,8 @@ struct Column {
     at: SimTime,
     chunks: Arc<Vec<Arc<[Cell; CHUNK]>>>,
     len: usize,
+    /// The records of each topic.
+    topics: Arc<Vec<u64>>,
 }
 
 /// The records and bytes appended to a partition per second.
@@ -216,7 +218,7 @@ impl Column {
         self.at = at;
         if reading.changed.len() == reading.partitions.len() {
             // Some may have been deleted.
-            (self.chunks, self.len) = Default::default();
+            (self.chunks, self.len, self.topics) = Default::default();
         }
         for &position in reading.changed {
             let view = &reading.partitions[position as usize];
@@ -224,7 +226,13 @@ impl Column {
                 records_and_offline: view.records_in << 1 | u64::from(view.leader.is_none()),
                 bytes: view.bytes_in,
             };
-            if self.cell(view.index) != Some(cell) {
+            let earlier = self.cell(view.index);
+            if earlier != Some(cell) {
+                let topics = Arc::make_mut(&mut self.topics);
+                topics.resize(topics.len().max(view.topic.index() + 1), 0);
+                let total = &mut topics[view.topic.index()];
+                *total = (*total + cell.records()).saturating_sub(earlier.map_or(0, Cell::records));
+
                 let chunks = Arc::make_mut(&mut self.chunks);
                 let index = view.index.index();
                 self.len = self.len.max(index + 1);
@@ -256,6 +264,12 @@ impl Interval<'_> {
             sum.bytes += after.bytes.saturating_sub(before.bytes);
         }
         sum
+    }
+
+    /// The records that were appended to a topic.
+    pub(crate) fn records_of(self, topic: TopicIndex) -> u64 {
+        let [before, after] = [self.0, self.1].map(|it| it.topics.get(topic.index()).copied());
+        after.unwrap_or(0).saturating_sub(before.unwrap_or(0))
     }
 
     /// `None` if the partition did not exist yet.
