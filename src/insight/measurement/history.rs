@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
-use crate::insight::accounts::{Accounts, Health, PartitionAccount, simulated};
+use crate::insight::accounts::{Accounts, Health, PartitionAccount, ProducerAccount, simulated};
 use crate::insight::condition::SATURATED;
 use crate::insight::metrics::sampler::traffic::Traffic;
 use crate::insight::transaction_history::TransactionHistory;
@@ -68,9 +68,13 @@ pub(crate) struct History {
     pub(crate) sustained: f64,
     /// Newly harmed records per second. While records are only delayed, it is zero with a cost.
     pub(crate) harmed: Track,
+    /// The sum of all producers' accounts, and the worst impact of one.
+    pub(crate) account: ProducerAccount,
+    pub(crate) account_impact: Impact,
     /// The seconds of the slowest record that has just completed or still waits.
     pub(crate) latency: Track,
-    /// The records that the worst consumer group has yet to process.
+    /// The records that the worst consumer group has yet to process. Its series has the longest
+    /// backlog of any group in seconds of that group's traffic, so that groups can be compared.
     pub(crate) unread: Track,
     /// The part of them that is above a stalled high watermark.
     pub(crate) unreadable: u64,
@@ -117,6 +121,8 @@ impl History {
             offered: 0.0,
             sustained: 0.0,
             harmed: track(),
+            account: ProducerAccount::default(),
+            account_impact: Impact::None,
             latency: track(),
             unread: track(),
             unreadable: 0,
@@ -163,7 +169,7 @@ impl History {
         self.latency.push(tick, totals.latency);
         self.sample_groups(sources, tick);
         self.sample_harm(totals, sources, tick);
-        self.sample_throughput(totals, tick);
+        self.sample_throughput(totals, sources, tick);
         self.sample_cluster(sources, tick);
         self.partitions
             .sample(sources.accounts, sources.traffic, &delayed, tick);
@@ -179,10 +185,17 @@ impl History {
             ..Totals::default()
         };
         let mut delayed = Vec::new();
+        let is_last = simulation.end() < tick.now + tick.sample;
+        let counts_waiting = is_last || sources.traffic.recent().times().1 == tick.now;
+        self.account = ProducerAccount::default();
+        self.account_impact = Impact::None;
 
         for producer in simulation.exact_producers() {
             let history = self.producers.entry(producer).or_insert_with(new);
             let sample = history.sample(producer, accounts, tick, sources.is_disturbed);
+            history.sample_late(producer, accounts, counts_waiting);
+            self.account += sample.account;
+            self.account_impact = self.account_impact.max(sample.account.impact());
             totals.acked += sample.account.acknowledged;
             totals.due += sample.account.sent + sample.account.dropped;
             totals.latency = totals.latency.worse(sample.latency);
@@ -212,12 +225,16 @@ impl History {
         self.harmed.push(tick, Point::new(rate, impact));
     }
 
-    fn sample_throughput(&mut self, totals: Totals, tick: Tick) {
+    fn sample_throughput(&mut self, totals: Totals, sources: Sources<'_>, tick: Tick) {
         let first = self.recent[0];
         let seconds = totals.at.since(first.at).max(tick.sample).as_seconds();
         let acked = totals.acked.saturating_sub(first.acked) as f64 / seconds;
         self.offered = totals.due.saturating_sub(first.due) as f64 / seconds;
-        if RECENT.as_seconds() <= seconds {
+        // A real client's records count as due when they arrive, so late ones are a catch-up.
+        let is_catch_up = sources.accounts.simulation.external_producer().is_some()
+            && self.current_latency().impact != Impact::None
+            && self.sustained > 0.0;
+        if RECENT.as_seconds() <= seconds && !is_catch_up {
             self.sustained = self.sustained.max(acked.min(self.offered));
         }
 
@@ -238,18 +255,29 @@ impl History {
             self.unreplicated.sample(&views.partitions, tick.now);
         }
 
-        let mut worst = Point::default();
+        let mut worst = (Point::default(), 0.0);
+        let mut longest = 0.0_f64;
         self.skipped = 0;
         self.unreadable = 0;
         for (view, account) in views.groups.iter().zip(accounts.groups) {
             self.skipped += accounts.offsets_skipped(view);
             let unreadable = self.unreplicated.unreadable(view, tick.now);
-            worst = worst.worse(groups::unread(view, account, unreadable, sources));
-            if worst.subject == view.index.index() {
+            let unread = groups::unread(view, account, unreadable, sources);
+            let seconds = unread.value / f64::from(account.backlog.notable_level());
+            longest = longest.max(seconds);
+
+            // Of affected groups, the worst is the one that is furthest behind in time.
+            let size = if unread.impact == Impact::None {
+                unread.value
+            } else {
+                seconds
+            };
+            if (worst.0.impact, worst.1) < (unread.impact, size) {
+                worst = (unread, size);
                 self.unreadable = unreadable;
             }
         }
-        self.unread.push(tick, worst);
+        self.unread.push_with_height(tick, worst.0, longest);
     }
 
     fn sample_cluster(&mut self, sources: Sources<'_>, tick: Tick) {

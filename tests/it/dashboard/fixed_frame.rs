@@ -252,7 +252,7 @@ fn the_summary_shows_current_latency_and_total_harm() {
     // A preset has the lanes too, or else their values on its bottom border.
     let stage = stage.press(&[KeyCode::F(1)]).resized((80, 23));
     let stage = stage.shows("│ harmed   ✗").press(&[KeyCode::F(4)]);
-    stage.shows("╰ acked/s ✓").shows("harmed ✗");
+    stage.shows("╰ harmed ✗");
 }
 
 #[test]

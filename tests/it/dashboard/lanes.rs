@@ -309,6 +309,87 @@ fn no_record_is_slower_than_its_delivery_timeout_and_no_outcome_is_dropped_silen
     stage.resized(LARGE).shows(" late");
 }
 
+#[test]
+fn a_small_group_that_falls_behind_rises_beside_a_large_one() {
+    let text = "scenario.duration = '80s'
+        cluster.brokers = 1
+        topic = [{ name = 'big' }, { name = 'small' }]
+        producer = [{ name = 'p', load = [{ topic = 'big', rate = 3000 }, { topic = 'small', rate = 100 }] }]
+        consumer = [
+            { group = 'fast', topic = 'big', rate = 2950, config.auto.offset.reset = 'earliest' },
+            { group = 'slow', topic = 'small', rate = 50, config.auto.offset.reset = 'earliest' },
+        ]";
+    // `fast` has more unread records throughout, but `slow` ends 40 s behind.
+    let screen = open(text, SMALL).at(80.0).shows("in slow").text();
+    let (_, rows) = pane(&screen, "now");
+    let lane = rows.iter().position(|it| it.text.starts_with("unread"));
+    let heights = heights(&rows[lane.expect("a lane")..][..1]);
+    assert!(heights[10] < heights[heights.len() - 1], "{screen}");
+}
+
+#[test]
+fn a_broker_that_stops_without_a_fault_is_named_and_a_paused_leader_is_marked() {
+    let text = |rest| {
+        format!(
+            "scenario.duration = '30s'
+            cluster.brokers = 2
+            producer = [{{ name = 'p', config.acks = 0, load = [{{ topic = 't', rate = 900, value.bytes = 1000 }}] }}]
+            {rest}"
+        )
+    };
+    let full = "topic = [{ name = 't', replication-factor = 2 }]
+        broker = [{ id = 2, disk-size = '10MB' }]";
+    let stage = open(&text(full), SMALL).at(5.0).lacks(" down");
+    stage.at(29.0).shows("broker 2 down");
+
+    let paused = "topic = [{ name = 't', leaders = [2] }]
+        timeline = [{ at = '5s', do = 'broker pause 2' }]";
+    let screen = open(&text(paused), MEDIUM).at(8.0).text();
+    assert!(
+        regex("t-0 +✗0 broker 2 paused").is_match(&screen),
+        "{screen}"
+    );
+}
+
+#[test]
+fn a_late_poll_explains_a_long_latency_without_a_mark() {
+    let text = "scenario.duration = '30s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'p', client = 'librdkafka', load = [{ topic = 't', rate = 9, poll = '8s' }] }]";
+    open(text, MEDIUM).at(16.5).shows("until poll()").lacks("▲");
+}
+
+#[test]
+fn a_fault_that_ends_on_the_line_of_another_has_a_mark_at_its_end() {
+    let second = "'producer crash app' }, { at = '15s', do = 'broker pause 1 --for 9s";
+    let text = scenario(1).replace("'broker kill 2 --for 9s", second);
+    let screen = open(&text, (80, 23)).at(28.0).text();
+    let (_, rows) = pane(&screen, "now");
+    // The pause ends at 24 s, in the last column that begins before that.
+    let column = (24_000 * rows[0].cells.len()).div_ceil(RUN_MILLIS) - 1;
+    assert_eq!(rows[0].cells[column], '┤', "{screen}");
+}
+
+#[test]
+fn the_shared_lane_is_the_same_with_a_filter_that_hides_nothing() {
+    // With a filter its records are added up, and otherwise taken from those of whole topics.
+    let text = scenario(1).replace("partitions = 6", "partitions = 20");
+    let others = |stage: &Stage| {
+        let (_, rows) = pane(&stage.text(), "3 Per-partition load");
+        let last = rows.last().expect("a row");
+        assert!(last.text.contains("others"), "{}", stage.text());
+        heights(std::slice::from_ref(last))
+    };
+    let stage = open(&text, SMALL).at(27.0);
+    let unfiltered = others(&stage);
+    assert!(unfiltered.contains(&0) && unfiltered.iter().any(|&it| it > 1));
+    assert_eq!(
+        others(&stage.type_in("3/orders").shows("/orders")),
+        unfiltered
+    );
+}
+
 mod slow {
     use super::*;
 

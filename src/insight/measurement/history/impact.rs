@@ -149,7 +149,12 @@ impl Track {
     }
 
     pub(super) fn push(&mut self, tick: Tick, point: Point) {
-        self.series.push(Some(point.value));
+        self.push_with_height(tick, point, point.value);
+    }
+
+    /// [`Self::push`] with another value for the series.
+    pub(super) fn push_with_height(&mut self, tick: Tick, point: Point, height: f64) {
+        self.series.push(Some(height));
         self.periods.note(tick, point.impact);
         self.last = point;
         if point.impact != Impact::None && self.peak.is_none_or(|it| it.value < point.value) {

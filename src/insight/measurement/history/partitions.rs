@@ -53,10 +53,11 @@ pub(super) struct Delayed {
     pub(super) limit: SimSpan,
 }
 
-/// Whether a partition can take writes with `acks=all`, even if no controller has noticed a crash.
+/// Whether a partition can take writes with `acks=all`. It cannot from the moment of a crash, or of
+/// its leader's pause, even if no controller has noticed that.
 pub(crate) fn is_available(view: &PartitionView, simulation: &Simulation) -> bool {
     PartitionAccount::of(view, simulation).health.is_writable()
-        && view.leader.is_some_and(|it| !simulation.is_broker_down(it))
+        && view.leader.is_some_and(|it| simulation.is_serving(it))
 }
 
 impl PartitionHistory {

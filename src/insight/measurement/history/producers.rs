@@ -3,6 +3,7 @@
 use super::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::accounts::thresholds::{FILL_COST, STALL, is_remarkable};
 use crate::insight::accounts::{Accounts, ProducerAccount};
+use crate::insight::metrics::latency::windowed::Period;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -17,6 +18,8 @@ pub(crate) struct ProducerHistory {
     pub(crate) fill: Track,
     /// When its records were delayed or harmed.
     pub(crate) periods: Periods,
+    /// Its late records, with those that still waited at the last whole second.
+    pub(crate) late: u64,
     /// The highest latency beyond `linger.ms`, between its start-up and the first command.
     usual: Option<SimSpan>,
     /// At the previous sample.
@@ -63,6 +66,7 @@ impl ProducerHistory {
         Self {
             fill: Track::new(tick, buckets),
             periods: Periods::default(),
+            late: 0,
             usual: None,
             harmed: 0,
             waited: SimSpan::ZERO,
@@ -94,6 +98,28 @@ impl ProducerHistory {
         }
     }
 
+    /// Counts the late records. Those that still wait are costly to count, so that is only done if
+    /// `counts_waiting`.
+    pub(super) fn sample_late(
+        &mut self,
+        producer: ProducerIndex,
+        accounts: Accounts<'_>,
+        counts_waiting: bool,
+    ) {
+        let measured = accounts.latencies.producer(producer);
+        // The records of a producer without a rate limit are never delayed.
+        self.late = match measured.filter(|_| !self.periods.all().is_empty()) {
+            None => 0,
+            Some(own) if own.overdue.is_none() => own.late.records,
+            Some(own) if !counts_waiting => own.late.records.max(self.late),
+            Some(_) => {
+                let latencies = accounts.latencies;
+                let all = latencies.read(accounts.simulation, [producer], Period::Recent);
+                all.late.records
+            }
+        };
+    }
+
     /// The slowest record that has just completed or still waits, and the age at which a record
     /// counts as delayed.
     fn latency(
@@ -122,14 +148,9 @@ impl ProducerHistory {
             self.usual = self.usual.max(Some(beyond));
         }
 
-        // A record whose delivery report waits for `poll()` is not late, but its application waits.
-        let is_long = is_paced && limit.latency + STALL < slowest;
         let point = Point {
             value: slowest.as_seconds(),
-            impact: Impact::of(
-                is_delayed && linger + STALL < slowest,
-                is_delayed || is_long,
-            ),
+            impact: Impact::of(is_delayed && linger + STALL < slowest, is_delayed),
             subject: producer.index(),
         };
         (

@@ -7,6 +7,7 @@ use super::{
     LABEL_CELLS, Lane, Lanes, Plot, Space, equal_height, equalize, gauge, marked, mean, queues,
 };
 use crate::insight::accounts::thresholds::FILL_COST;
+use crate::insight::events::message;
 use crate::insight::history::{History, Impact, Periods, Track};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::{Bucket, Series};
@@ -186,10 +187,15 @@ fn fill_values(scene: &Scene<'_>, history: &History, pipeline: &Pipeline) -> Vec
             0 => None,
             past => Some(theme.dim(format!("{past} of {all} affected earlier"))),
         },
-        now => Some(Span::styled(
-            format!("{now} of {all} affected"),
-            theme.styles.tone.warn,
-        )),
+        now => {
+            let own = history.producers.get(&pipeline.view.index);
+            let text = if own.is_some_and(|it| history.current(&it.periods) != Impact::None) {
+                format!("{now} of {all} affected")
+            } else {
+                format!("{} affected", message::count(now as u64, "other"))
+            };
+            Some(Span::styled(text, theme.styles.tone.warn))
+        }
     };
 
     let notes = flow::status::notes(scene, pipeline);

@@ -18,6 +18,8 @@ use crate::tui::widget::timeline::MarkKind;
 const LABEL: &str = "faults";
 /// The most rows that the lane takes beyond its first.
 const OVERLAPS_MAX: usize = 2;
+/// The index into `Glyphs::joints` of a vertical line with one to the left.
+const JOINT_END: usize = 0b1101;
 
 /// The further rows that the scenario's own faults need, because they overlap in time.
 pub(crate) fn overlaps(scene: &Scene<'_>) -> u16 {
@@ -102,6 +104,14 @@ fn spans(
         (span.start, styled(glyphs.bar.repeat(span.len()), change))
     };
     let mut spans: Vec<_> = row.iter().map(line).collect();
+    // A fault that ends on the line of another has a mark at its end.
+    for (span, change) in row.iter().filter(|(span, _)| span.len() > 1) {
+        let mut others = row.iter().map(|it| &it.0);
+        if others.any(|it| it.start < span.end && span.end < it.end) {
+            let mark = styled(glyphs.joints[JOINT_END].to_owned(), change);
+            spans.push((span.end - 1, mark));
+        }
+    }
 
     let mut free = 0;
     for (index, (span, change)) in row.iter().enumerate() {

@@ -55,7 +55,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 
     let scale = format!("logarithmic, 1 ms to {} s", number::short(top));
     let titles = [
-        format!("percentiles so far; slowest record, {scale}"),
+        format!("percentiles from send(); slowest record, {scale}"),
         scale,
     ];
     Lanes {

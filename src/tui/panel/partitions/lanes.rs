@@ -15,6 +15,7 @@ use crate::insight::history::{Impact, Periods, is_available};
 use crate::insight::load_scale::Peak;
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::metrics::reading::of_topic;
+use crate::insight::metrics::sampler::traffic::Interval;
 use crate::insight::names;
 use crate::insight::skew::load::TopicLoad;
 use crate::sim::ids::TopicIndex;
@@ -47,6 +48,9 @@ const SKEWED_TOPICS_MAX: usize = 8;
 /// The partitions of one lane: a single one, or all of a topic.
 type Unit<'a> = &'a [PartitionView];
 
+/// Some units, and those of their partitions that are left out.
+type Parts<'a> = [&'a [Unit<'a>]; 2];
+
 /// What the bars of one topic share.
 struct Topic {
     load: Option<TopicLoad>,
@@ -68,6 +72,8 @@ struct Reader<'a> {
     /// The value of a full bar.
     top: f64,
     name_cells: u16,
+    /// By partition index: when it was unavailable or delayed. It is empty if none ever was.
+    delays: Vec<Option<&'a Periods>>,
 }
 
 /// The lanes that the scenario can come to need.
@@ -113,7 +119,17 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         ellipsis,
     );
     let mut lanes: Vec<_> = shown.iter().map(|it| reader.lane(it, shortener)).collect();
-    lanes.extend((!units.is_empty()).then(|| reader.others(&units, page == 0)));
+    if !units.is_empty() {
+        // It is quicker to take the few shown ones from whole topics than to add up all others.
+        let topics: Vec<_> = views
+            .chunk_by(|one, next| one.topic == next.topic)
+            .collect();
+        let parts = match scene.filter(PANE) {
+            Some(_) => [&units[..], &[]],
+            None => [&topics[..], &shown[..]],
+        };
+        lanes.push(reader.others(&units, parts, page == 0));
+    }
     // Such a load has no steady rate that could set the scale.
     if reader.shows_totals {
         share_scale(&mut lanes, |highest| highest.max(1.0));
@@ -132,6 +148,14 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     }
 }
 
+/// The records that a unit received in an interval.
+fn records(interval: Interval<'_>, unit: Unit<'_>) -> u64 {
+    match unit {
+        [_] => interval.totals(unit).records,
+        _ => interval.records_of(unit[0].topic),
+    }
+}
+
 impl<'a> Reader<'a> {
     fn new(scene: &'a Scene<'a>, space: Space, by_topic: bool) -> Self {
         let config = scene.config();
@@ -146,6 +170,16 @@ impl<'a> Reader<'a> {
         let shows_totals = scale::shows_totals(scene);
         let mut segments = Segments::new(scene);
         segments.shows_totals = shows_totals;
+
+        let mut delays = Vec::new();
+        for (partition, periods) in scene
+            .history()
+            .into_iter()
+            .flat_map(|it| &it.partitions.delays)
+        {
+            delays.resize(delays.len().max(partition.index() + 1), None);
+            delays[partition.index()] = Some(periods);
+        }
         Self {
             scene,
             space,
@@ -154,6 +188,7 @@ impl<'a> Reader<'a> {
             segments,
             topics: SortedMap::new(),
             top: 1.0,
+            delays,
             name_cells: widest.max("99 others".len() as u16).min(most),
         }
     }
@@ -217,10 +252,11 @@ impl<'a> Reader<'a> {
     }
 
     /// When these partitions were unavailable or delayed.
-    fn delays<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
-        let delays = self.scene.history().map(|it| &it.partitions.delays);
-        let delays = delays.filter(|it| !it.is_empty()).into_iter();
-        delays.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+    fn delays(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a Periods> {
+        let views = if self.delays.is_empty() { &[] } else { unit };
+        views
+            .iter()
+            .filter_map(|it| *self.delays.get(it.index.index())?)
     }
 
     /// When their records were harmed, which a blind rehearsal hides.
@@ -232,7 +268,7 @@ impl<'a> Reader<'a> {
         harms.flat_map(move |all| unit.iter().filter_map(|it| Some(&all.get(&it.index)?.1)))
     }
 
-    fn periods<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
+    fn periods(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a Periods> {
         self.delays(unit).chain(self.harms(unit))
     }
 
@@ -244,6 +280,11 @@ impl<'a> Reader<'a> {
         impacts.max().unwrap_or_default()
     }
 
+    fn has_lost_records(&self, unit: Unit<'_>) -> bool {
+        let mut views = unit.iter();
+        self.harms(unit).next().is_some() && views.any(|it| notes::has_lost_records(self.scene, it))
+    }
+
     /// Greater is more worth a lane. No part of it ever falls, so lanes do not take turns: lost
     /// records, the worst impact, how early that began, a past skew, and any traffic.
     fn rank(&self, unit: Unit<'_>) -> impl Ord + use<> {
@@ -253,15 +294,16 @@ impl<'a> Reader<'a> {
         let hot = scene.history().map(|it| &it.partitions.hot);
         let is_in_focus = scene.session.simulation().focus().has_topic(unit[0].topic);
         (
-            worst.is_some() && unit.iter().any(|it| notes::has_lost_records(scene, it)),
+            self.has_lost_records(unit),
             worst,
             hot.is_some_and(|hot| unit.iter().any(|it| hot.contains(&it.index))),
             is_in_focus,
         )
     }
 
-    /// The mean records per second of `units` in each past column.
-    fn history(&self, units: &[Unit<'_>]) -> Vec<Option<f64>> {
+    /// The mean records per second of `units` in each past column. They have the records of the
+    /// first of `parts` without those of the second.
+    fn history(&self, units: &[Unit<'_>], parts: Parts<'_>) -> Vec<Option<f64>> {
         let insight = self.scene.session.insight();
         let columns = self.space.columns;
         if let [[view]] = units
@@ -282,7 +324,9 @@ impl<'a> Reader<'a> {
             let interval = traffic.between(from, to).unwrap_or(traffic.recent());
             let (start, end) = interval.times();
             if last.is_none_or(|(times, _)| times != (start, end)) {
-                let records: u64 = units.iter().map(|it| interval.totals(it).records).sum();
+                let [all, excluded] =
+                    parts.map(|it| it.iter().map(|it| records(interval, it)).sum::<u64>());
+                let records = all.saturating_sub(excluded);
                 let seconds = end.since(start).as_seconds().max(f64::MIN_POSITIVE);
                 last = Some(((start, end), records as f64 / seconds / units.len() as f64));
             }
@@ -291,14 +335,14 @@ impl<'a> Reader<'a> {
         (0..columns.past()).map(rate).collect()
     }
 
-    fn bars(&self, units: &[Unit<'_>]) -> Plot {
+    fn bars(&self, units: &[Unit<'_>], parts: Parts<'_>) -> Plot {
         let columns = self.space.columns;
         let delays = units.iter().flat_map(|it| self.delays(it));
         let mut bars = Bars {
             impacts: columns.impacts(delays.flat_map(Periods::all)),
             ..Bars::new(
                 self.scene.theme(),
-                self.history(units),
+                self.history(units, parts),
                 Scale::Linear(self.top),
             )
         };
@@ -367,7 +411,7 @@ impl<'a> Reader<'a> {
 
         Lane {
             key: Some(self.key(unit)),
-            ..Lane::new(name, vec![line], self.bars(&[unit]))
+            ..Lane::new(name, vec![line], self.bars(&[unit], [&[unit], &[]]))
         }
     }
 
@@ -378,7 +422,7 @@ impl<'a> Reader<'a> {
         self.periods(unit).next()?;
         let mut unavailable = unit.iter().filter(|it| !is_available(it, simulation));
         let Some(view) = unavailable.next() else {
-            let has_lost = unit.iter().any(|it| notes::has_lost_records(scene, it));
+            let has_lost = self.has_lost_records(unit);
             return has_lost.then(|| ["lost acked records", "lost records"].map(str::to_owned));
         };
 
@@ -417,7 +461,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The lane of the units that have none of their own.
-    fn others(&self, units: &[Unit<'_>], is_all: bool) -> Lane {
+    fn others(&self, units: &[Unit<'_>], parts: Parts<'_>, is_all: bool) -> Lane {
         let theme = self.scene.theme();
         let name = match units {
             _ if is_all => format!("all {}", units.len()),
@@ -441,7 +485,7 @@ impl<'a> Reader<'a> {
             (0, earlier) => theme.dim(format!("{earlier} hit earlier")),
             (now, _) => Span::styled(format!("{now} affected"), appearance(theme, worst).1),
         });
-        Lane::new("others", vec![line], self.bars(units))
+        Lane::new("others", vec![line], self.bars(units, parts))
     }
 
     /// The texts for the title: the segments, `max/mean` while there is traffic, and the scale.

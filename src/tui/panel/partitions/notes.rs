@@ -161,16 +161,21 @@ pub(super) fn of(scene: &Scene<'_>, view: &PartitionView, hot: &[Hot]) -> Option
         .or_else(|| unused(scene, view))
 }
 
-/// The crash that stops a partition's writes before the controller has noticed it: in full and in
+/// The fault that stops a partition's writes before the controller has noticed it: in full and in
 /// brief.
 pub(super) fn unnoticed_outage(scene: &Scene<'_>, view: &PartitionView) -> Option<[String; 2]> {
     let simulation = scene.session.simulation();
     let leader = view.leader.filter(|_| !is_available(view, simulation))?;
-    if !simulation.is_broker_down(leader) {
+    if simulation.is_serving(leader) {
         return Some(["a needed replica is down", "replica down"].map(str::to_owned));
     }
     let name = names::broker(scene.config(), leader);
-    Some([format!("broker {name} down"), "leader down".to_owned()])
+    let state = if simulation.is_broker_down(leader) {
+        "down"
+    } else {
+        "paused"
+    };
+    Some([format!("broker {name} {state}"), format!("leader {state}")])
 }
 
 /// Why a partition is hot, in a few words.

@@ -156,6 +156,8 @@ impl Content {
         rows.grow_whole(Load, partitions);
         rows.grow(Fill, 3);
         self.grow_views(&mut rows, 1);
+        rows.grow(Load, partitions.min(6));
+        rows.grow(Summary, self.summary + pairs + self.overlaps.min(1));
         rows.grow(Load, partitions.min(8));
         rows.grow(Markers, markers.min(4));
 

@@ -1,0 +1,323 @@
+//! Reads each row of the summary from the run's history.
+
+use std::cmp::Reverse;
+
+use super::{Reader, Row};
+use crate::compact::Sort;
+use crate::insight::accounts::thresholds::{STALL, WAIT_COST};
+use crate::insight::accounts::{Health, ProducerAccount, simulated};
+use crate::insight::comparison::Measure;
+use crate::insight::history::{Impact, Point, Track};
+use crate::insight::load_scale::scheduled_rate;
+use crate::insight::metrics::series::Bucket;
+use crate::insight::names;
+use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::time::SimSpan;
+use crate::text::number;
+use crate::tui::panel::lanes::{LABEL_CELLS, latency, mean};
+use crate::tui::style::text;
+use crate::tui::widget::chart::nice_top;
+use crate::tui::widget::lane::Scale;
+
+/// A rate may exceed its schedule by this factor before the scale grows.
+const RATE_TOLERANCE: f64 = 1.2;
+
+/// A text with the name of its subject, if there is one, and without.
+fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
+    let named = subject.map(|it| format!("{text} in {it}"));
+    named.into_iter().chain([text]).collect()
+}
+
+/// Ever fewer of the clauses, each time with the number of those left out: `9 lost, 4 failed +1`.
+fn lists(clauses: &[String]) -> Vec<String> {
+    let list = |count: usize| match clauses.len() - count {
+        0 => clauses.join(", "),
+        more => format!("{} +{more}", clauses[..count].join(", ")),
+    };
+    (1..=clauses.len()).rev().map(list).collect()
+}
+
+fn seconds(point: Point) -> String {
+    number::span(SimSpan::from_micros((point.value * 1e6) as u64))
+}
+
+impl Reader<'_> {
+    fn row(&self, label: &'static str, track: &Track, is_mean: bool, scale: Scale) -> Row {
+        let pick: fn(&Bucket) -> f64 = if is_mean { mean } else { |it| it.max };
+        let bars = self.space.bars(self.scene.theme(), track, pick, scale);
+        Row::new(label, track, bars)
+    }
+
+    /// The rate that sets the scale of throughput: the scheduled one, unless more was sustained.
+    fn nominal_rate(&self) -> f64 {
+        let simulation = self.scene.session.simulation();
+        let producers = simulated(simulation).map(|it| &simulation.config().producers[it.index()]);
+        let loads = producers.flat_map(|it| &it.loads);
+        let scheduled: f64 = loads.filter_map(|it| scheduled_rate(it, false)).sum();
+        if self.history.sustained <= RATE_TOLERANCE * scheduled {
+            scheduled.max(1.0)
+        } else {
+            nice_top(self.history.sustained)
+        }
+    }
+
+    pub(super) fn throughput(&self) -> Row {
+        let session = self.scene.session;
+        let simulation = session.simulation();
+        let track = &self.history.acked;
+        let scale = Scale::Nominal(self.nominal_rate());
+        let mut row = self.row("acked/s", track, true, scale);
+        row.bars.clear_catch_up();
+        row.weight = 3;
+        // The mark is held for a second, so that it does not flicker, unless the rate is met.
+        let is_short = track.last.value < self.history.offered || track.last.value == 0.0;
+        let impact = self.history.current(&track.periods).when(is_short);
+        let is_idle = track.last.value + self.history.offered == 0.0 && impact == Impact::None;
+        row.impact = (!is_idle).then_some(impact);
+
+        let acked = number::signed_count(track.last.value);
+        let is_paced = simulated(simulation).all(|it| !simulation.is_unpaced(it));
+        if is_paced && !session.is_live() && !self.scene.is_scripted() {
+            let offered = number::signed_count(self.history.offered);
+            row.values.push(format!("{acked} of {offered}"));
+        }
+        row.values.push(acked);
+        row
+    }
+
+    /// The totals by outcome, the lost records first and then the most frequent.
+    pub(super) fn harmed(&self) -> Row {
+        let session = self.scene.session;
+        let simulation = session.simulation();
+        let scale = Scale::Nominal(self.nominal_rate());
+        let mut row = self.row("harmed", &self.history.harmed, false, scale);
+        row.weight = 2;
+
+        let (total, mut impact) = self.total_account();
+        let late = self.history.producers.values().map(|it| it.late).sum();
+        let deleted = simulation.records_deleted();
+        // Until the run ends, a pending record is only late.
+        let stuck = if session.is_over() {
+            total.unsettled
+        } else {
+            0
+        };
+        let is_gone = deleted + self.history.skipped + stuck > 0;
+        impact = impact.max(Impact::of(is_gone, late > 0));
+        row.impact = Some(impact);
+
+        let mut counts = [
+            (Measure::Lost, total.lost),
+            (Measure::Failed, total.failed),
+            (Measure::NeverSent, total.never_sent),
+            (Measure::Refused, total.refusals),
+            (Measure::Abandoned, total.abandoned),
+            (Measure::Duplicated, total.duplicated),
+            (Measure::Reordered, total.reordered),
+            (Measure::Deleted, deleted),
+            (Measure::Aborted, total.aborted),
+            (Measure::AtRisk, total.at_risk),
+        ];
+        counts.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
+        let counts = counts.map(|(measure, count)| (measure.label().to_string(), count));
+        let others = [
+            ("skipped", self.history.skipped),
+            ("pending", stuck),
+            ("late", late),
+        ];
+        let others = others.map(|(label, count)| (label.to_owned(), count));
+        let clauses = counts.into_iter().chain(others).filter(|it| it.1 > 0);
+        let clauses: Vec<_> = clauses
+            .map(|(label, count)| format!("{} {label}", number::count(count)))
+            .collect();
+
+        let Some((first, rest)) = clauses.split_first() else {
+            // What a real client never sent, or gave up on, does not reach a broker.
+            let is_observed = total.sent > 0 && !session.is_live();
+            row.impact = is_observed.then_some(Impact::None);
+            let text = if is_observed { "none" } else { "none seen" };
+            row.values = vec![text.to_owned()];
+            return row;
+        };
+        row.worst = impact;
+        row.summaries = lists(&clauses);
+        let all = row.summaries[0].clone();
+        if !rest.is_empty() && self.space.text_cells < LABEL_CELLS as u16 + 2 + text::width(&all) {
+            row.values = vec![first.clone()];
+            row.notes = lists(rest);
+            return row;
+        }
+
+        row.values = vec![all];
+        let share = total.delivery().share().filter(|it| *it < 1.0);
+        row.notes
+            .extend(share.map(|it| format!("{} delivered", number::share(it))));
+        row
+    }
+
+    /// The sum of all producers' accounts, and the worst impact of one. A fleet has those of the
+    /// last sample until it ends.
+    fn total_account(&self) -> (ProducerAccount, Impact) {
+        let session = self.scene.session;
+        if self.scene.is_fleet() && !session.is_over() {
+            return (self.history.account, self.history.account_impact);
+        }
+
+        let mut total = ProducerAccount::default();
+        let mut impact = Impact::None;
+        for producer in session.simulation().exact_producers() {
+            let account = session.accounts().producer(producer);
+            impact = impact.max(account.impact());
+            total += account;
+        }
+        (total, impact)
+    }
+
+    /// Whether a long latency is only that of delivery reports, which are never late.
+    fn waits_for_poll(&self, point: Point) -> bool {
+        let producer = ProducerIndex(point.subject as u16);
+        let simulation = self.scene.session.simulation();
+        point.impact == Impact::None
+            && STALL.as_seconds() < point.value
+            && (simulation.latency_limit(producer).latency + STALL).as_seconds() < point.value
+            && self.scene.settings(producer).is_none()
+            && !simulation.is_unpaced(producer)
+    }
+
+    pub(super) fn latency(&self) -> Row {
+        let track = &self.history.latency;
+        let scale = Scale::Logarithmic(latency::top(track.series.total().max));
+        let mut row = self.row("latency", track, false, scale);
+        row.weight = 3;
+
+        let config = self.scene.config();
+        let subject = |point: Point| {
+            let is_named = config.producers.len() > 1 && point.impact != Impact::None;
+            is_named.then(|| names::producer(config, ProducerIndex(point.subject as u16)))
+        };
+        let current = self.history.current_latency();
+        row.impact = (current.value > 0.0).then_some(current.impact);
+        row.values = match current.value {
+            0.0 => vec!["no records".to_owned()],
+            _ if self.waits_for_poll(current) => vec![format!("{} until poll()", seconds(current))],
+            _ => with_subject(seconds(current), subject(current)),
+        };
+        if let Some(peak) = track.peak.filter(|it| is_past(*it, current)) {
+            row.notes = with_subject(format!("peak {}", seconds(peak)), subject(peak));
+        }
+        row
+    }
+
+    pub(super) fn unread(&self) -> Row {
+        let track = &self.history.unread;
+        let top = f64::from(WAIT_COST).max(track.series.total().max);
+        let mut row = self.row("unread", track, false, Scale::Linear(nice_top(top)));
+        row.weight = 2;
+
+        let config = self.scene.config();
+        let subject = |point: Point| {
+            let is_named = config.groups.len() == 1 || point.impact != Impact::None;
+            let group = GroupIndex(point.subject as u16);
+            (is_named && point.subject < config.groups.len()).then(|| names::group(config, group))
+        };
+        if config.groups.is_empty() {
+            row.impact = None;
+        }
+        let records = |point: Point| number::signed_count(point.value);
+        let value = match self.history.unreadable {
+            unreadable if track.last.value < 2.0 * unreadable as f64 => {
+                format!("{} unreadable", number::count(unreadable))
+            }
+            _ => records(track.last),
+        };
+        row.values = with_subject(value, subject(track.last));
+        if let Some(peak) = track.peak.filter(|it| is_past(*it, track.last)) {
+            let subject = subject(peak).filter(|_| config.groups.len() > 1);
+            row.notes = with_subject(format!("peak {}", records(peak)), subject);
+        }
+        row
+    }
+
+    pub(super) fn replicas(&self) -> Row {
+        let history = self.history;
+        let theme = self.scene.theme();
+        let track = &history.replicas;
+        // Half of a row, since a full set of replicas is the usual state.
+        let bars = self
+            .space
+            .bars(theme, track, |it| it.min, Scale::Linear(2.0));
+        let mut row = Row::new("replicas", track, bars);
+        row.weight = 0;
+
+        let Some(weakest) = history.weakest else {
+            row.impact = None;
+            row.values = vec!["no data".to_owned()];
+            return row;
+        };
+        let counts = format!("{} of {}", weakest.in_sync, weakest.replicas);
+        let config = self.scene.config();
+        let simulation = self.scene.session.simulation();
+        let mut down = config
+            .broker_indices()
+            .filter(|&it| simulation.is_broker_down(it));
+        let topics = config.topics.iter().filter_map(|it| it.existing.as_ref());
+        let mut factors = topics.filter_map(|it| it.replicas.first().map(Vec::len));
+        row.values = match history.broker_behind {
+            Some(broker) => {
+                let name = names::broker(config, broker);
+                let text = format!("broker {name} falls behind");
+                let moving = (weakest.health == Health::Moving).then(|| format!("moving; {text}"));
+                let forms = [text, format!("broker {name} lags")];
+                moving.into_iter().chain(forms).collect()
+            }
+            None if weakest.health == Health::Moving => vec!["moving".to_owned()],
+            None if weakest.health == Health::InSync && factors.any(|it| weakest.replicas < it) => {
+                vec!["all in sync".to_owned()]
+            }
+            None => vec![format!("{counts} in sync"), counts],
+        };
+
+        // A broker can also stop without a fault, for example on a full disk.
+        if let Some(first) = down.next().filter(|_| weakest.lacks_replicas()) {
+            row.notes = vec![match down.count() {
+                0 => format!("broker {} down", names::broker(config, first)),
+                more => format!("{} brokers down", more + 1),
+            }];
+            let mut faults = self.scene.changes().iter();
+            if !faults.any(|it| it.is_fault && it.is_in_force(self.scene.now())) {
+                row.summaries = vec![
+                    format!("{}, {}", row.values[0], row.notes[0]),
+                    row.notes[0].clone(),
+                ];
+            }
+            return row;
+        }
+        if let Some((least, replicas)) = history.least_in_sync
+            && least < weakest.in_sync
+        {
+            row.notes = vec![format!("was {least} of {replicas}"), format!("was {least}")];
+        }
+        row
+    }
+
+    pub(super) fn disk(&self) -> Row {
+        let track = &self.history.disk;
+        let mut row = self.row("disk", track, false, Scale::Linear(1.0));
+        let used = number::share(track.last.value);
+        row.values = vec![format!("{used} of the fullest"), used];
+        if let Some(peak) = track.peak.filter(|it| is_past(*it, track.last)) {
+            row.notes = vec![format!("peak {}", number::share(peak.value))];
+        }
+        row
+    }
+}
+
+/// Whether a peak is far enough above the current value to be worth a note.
+fn is_past(peak: Point, current: Point) -> bool {
+    let factor = if current.impact < peak.impact {
+        1.0
+    } else {
+        2.0
+    };
+    factor * current.value < peak.value
+}
