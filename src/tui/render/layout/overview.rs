@@ -111,7 +111,8 @@ pub(crate) fn own_slots(body: Rect, rows: &[Vec<Pane>], wants: Wants, usage: Usa
     demand.stack(body, &bands)
 }
 
-/// The bands of these rows. A focused pane that they lack gets one in the order of its digit.
+/// The bands of these rows. Lanes, and a focused pane that the rows lack, are placed in the order
+/// of their digits.
 fn bands(rows: &[Vec<Pane>], wants: Wants, usage: Usage, width: u16) -> Vec<Band> {
     let focus = usage.focus;
     let mut rows = rows.to_vec();
@@ -123,6 +124,8 @@ fn bands(rows: &[Vec<Pane>], wants: Wants, usage: Usage, width: u16) -> Vec<Band
     let has_lanes = |pane: &Pane| usage.lanes(*pane).is_some();
     let lanes = rows.iter().flatten().filter(|it| has_lanes(it));
     let mut bands: Vec<_> = lanes.map(|it| vec![it.alone()]).collect();
+    bands.stable_sort();
+
     let has_markers = !wants.has_no_markers() || usage.log_lines > 0 || focus == Markers;
     for mut row in rows {
         let is_shared = row.len() > 1;
