@@ -38,6 +38,11 @@ impl Plotted {
             .collect()
     }
 
+    /// Whether both have the same name and scale.
+    fn is_like(&self, other: &Self) -> bool {
+        (&self.name, self.top, &self.thresholds) == (&other.name, other.top, &other.thresholds)
+    }
+
     fn full_name(&self) -> String {
         format!("{} {}", self.subject, self.name).trim().to_owned()
     }
@@ -56,9 +61,10 @@ pub(in crate::tui::panel) fn lanes(
     let widths = all.iter().map(|it| text::width(&(it.format)(it.top)));
     let value_cells = widths.fold(VALUE_CELLS_MIN, |most, it| most.max(it + VALUE_SLACK));
     let cells = space.text_cells.saturating_sub(value_cells);
-    let title = |it: &Plotted| format!("{}   {}", it.name, it.scale());
-    let first = all.first().filter(|_| has_title).map(title);
-    let shared = first.filter(|first| all.iter().all(|it| title(it) == *first));
+
+    let first = all.first().filter(|_| has_title);
+    let shared = first.filter(|first| all.iter().all(|it| it.is_like(first)));
+    let shared = shared.map(|it| format!("{}   {}", it.name, it.scale()));
 
     let is_long = |it: &Plotted| text::width(&it.full_name()) > cells;
     let is_split = shared.is_none() && height > 1 && all.iter().any(is_long);
