@@ -31,10 +31,13 @@ pub(crate) const ADDED_PRODUCER: &str = "real-app";
 
 /// The overrides that also add the producer for real clients.
 pub(crate) fn with_added_producer(overrides: &Overrides) -> Overrides {
+    with_producer(overrides, ADDED_PRODUCER)
+}
+
+/// The overrides that also add a producer of this name, without loads.
+fn with_producer(overrides: &Overrides, name: &str) -> Overrides {
     let mut with_added = overrides.clone();
-    with_added
-        .set
-        .insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+    with_added.set.insert(0, format!("producer.{name}={{}}"));
     with_added
 }
 
@@ -50,10 +53,7 @@ pub(super) fn open_if_for_serve(
     }
     let open = |overrides| open_for(Clients::Real, source.clone(), overrides);
     let with_added = with_added_producer(overrides);
-    let mut with_other = overrides.clone();
-    with_other
-        .set
-        .insert(0, format!("producer.not-{ADDED_PRODUCER}={{}}"));
+    let with_other = with_producer(overrides, &format!("not-{ADDED_PRODUCER}"));
     let (loaded, producer) = match open(overrides) {
         Ok(loaded) => {
             let mut producers = loaded.config.first_producers().iter();

@@ -196,8 +196,6 @@ impl History {
             history.sample_late(producer, accounts, counts_waiting);
             self.account += sample.account;
             self.account_impact = self.account_impact.max(sample.account.impact());
-            totals.acked += sample.account.acknowledged;
-            totals.due += sample.account.sent + sample.account.dropped;
             totals.latency = totals.latency.worse(sample.latency);
             totals.harmed.value += sample.harmed.value;
             totals.harmed.impact = totals.harmed.impact.max(sample.harmed.impact);
@@ -211,7 +209,8 @@ impl History {
         }
 
         let unsent = simulated(simulation).map(|it| simulation.records_unsent(it).total());
-        totals.due += unsent.sum::<u64>();
+        totals.acked = self.account.acknowledged;
+        totals.due = self.account.sent + self.account.dropped + unsent.sum::<u64>();
         (totals, delayed)
     }
 

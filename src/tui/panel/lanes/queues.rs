@@ -32,17 +32,18 @@ pub(super) fn rows(
     space: Space,
 ) -> Vec<(Option<RowKey>, Line<'static>)> {
     let height = usize::from(space.rows);
-    let routes = pipeline.routes.iter();
-    let mut routes: Vec<_> = routes.map(|it| (it, it.obstacle)).collect();
+    let mut routes: Vec<_> = pipeline.routes.iter().collect();
 
     let mut rest = Vec::new();
     if height < routes.len() {
         let holds_most = |route| status::holder(pipeline, route).is_some();
-        routes.stable_sort_by_key(|&(route, obstacle)| {
-            let rank = obstacle.map(|it| (status::rank(Some(it)), holds_most(route)));
+        routes.stable_sort_by_key(|&route| {
+            let rank = route
+                .obstacle
+                .map(|it| (status::rank(Some(it)), holds_most(route)));
             Reverse(rank)
         });
-        let obstructed = routes.iter().filter(|it| it.1.is_some()).count();
+        let obstructed = routes.iter().filter(|it| it.obstacle.is_some()).count();
         // A single row is better spent on an obstacle than on the sum of the others.
         let room = if height == 1 {
             1
@@ -50,13 +51,13 @@ pub(super) fn rows(
             height.saturating_sub(1)
         };
         rest = routes.split_off(obstructed.min(room));
-        routes.stable_sort_by_key(|(route, _)| route.leader);
+        routes.stable_sort_by_key(|route| route.leader);
     }
 
-    let row = |&(route, obstacle): &(&Route, _)| row(scene, pipeline, route, obstacle, space);
+    let row = |route: &&Route| row(scene, pipeline, route, space);
     let mut rows: Vec<_> = routes.iter().map(row).collect();
     if !rest.is_empty() {
-        let share = percent(rest.iter().map(|(route, _)| route.share()).sum());
+        let share = percent(rest.iter().map(|route| route.share()).sum());
         let noun = if rows.is_empty() { "broker" } else { "other" };
         let text = format!("{} {share}", count(rest.len() as u64, noun));
         rows.push((None, scene.theme().dim(text).into()));
@@ -70,11 +71,11 @@ fn row(
     scene: &Scene<'_>,
     pipeline: &Pipeline,
     route: &Route,
-    obstacle: Option<Obstacle>,
     space: Space,
 ) -> (Option<RowKey>, Line<'static>) {
     let theme = scene.theme();
     let config = scene.config();
+    let obstacle = route.obstacle;
     let holder = obstacle.and_then(|_| status::holder(pipeline, route));
     let (key, name) = match (holder, route.leader) {
         (None, Some(leader)) => (
