@@ -1,5 +1,5 @@
-//! What the last frames have shown, so that a playing table does not flicker. Lanes use none of it,
-//! and no scale is kept here.
+//! What the last frames have shown, so that a playing table does not flicker. Of the lanes, only
+//! the order of those in pane 4 is kept here, and no scale is.
 //!
 //! Times are those of the screen, so a table can be read at any speed. A paused frame uses none of
 //! this, and shows exactly its instant.
