@@ -12,7 +12,7 @@ mod diagnosis;
 mod evidence;
 
 mod phrases;
-mod platform;
+pub(crate) mod platform;
 mod scan;
 mod search;
 mod values;

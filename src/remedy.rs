@@ -165,12 +165,12 @@ remedies! {
         needs: [Idempotence],
     }
     OutlastOutage: Wait {
-        advice: "Give records enough time and buffer space to outlast the fault.",
+        advice: "Give records enough time and buffer space to outlast the delay.",
         set: ["delivery.timeout.ms>=600000"],
     }
     LargerBuffer: Wait {
         advice: "Enlarge the client's buffer to hold the backlog.",
-        price: "This absorbs a burst or an outage, but not a lasting overload.",
+        price: "It cannot absorb a lasting overload.",
         set: ["buffer.memory=BYTES"],
     }
     LongerBlock: Wait {
@@ -206,6 +206,9 @@ remedies! {
     }
     StaggerRestarts: Setting {
         advice: "Stop the next broker only after the last one has rejoined every ISR.",
+    }
+    KeepRunning: Setting {
+        advice: "Do not restart a producer that still holds records. Let it deliver them first.",
     }
     SeparateProducers: Application {
         advice: "Use a separate producer for each topic, so that the others keep their buffer \
@@ -368,6 +371,9 @@ remedies! {
     MoreBandwidth: Hardware {
         advice: "Add network bandwidth, or spread the load over more hosts.",
     }
+    MoveCloser: Hardware {
+        advice: "Run the producer closer to the brokers.",
+    }
     LimitRetention: Setting {
         advice: "Decide how long records must be kept, and then set `retention.ms` or \
             `retention.bytes`, or add disk space. Kafka frees the space of a deleted segment only \
@@ -526,7 +532,7 @@ remedies! {
         set: ["max.poll.records<=100", "max.poll.interval.ms>=600000"],
     }
     StaticMembership: Setting {
-        advice: "Give each consumer a stable `group.instance.id`, so that a restart within \
+        advice: "Give each consumer its own stable `group.instance.id`, so that a restart within \
             `session.timeout.ms` causes no rebalance.",
         price: "A member's partitions are not read while it restarts.",
         set: ["group.instance.id=INSTANCE"],

@@ -279,6 +279,7 @@ fn open_with(
         snapshot: sources.snapshot.clone(),
         optional_history: lowered.optional_history,
         python_clients: lowered.python_clients,
+        platforms: lowered.platforms,
         scenario: Arc::new(scenario),
         setup: lowered.setup,
         specs: lowered.expectations.into(),

@@ -437,7 +437,7 @@ impl Session {
         line: &str,
     ) -> Result<Reply, CommandProblem> {
         let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
-        let reply = match (reply, operation.command()) {
+        let reply = match (reply, operation.command().or(operation.burst())) {
             (Some(reply), _) if !self.undoes_pending_deploy(&operation) => reply,
             (_, Some(command)) => self.reply(command, line).map(Reply::from),
             (_, None) => Ok(line.to_owned().into()),

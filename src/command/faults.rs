@@ -115,8 +115,13 @@ impl Resolver<'_> {
                 lasting,
             } => (target, BrokerFault::Slow(by), lasting),
             BrokerVerb::Fence(target) => (target, BrokerFault::Fence, PERMANENT),
-            BrokerVerb::Restart(target) => {
-                return self.on_brokers(&target.brokers, PERMANENT, Step::Restart);
+            BrokerVerb::Restart { target, roll } => {
+                let step = if roll {
+                    Step::RestartInTurn
+                } else {
+                    Step::Restart
+                };
+                return self.on_brokers(&target.brokers, PERMANENT, step);
             }
             BrokerVerb::Heap { target, size, roll } => {
                 let steps = |it| {

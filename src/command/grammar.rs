@@ -99,6 +99,9 @@ pub(super) enum Verb {
         /// Records per second, or `max`
         #[arg(value_name = "N", value_parser = units::record_rate, allow_negative_numbers = true)]
         rate: u64,
+        /// Return to the previous rate after this long
+        #[arg(long = "for", value_name = "DURATION", value_parser = units::duration)]
+        duration: Option<SimSpan>,
     },
     /// Trace the records of a key from `send()` to their replicas
     Follow {
@@ -130,7 +133,13 @@ pub(super) enum BrokerVerb {
     /// Start a stopped broker
     Start(Target),
     /// Stop the broker with a controlled shutdown and start it again
-    Restart(Target),
+    Restart {
+        #[command(flatten)]
+        target: Target,
+        /// Restart one broker at a time, whenever all replicas are in sync
+        #[arg(long)]
+        roll: bool,
+    },
     /// Freeze the broker; its connections stay open
     Pause(Fault<Target>),
     /// Resume the paused process

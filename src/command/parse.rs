@@ -403,10 +403,17 @@ impl Resolver<'_> {
             }) => self.topic_config(&topic, &topic_setting)?,
             Verb::Follow { key, record } => Command::Follow { key, record },
             Verb::Tool(tool) => return tool.resolve(self),
-            Verb::Rate { producer, rate } => Command::SetRate {
-                producer: self.producer(&producer)?,
-                micro_records_per_second: rate,
-            },
+            Verb::Rate {
+                producer,
+                rate,
+                duration,
+            } => {
+                let command = Command::SetRate {
+                    producer: self.producer(&producer)?,
+                    micro_records_per_second: rate,
+                };
+                return self.lasting(command, super::grammar::Lasting { duration });
+            }
         };
         Ok(command.into())
     }

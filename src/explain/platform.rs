@@ -170,7 +170,7 @@ impl ClientLibrary {
 }
 
 /// A Java producer's `name=value` for the client with this id; `None` if it has no such setting.
-pub(super) fn spell_setting(client: &str, setting: &str) -> Option<String> {
+pub(crate) fn spell_setting(client: &str, setting: &str) -> Option<String> {
     Stack::of(&[by_id(client)?])
         .spell(&[setting.to_owned()], "producer")
         .set

@@ -97,6 +97,8 @@ pub(crate) struct Imported {
     pub(crate) version: Option<KafkaVersion>,
     /// The Python library that the simulated Java client stands in for.
     pub(crate) python: Option<PythonClient>,
+    /// The id of the framework, if that gives the client's settings a prefix.
+    pub(crate) platform: Option<&'static str>,
     /// In ascending precedence.
     pub(crate) settings: Vec<Setting>,
     pub(crate) topic: Option<String>,
@@ -168,6 +170,7 @@ pub(crate) fn read(
         is_version_assumed: false,
         unknown: Vec::new(),
         python,
+        platform: section.and_then(|it| it.layout.platform()),
         settings: Vec::new(),
         topic: None,
         topic_settings: Vec::new(),

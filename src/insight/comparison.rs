@@ -140,16 +140,21 @@ impl Change {
 
 /// The differences that matter. Expectations follow the measures that can explain them.
 pub(crate) fn changes(before: &Summary, after: &Summary) -> Vec<Change> {
-    changes_in(|_| true, before, after)
+    changes_in(|_| true, before, after, &[])
 }
 
-fn changes_in(is_compared: fn(Measure) -> bool, before: &Summary, after: &Summary) -> Vec<Change> {
+fn changes_in(
+    is_compared: fn(Measure) -> bool,
+    before: &Summary,
+    after: &Summary,
+    victims: &[&str],
+) -> Vec<Change> {
     let mut changes: Vec<Change> = Vec::new();
     for &measure in Measure::ALL.iter().filter(|&&it| is_compared(it)) {
         if measure == Measure::FIRST_VOLUME {
             changes.extend(expectations(before, after));
         }
-        for change in of_measure(measure, before, after) {
+        for change in of_measure(measure, before, after, victims) {
             // Unless an application retries, each refusal drops a record.
             let refusals = change.measured().map(|(_, pair)| (Measure::Refused, pair));
             if measure != Measure::Dropped || changes.iter().all(|it| it.measured() != refusals) {
@@ -168,9 +173,11 @@ pub(crate) fn brief_changes(before: &Summary, after: &Summary) -> Vec<Change> {
     brief(changes(before, after))
 }
 
-/// [`brief_changes`] between the measures of two finished runs, without and with a fix.
-pub(crate) fn fix_changes(before: &Summary, after: &Summary) -> Vec<Change> {
-    brief(changes_in(Measure::shows_fix, before, after))
+/// [`brief_changes`] between the measures of two finished runs, without and with a fix. Where
+/// a measure has some of the `victims` among its subjects, only their gains count.
+pub(crate) fn fix_changes(before: &Summary, after: &Summary, victims: &[&str]) -> Vec<Change> {
+    let [before, after] = [before, after].map(Summary::with_delivery_by_service);
+    brief(changes_in(Measure::shows_fix, &before, &after, victims))
 }
 
 fn brief(changes: Vec<Change>) -> Vec<Change> {
@@ -203,10 +210,22 @@ fn brief(changes: Vec<Change>) -> Vec<Change> {
 
 /// The only subject that changed. If several did: for each direction of change, the total, or the
 /// subject that changed most if the total hides that direction.
-fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change> {
+fn of_measure(
+    measure: Measure,
+    before: &Summary,
+    after: &Summary,
+    victims: &[&str],
+) -> Vec<Change> {
     let total = [before.value(measure), after.value(measure)];
     let mut changed = before.paired_with(after, measure);
-    changed.retain(|(_, pair)| measure.is_significant(*pair));
+    let has_victims = changed.iter().any(|(name, _)| victims.contains(name));
+    changed.retain(|(name, pair)| {
+        let is_gain = measure.is_more_better() == Some(measure.increase(*pair) > 0.0);
+        measure.is_significant(*pair) && !(is_gain && has_victims && !victims.contains(name))
+    });
+    if has_victims && changed.is_empty() {
+        return Vec::new();
+    }
     let change = |subject: Option<&str>, [old, new]: Pair| Change {
         name: measure.key(),
         subject: subject.map(str::to_owned),
@@ -223,7 +242,10 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
     }
 
     // The highest values before and after can be those of different subjects, so one is named.
-    let is_mixed = matches!(measure, Measure::Latency | Measure::PeakLag) && !changed.is_empty();
+    let is_mixed = matches!(
+        measure,
+        Measure::Latency | Measure::PeakLag | Measure::Delivered
+    ) && !changed.is_empty();
     let mut changes = Vec::new();
     for sign in [1.0, -1.0] {
         let size = |pair| sign * measure.increase(pair);
@@ -232,7 +254,9 @@ fn of_measure(measure: Measure, before: &Summary, after: &Summary) -> Vec<Change
         } else {
             let all = changed.iter().rev().filter(|(_, pair)| size(*pair) > 0.0);
             let weight = |pair: &Pair| match pair {
-                [Some(old), Some(new)] if is_mixed => old.max(*new),
+                [Some(old), Some(new)] if is_mixed && measure != Measure::Delivered => {
+                    old.max(*new)
+                }
                 _ => size(*pair),
             };
             let largest = all.max_by(|(_, one), (_, other)| weight(one).total_cmp(&weight(other)));

@@ -42,12 +42,13 @@ pub(crate) fn repair_of(step: &Step) -> Remedy {
         Step::RemoveAcls(_) => Remedy::GrantAccess,
         Step::Credential(..) => Remedy::RenewCredentials,
         Step::Address(..) => Remedy::CorrectAddress,
-        Step::Restart(_) => Remedy::RestoreBroker,
+        Step::Restart(_) | Step::RestartInTurn(_) => Remedy::RestoreBroker,
         Step::DelayRequest(_) | Step::IdleTimeout(..) => Remedy::RepairNetwork,
         Step::Start(_)
         | Step::Roll(_)
         | Step::RevertLink(..)
         | Step::RevertDiskRate(_)
+        | Step::RevertRate(_)
         | Step::RevertIdleTimeout(..)
         | Step::FailScrapes(_)
         | Step::HealScrapes(_)

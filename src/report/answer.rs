@@ -10,12 +10,14 @@ use super::replays::{command, sentence_case};
 use super::text::{COLUMNS, Verbosity};
 use super::{Report, harms, result};
 use crate::compact::{Sort, push_new};
+use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
-use crate::insight::triage::Symptom;
+use crate::insight::triage::{Class, Symptom};
 use crate::insight::warning::WarningKind;
-use crate::insight::why::Explanation;
+use crate::insight::why::{Explanation, Mechanism};
 use crate::remedy::{self, Approach};
 use crate::session::faults::{self, Fault};
+use crate::session::replay::bottleneck::{Binding, Bottleneck};
 use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
@@ -217,11 +219,23 @@ impl<'a> Section<'a> {
             }
             _ => root(symptom, cause, &tested.faults, details.now),
         };
-        let chain = chain(symptom, cause, &tested.problem.notes);
+        let mut chain = chain(symptom, cause, &tested.problem.notes);
+        let relaxed = relaxed(tested);
+        let has_own_table = |it: &Binding| {
+            tested
+                .tested_fix()
+                .is_some_and(|trial| trial.fix.remedies == it.trial.fix.remedies)
+        };
+        if !tested.bottleneck.binding().is_some_and(has_own_table) {
+            chain.extend(relaxed.clone());
+        }
 
         Self {
             problem: Some(problem),
-            replay: details.replays(symptom, &tested.causes).evidence(tested),
+            replay: details
+                .replays(symptom, &tested.causes)
+                .evidence(tested)
+                .or(relaxed),
             fix: Advice::of(tested, root.is_some() || !chain.is_empty(), details),
             root,
             chain,
@@ -325,9 +339,13 @@ impl<'a> Section<'a> {
     /// A further problem: its harm, its root, and what to do.
     fn write_briefly(&self, text: &mut String, earlier: &[&Self]) {
         let headline = self.problem.map_or("", |it| it.headline);
-        let key = self
-            .problem
-            .and_then(|it| it.tested.explained.cause.key_link());
+        let key = self.problem.and_then(|Described { tested, .. }| {
+            let cause = &tested.explained.cause;
+            let direct = cause.notable().next().map(|(link, _)| link);
+            direct
+                .filter(|_| tested.lead().symptom.is_left_to_chance())
+                .or_else(|| cause.key_link())
+        });
         let mut sentences =
             Vec::from_iter(self.chain.first().filter(|_| headline.is_empty()).cloned());
         sentences.insert(0, headline.to_owned());
@@ -337,9 +355,13 @@ impl<'a> Section<'a> {
         sentences.extend(self.tested_root());
         row(text, "Also", sentences.join(" ").trim());
 
-        let fix_of = |it: &Self| Some(it.fix.tried?.trial.fix.clone());
+        let earlier = earlier.iter().filter_map(|it| it.fix.tried);
         let fix = match self.fix.tried {
-            Some(tried) if earlier.iter().any(|it| fix_of(it) == fix_of(self)) => {
+            Some(tried)
+                if earlier
+                    .clone()
+                    .any(|it| it.trial.fix.has_changes_of(&tried.trial.fix)) =>
+            {
                 let helps = tried.trial.verdict == FixVerdict::Helps;
                 format!("The same fix {}.", if helps { "helps" } else { "may help" })
             }
@@ -410,7 +432,7 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
 fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault], now: SimTime) -> Option<String> {
     // If the chain ends at a setting, the commands that change settings are its cause. Others only
     // set off what it allows.
-    let ends_at_setting = cause.command().is_none() && cause.summary().next().is_some();
+    let ends_at_setting = cause.command().is_none() && cause.notable().next().is_some();
     let is_outside_chain = ends_at_setting && !faults.iter().any(Fault::is_setting);
     let role = if symptom.is_left_to_chance() || is_outside_chain {
         "trigger"
@@ -444,11 +466,36 @@ fn root(symptom: Symptom, cause: &Explanation, faults: &[Fault], now: SimTime) -
     })
 }
 
+/// What the replays say about the limit behind a problem.
+fn relaxed(tested: &TestedProblem) -> Option<String> {
+    match &tested.bottleneck {
+        Bottleneck::Untested => None,
+        Bottleneck::Unconfirmed => Some("No replay confirms that this is the limit.".to_owned()),
+        Bottleneck::Found(it) => Some(format!(
+            "In a replay, {} {}.",
+            it.limit.relaxed,
+            fixes::main_effect(&it.trial)?
+        )),
+    }
+}
+
+/// Whether a link is part of the way in which a symptom comes about. A full buffer keeps records
+/// from `send()`, but only accompanies the delay of those that it holds.
+fn explains(mechanism: Mechanism, symptom: Symptom) -> bool {
+    let is_held = matches!(
+        symptom,
+        Symptom::Late | Symptom::Stuck | Symptom::Records(Measure::Failed)
+    );
+    !(is_held && matches!(mechanism, Mechanism::Condition(WarningKind::BufferBound, _)))
+}
+
 /// The links of a chain and the notes on it, as sentences.
 fn chain(symptom: Symptom, cause: &Explanation, notes: &[String]) -> Vec<String> {
-    let mut clauses: Vec<_> = cause.summary().map(|it| &it.text).collect();
+    let links = cause.notable().filter(|&(_, it)| explains(it, symptom));
+    let mut clauses: Vec<_> = links.map(|(link, _)| &link.text).collect();
     if symptom.is_left_to_chance() && cause.command().is_some() {
-        clauses.truncate(2);
+        // Any fault can cause a retry, and a loss also has the truncation that it leads to.
+        clauses.truncate(if symptom.class() == Class::Loss { 2 } else { 1 });
     }
     if clauses.len() > LINKS_MAX {
         clauses.drain(1..=clauses.len() - LINKS_MAX);

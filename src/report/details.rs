@@ -313,7 +313,8 @@ impl Details {
 
         json!({
             "causes": problem.faults.iter().map(fault_json).collect::<Vec<_>>(),
-            "harms": harms.collect::<Vec<_>>(),
+            "bottleneck": problem.bottleneck.binding().map(|it| it.limit.name()),
+        "harms": harms.collect::<Vec<_>>(),
             "fix": fix,
         })
     }

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::harms;
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
+use crate::insight::events::message::count;
 use crate::insight::triage::{Class, Symptom};
 use crate::scenario::Source;
 use crate::scenario::document::Document;
@@ -22,6 +23,8 @@ use crate::text::strings::{append, escaped};
 const ROWS_MAX: usize = 3;
 /// Late records that a fix leaves are mentioned from this wait on.
 const STALL: SimSpan = SimSpan::from_seconds(2);
+/// The most failed trials that an answer names.
+const FAILURES_MAX: usize = 2;
 /// The most remaining harms that are named.
 const LEFT_MAX: usize = 2;
 
@@ -60,14 +63,16 @@ impl<'a> Tried<'a> {
             (FixVerdict::Inconclusive, _) => {
                 Some("Another seed does as well without it.".to_owned())
             }
-            (FixVerdict::Harmful, Some(name)) => {
+            (FixVerdict::Harmful, Some(name)) if trial.has_effect => {
                 Some(format!("It fails the expectation \"{}\".", escaped(name)))
             }
-            (FixVerdict::Harmful, None) => Some("It does worse harm.".to_owned()),
+            (FixVerdict::Harmful, _) => Some("It does worse harm.".to_owned()),
             (FixVerdict::Postpones, _) => {
                 Some("It leaves the records undelivered or the backlog growing.".to_owned())
             }
-            (FixVerdict::NoEffect, _) => Some("It does not help.".to_owned()),
+            (FixVerdict::Insufficient | FixVerdict::NoEffect, _) => {
+                Some("It does not help.".to_owned())
+            }
         };
         if let Some(verdict) = verdict {
             return vec![verdict];
@@ -79,7 +84,7 @@ impl<'a> Tried<'a> {
             .iter()
             .filter_map(|&(symptom, amount)| match symptom {
                 _ if symptom == trial.symptom => None,
-                Symptom::Late => {
+                Symptom::Late | Symptom::Stuck => {
                     let shows_wait = self
                         .rows()
                         .iter()
@@ -98,9 +103,18 @@ impl<'a> Tried<'a> {
                 Symptom::Warning(_) | Symptom::Expectations => None,
                 _ => Some(harms::clause(symptom, amount)),
             });
-        let left: Vec<_> = left.take(LEFT_MAX).collect();
+        let mut left: Vec<_> = left.collect();
+        left.dedup();
+        left.truncate(LEFT_MAX);
 
-        let mut sentences = Vec::new();
+        let need = trial.fix.need.iter();
+        let mut sentences: Vec<_> = need
+            .map(|it| format!("The value has a margin: a replay needs {it}."))
+            .collect();
+        if trial.unrolled > 0 {
+            let brokers = count(trial.unrolled as u64, "broker");
+            sentences.push(format!("The run ends with {brokers} still to restart."));
+        }
         if !left.is_empty() {
             sentences.push(format!("Even then, {}.", harms::joined(&left)));
         }
@@ -109,6 +123,12 @@ impl<'a> Tried<'a> {
                 .push("The worse figures belong to another problem, and may be chance.".to_owned());
         }
         match trial.failed_expectations {
+            _ if let Some(name) = &trial.broken => {
+                sentences.push(format!(
+                    "The expectation \"{}\" fails with it.",
+                    escaped(name)
+                ));
+            }
             [0, _] => {}
             [_, 0] => sentences.push("No expectation fails with it.".to_owned()),
             [_, 1] => sentences.push("1 expectation still fails.".to_owned()),
@@ -119,23 +139,6 @@ impl<'a> Tried<'a> {
 
     /// Its gain and its prices as a sentence, for where there is no table.
     fn outcome(self) -> Option<String> {
-        let describe = |effect: &MeasuredChange| {
-            let noun = effect
-                .measure
-                .map_or_else(|| format!("the {}", effect.label), Measure::noun);
-            let verb = if effect.amounts[0] < effect.amounts[1] {
-                "raises"
-            } else {
-                "lowers"
-            };
-            let owner = effect.subject.as_ref().map(|it| format!(" of `{it}`"));
-            format!(
-                "{verb} {noun}{} from {} to {}",
-                owner.unwrap_or_default(),
-                effect.shown[0],
-                effect.shown[1]
-            )
-        };
         let rows = || {
             self.trial
                 .effects
@@ -237,6 +240,37 @@ impl<'a> Tried<'a> {
     }
 }
 
+/// `lowers failed records from 80 to 0`.
+fn describe(effect: &MeasuredChange) -> String {
+    let noun = effect
+        .measure
+        .map_or_else(|| format!("the {}", effect.label), Measure::noun);
+    let verb = if effect.amounts[0] < effect.amounts[1] {
+        "raises"
+    } else {
+        "lowers"
+    };
+    let owner = effect.subject.as_ref().map(|it| format!(" of `{it}`"));
+    let [before, after] = &effect.shown;
+    format!(
+        "{verb} {noun}{} from {before} to {after}",
+        owner.unwrap_or_default()
+    )
+}
+
+/// What a trial's replay changes most, as a predicate: its first loss if it is harmful without any
+/// benefit, and else its first gain.
+pub(super) fn main_effect(trial: &Trial) -> Option<String> {
+    let is_loss = trial.verdict == FixVerdict::Harmful && !trial.has_effect;
+    let measured = trial
+        .effects
+        .iter()
+        .filter(|it| it.amounts.iter().all(Option::is_some));
+    measured
+        .min_by_key(|it| it.is_worse != is_loss)
+        .map(describe)
+}
+
 fn set_argument(set: &str) -> String {
     let set = escaped(set);
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-=".contains(c);
@@ -313,9 +347,11 @@ impl CommandLine {
 /// Says that there is no fix, and what was tried.
 pub(super) fn failures(trials: &[Trial]) -> String {
     let mut sentences = Vec::new();
-    for trial in trials {
+    for trial in trials.iter().take(FAILURES_MAX) {
+        let effect = || main_effect(trial).unwrap_or_default();
         let result = match (trial.verdict, &trial.broken) {
             (FixVerdict::Postpones, _) => "only postpones the harm".to_owned(),
+            (FixVerdict::Harmful, _) if !trial.has_effect => effect(),
             (FixVerdict::Harmful, Some(name)) => {
                 format!(
                     "reduces the harm, but fails the expectation \"{}\"",
@@ -323,6 +359,7 @@ pub(super) fn failures(trials: &[Trial]) -> String {
                 )
             }
             (FixVerdict::Harmful, None) => "does worse harm to records".to_owned(),
+            (FixVerdict::Insufficient, _) => format!("only {}", effect()),
             _ => "has no effect".to_owned(),
         };
         push_new(
@@ -331,11 +368,14 @@ pub(super) fn failures(trials: &[Trial]) -> String {
         );
     }
 
-    match sentences[..] {
-        [] => "No setting is known to help.".to_owned(),
-        _ => format!(
-            "No change that was tried helps: {}.",
-            harms::joined(&sentences)
-        ),
-    }
+    let verdict = match trials.first() {
+        None => return "No setting is known to help.".to_owned(),
+        Some(best) if best.verdict == FixVerdict::Harmful && best.has_effect => "is safe",
+        Some(best) if best.verdict == FixVerdict::Insufficient => "is enough",
+        Some(_) => "helps",
+    };
+    format!(
+        "No change that was tried {verdict}: {}.",
+        harms::joined(&sentences)
+    )
 }

@@ -92,7 +92,7 @@ fn clause(harm: &ProblemHarm, start: SimTime, session: &Session) -> String {
 
 /// The last link of the chain before its command.
 fn mechanism(harm: &ProblemHarm) -> Option<String> {
-    let link = harm.main().cause.summary().last()?;
+    let (link, _) = harm.main().cause.notable().next_back()?;
     Some(escaped(&sentence_case(&link.text)))
 }
 

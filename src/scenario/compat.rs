@@ -91,6 +91,7 @@ impl Loaded {
                 snapshot: loaded.snapshot,
                 optional_history: loaded.optional_history,
                 python_clients: loaded.python_clients,
+                platforms: loaded.platforms,
                 ..Arc::new(scenario).into()
             },
             _ => Arc::new(scenario).into(),
@@ -130,6 +131,7 @@ impl From<Arc<Scenario>> for Loaded {
             snapshot: super::snapshot::FileSnapshot::default(),
             optional_history: Vec::new(),
             python_clients: SortedMap::new(),
+            platforms: SortedMap::new(),
             note_producers: Vec::new(),
             files: scenario.path.iter().cloned().collect(),
             scenario,

@@ -69,6 +69,8 @@ pub struct Loaded {
     pub(super) optional_history: Vec<TopicIndex>,
     /// By service: the library that the Java client stands in for.
     pub(crate) python_clients: SortedMap<String, PythonClient>,
+    /// By service: the id of the framework whose file configures it.
+    pub(crate) platforms: SortedMap<String, &'static str>,
 }
 
 impl Loaded {

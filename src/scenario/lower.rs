@@ -89,6 +89,7 @@ pub(crate) struct Lowered {
     pub(crate) naming: Naming,
     pub(crate) optional_history: Vec<TopicIndex>,
     pub(crate) python_clients: SortedMap<String, PythonClient>,
+    pub(crate) platforms: SortedMap<String, &'static str>,
     pub(crate) end: SimTime,
 }
 
@@ -130,6 +131,7 @@ struct World<'w> {
     /// The clients that conditions name.
     watched_clients: Vec<Peer>,
     python_clients: SortedMap<String, PythonClient>,
+    platforms: SortedMap<String, &'static str>,
 }
 
 pub(crate) fn lower(
@@ -194,7 +196,8 @@ fn lower_run(
     environment::default_acls(&mut world, root, &config);
     environment::check_protocols(&mut world, root, &config);
     config.timeline = commands_of(&timeline);
-    if let Err(why) = config.check_buffer_limit([]) {
+    let bursts = timeline.iter().filter_map(|(_, it)| it.burst());
+    if let Err(why) = config.check_buffer_limit(bursts) {
         world.problem(Problem::new(why));
     }
     compression::curves(&mut world, root, &mut config);
@@ -232,6 +235,7 @@ fn lower_run(
     Lowered {
         optional_history,
         python_clients: world.python_clients,
+        platforms: world.platforms,
         end: world.end,
         lesson,
         challenge,
@@ -293,6 +297,7 @@ impl<'w> World<'w> {
             monitor: Arc::default(),
             watched_clients: Vec::new(),
             python_clients: SortedMap::new(),
+            platforms: SortedMap::new(),
         }
     }
 

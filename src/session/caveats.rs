@@ -91,9 +91,8 @@ impl Session {
         let is_late = |at| self.now() <= at || evidence.last_traffic < at && *is_drained;
         let mut faults = self.applied_faults();
         faults.retain(|fault| {
-            let command = fault.commands[0].operation.command();
             is_late(fault.at)
-                && !matches!(command, Some(Command::SetRate { .. }))
+                && !matches!(fault.steps(), [Step::Command(Command::SetRate { .. })])
                 && evidence.refusals.iter().all(|it| it.at != fault.at)
         });
         faults
@@ -135,6 +134,7 @@ impl Session {
                 Command::Broker(broker, _) | Command::SwallowResponses { broker, .. },
             )
             | Step::Restart(broker)
+            | Step::RestartInTurn(broker)
             | Step::ResizeDisk(broker, _)
             | Step::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
             _ => step.endpoints().iter().any(|it| idle.contains(it)),

@@ -66,7 +66,9 @@ fn actions_of(entry: &Entry) -> impl Iterator<Item = Deed> {
     let steps = entry.operation.iter().flat_map(|it| &it.steps);
     let commands = steps.flat_map(|step| match *step {
         Step::Command(ref command) => vec![command.clone()],
-        Step::Restart(broker) => vec![Command::Broker(broker, BrokerFault::Stop)],
+        Step::Restart(broker) | Step::RestartInTurn(broker) => {
+            vec![Command::Broker(broker, BrokerFault::Stop)]
+        }
         Step::ResetGroups(ref reset) => {
             let groups = reset.groups.iter();
             groups.filter_map(|&it| reset.command(it)).collect()

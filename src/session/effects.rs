@@ -100,6 +100,7 @@ impl MeasuredChange {
                 Some(Blocked) if change.is_better() => Role::Detail,
                 Some(Delivered) if change.is_worse() => Role::Detail,
                 Some(Delivered) => Role::Gain,
+                Some(Measure::Throughput) if change.is_better() => Role::Gain,
                 Some(Lag | Requests | Written | Skew) if !is_large(amounts) => Role::Detail,
                 Some(ReadersBlocked)
                     if !is_large(amounts)
@@ -151,7 +152,7 @@ pub(crate) fn between(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> 
 /// [`between`] for two finished runs, by the measures of their summaries.
 pub(crate) fn at_end(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
     let [before, after] = runs.map(|it| it.run_summary().measures);
-    as_in_summary(of_changes(fix_changes(&before, &after), runs, aim))
+    as_in_summary(of_changes(fix_changes(&before, &after, &[]), runs, aim))
 }
 
 /// [`between`] for a caller that has the [`brief_changes`] of the runs.
@@ -172,9 +173,10 @@ pub(super) fn of_replay(
     [before, after]: [&Summary; 2],
     amounts: [&Amounts; 2],
     symptoms: &[Symptom],
+    victims: &[&str],
 ) -> Vec<MeasuredChange> {
     let of_both = |symptom| amounts.map(|it| it.of(symptom));
-    let changes = fix_changes(before, after);
+    let changes = fix_changes(before, after, victims);
     as_in_summary(ordered(&changes, None, symptoms, &of_both, true))
 }
 
@@ -232,7 +234,9 @@ fn ordered(
     let share = gain_in(Measure::Delivered);
     let whole = share.filter(|&it| effects[it].amounts[1] == Some(1.0));
     let is_implied = |measure: Measure| match measure {
-        Measure::Acked | Measure::Requests | Measure::Written => share.is_some(),
+        Measure::Acked | Measure::Requests | Measure::Written => {
+            share.or(gain_in(Measure::Throughput)).is_some()
+        }
         _ => whole.is_some() && UNDELIVERED.contains(&measure),
     };
     for effect in effects.iter_mut().filter(|it| !it.is_worse) {

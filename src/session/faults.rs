@@ -102,7 +102,11 @@ impl Fault {
     }
 
     pub(super) fn is_over(&self, now: SimTime) -> bool {
-        self.end.is_some_and(|end| end < now) || matches!(self.steps(), [Step::Restart(_), ..])
+        self.end.is_some_and(|end| end < now)
+            || matches!(
+                self.steps(),
+                [Step::Restart(_) | Step::RestartInTurn(_), ..]
+            )
     }
 
     /// Whether something that it has changed is not yet restored or replaced.
@@ -242,7 +246,7 @@ impl Session {
         pairing.faults().filter(|it| it.at <= end).collect()
     }
 
-    fn consumes(&self, host: Peer) -> bool {
+    pub(super) fn consumes(&self, host: Peer) -> bool {
         let groups = self.simulation.config().group_indices();
         let mut sources = groups.flat_map(|it| self.simulation.sources_of(it));
         !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))

@@ -7,8 +7,11 @@ mod consumers;
 mod draft;
 mod durability;
 mod label;
+pub(crate) mod limits;
 mod operations;
 mod records;
+pub(crate) mod size;
+mod subset;
 mod target;
 mod throughput;
 mod timeouts;
@@ -29,6 +32,8 @@ use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use draft::Draft;
+use label::Shown;
+use size::Capacity;
 use target::Target;
 
 /// Changes to a run that are tried together. Without any, it is only advice.
@@ -47,13 +52,12 @@ pub(crate) struct Fix {
     ended_at: Option<SimTime>,
     /// The changes as the user would make them.
     shown: Vec<Shown>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-struct Shown {
-    target: Target,
-    key: String,
-    text: String,
+    /// The changes whose values replays choose.
+    capacities: Vec<Capacity>,
+    /// For each fix that it was joined from: the remedies and the paths of the changes.
+    joined: Vec<(Vec<Remedy>, Vec<String>)>,
+    /// The least value that replays found for one of its capacities, with its unit.
+    pub(crate) need: Option<String>,
 }
 
 impl Fix {
@@ -75,14 +79,7 @@ impl Fix {
             together
                 .retain(|it| it == change || [it, change].map(target) == <[Target; 2]>::default());
             let text = document.describe(&lesson::overrides(&together), &scenario.config);
-            push_new(
-                &mut shown,
-                Shown {
-                    target: target(change),
-                    key: text.clone(),
-                    text,
-                },
-            );
+            push_new(&mut shown, Shown::new(target(change), &text.clone(), text));
         }
         Self {
             changes,
@@ -98,9 +95,8 @@ impl Fix {
     /// Whether it only leaves out a fault that nobody chose, such as a crash or a surge. That tests
     /// a cause, and is no fix.
     pub(crate) fn is_counterfactual(&self) -> bool {
-        self.omitted
-            .iter()
-            .any(|it| it.repair().approach() != Approach::Setting)
+        let remedy = self.remedies.first().filter(|_| !self.omitted.is_empty());
+        remedy.is_some_and(|it| it.approach() != Approach::Setting)
     }
 
     /// That of its costliest remedy. A lesson's suggestion follows every remedy that gives nothing
@@ -185,6 +181,17 @@ impl Fix {
             return None;
         }
         let mut fix = self.clone();
+        let origin = |it: &Self| {
+            (
+                it.remedies.clone(),
+                it.changes.iter().map(|(path, _)| path.clone()).collect(),
+            )
+        };
+        if fix.joined.is_empty() {
+            fix.joined.push(origin(self));
+        }
+        fix.joined.push(origin(next));
+
         fix.changes
             .retain(|(path, _)| next.changes.iter().all(|(other, _)| other != path));
         fix.changes.extend_from_slice(&next.changes);
@@ -194,6 +201,9 @@ impl Fix {
                 .all(|it| it.key != old.key || it.target != old.target)
         });
         fix.shown.extend_from_slice(&next.shown);
+        fix.capacities
+            .retain(|old| next.changes.iter().all(|(path, _)| *path != old.path));
+        fix.capacities.extend_from_slice(&next.capacities);
 
         for &remedy in &next.remedies {
             push_new(&mut fix.remedies, remedy);
@@ -299,11 +309,12 @@ impl Session {
             it.can_be_replayed() || repairs.iter().all(|repair| repair.remedies != it.remedies)
         });
         // A fault that is not in the chain has only set off what the chain describes.
-        if is_direct || part.cause.command().is_none() {
+        if is_direct || class == Class::Loss || part.cause.command().is_none() {
             fixes.extend(repairs);
         } else {
             fixes.splice(..0, repairs);
         }
+        fixes.splice(..0, operations::rolled(self, causes));
         fixes.stable_sort_by_key(Fix::approach);
         let mut distinct = Vec::new();
         for fix in fixes {
@@ -338,6 +349,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::CloseIdle => timeouts::close_idle,
         Remedy::ControlledShutdown => operations::controlled_shutdown,
         Remedy::StaggerRestarts => operations::stagger_restarts,
+        Remedy::KeepRunning => operations::keep_running,
         Remedy::GrantAccess => operations::grant_access,
         Remedy::RemoveDenial => operations::remove_denial,
         Remedy::DedicatedControllers => operations::dedicated_controllers,
@@ -365,6 +377,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::SpreadLeaders => capacity::spread_leaders,
         Remedy::FasterDisks => capacity::faster_disks,
         Remedy::MoreBandwidth => capacity::more_bandwidth,
+        Remedy::MoveCloser => capacity::move_closer,
         Remedy::LargerDisk => capacity::larger_disk,
         Remedy::LargerHeap => capacity::larger_heap,
         Remedy::LargerRecords => records::larger_records,

@@ -4,6 +4,7 @@
 //! - A replay runs in a session of its own and never changes the run that it explains.
 //! - Which replays run, and how far, depends only on counts of events, never on time or cores.
 
+pub(crate) mod bottleneck;
 pub(crate) mod causes;
 pub(crate) mod chains;
 pub(crate) mod findings;

@@ -92,6 +92,13 @@ pub struct Config {
 }
 
 impl Config {
+    /// The link between two hosts before any command.
+    pub(crate) fn link_between(&self, ends: (Peer, Peer)) -> LinkConfig {
+        let mut links = self.links.iter();
+        let own = links.rfind(|it| super::command::property::joins((it.a, it.b), ends));
+        own.map_or(self.link, |it| it.link)
+    }
+
     /// Whether any producer is transactional.
     pub fn is_transactional(&self) -> bool {
         let mut producers = self.producers.iter();

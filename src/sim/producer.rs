@@ -21,6 +21,7 @@ pub(super) mod long_queue;
 mod memberships;
 mod monitor;
 mod prefetch;
+mod rate;
 mod rdkafka;
 mod send_times;
 mod source;
@@ -93,6 +94,8 @@ pub struct Producer {
     earlier: EarlierTotals,
     /// The rate that a command gave its process, in millionths of records per second.
     rate_set: Option<u64>,
+    /// The rates with an end that are in force, the oldest first.
+    bursts: Vec<rate::Burst>,
 }
 
 /// Whether another client follows when the present one is closed.
@@ -153,6 +156,7 @@ impl Producer {
             earlier: EarlierTotals::default(),
             scrapes: ScrapeSchedule::new(producer.monitor),
             rate_set: None,
+            bursts: Vec::new(),
         }
     }
 
@@ -448,23 +452,6 @@ impl Producer {
             application.on_replayed(ctx.now, load, records);
             self.schedule(ctx);
         }
-    }
-
-    /// Sets the combined rate of all loads.
-    pub fn set_rate(
-        &mut self,
-        ctx: &mut Context<'_>,
-        micro_records_per_second: u64,
-    ) -> Result<(), &'static str> {
-        self.time_backlog(ctx);
-        let application = self
-            .application
-            .as_mut()
-            .ok_or("the producer is not running")?;
-        application.set_rate(micro_records_per_second, ctx.now);
-        self.rate_set = Some(micro_records_per_second);
-        self.schedule(ctx);
-        Ok(())
     }
 
     /// Changes one client property: the application closes its client and creates another.

@@ -167,6 +167,17 @@ impl Layout {
         }
     }
 
+    /// The id under which `explain` knows the framework's spelling of a setting. Quarkus has none,
+    /// because a channel's own value would override it.
+    pub(super) const fn platform(self) -> Option<&'static str> {
+        match self {
+            Self::Plain | Self::Prefixed | Self::Quarkus => None,
+            Self::Spring => Some("spring-boot"),
+            Self::Connect => Some("connect"),
+            Self::Streams => Some("streams"),
+        }
+    }
+
     /// The framework's producer defaults, which apply unless the file overrides them.
     pub(super) fn producer_defaults(self) -> &'static [(&'static str, &'static str)] {
         match self {

@@ -102,6 +102,19 @@ impl Summary {
         self
     }
 
+    /// With several services, this has the delivered share of each instead of their total, which
+    /// a healthy one would dilute.
+    pub(super) fn with_delivery_by_service(&self) -> Self {
+        let mut summary = self.clone();
+        if self.has(Measure::LeastDelivered) {
+            summary.values.swap(
+                Measure::Delivered as usize,
+                Measure::LeastDelivered as usize,
+            );
+        }
+        summary
+    }
+
     /// The value of the whole run: the sum over its subjects, or that of the worst one.
     pub(crate) fn value(&self, measure: Measure) -> Option<f64> {
         let values = self.values[measure as usize].iter();

@@ -234,7 +234,13 @@ pub(in crate::insight) fn client_churn(
     let clients = Some(simulation.clients_created(producer)).filter(|&it| it >= CLIENTS_MANY)?;
     let name = names::producer(simulation.config(), producer);
     let headline = format!("`{name}` has created {} clients", count(clients));
-    let detail = "; each idempotent one leaves a producer id in the brokers' heaps";
+    let mut brokers = simulation.config().broker_indices();
+    let has_limit = brokers.any(|it| simulation.heap_share(it).is_some());
+    let detail = if has_limit && simulation.client_settings(producer).is_idempotent() {
+        "; each leaves a producer id in the brokers' heaps"
+    } else {
+        "; each must connect and fetch metadata before it sends"
+    };
     Some(Observed::now(Message::new(headline).and(detail)))
 }
 

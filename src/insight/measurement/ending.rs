@@ -169,8 +169,12 @@ pub(crate) fn calm<'a>(
     steps: impl Iterator<Item = (SimTime, &'a Step)> + Clone,
 ) -> Calm {
     let changed = last_change(simulation, steps.clone().map(|(at, _)| at));
-    let commands =
-        steps.filter(|(_, step)| !matches!(step, Step::Command(Command::SetRate { .. })));
+    let commands = steps.filter(|(_, step)| {
+        !matches!(
+            step,
+            Step::Command(Command::SetRate { .. }) | Step::RevertRate(_)
+        )
+    });
     Calm {
         unchanged: simulation.now().since(changed),
         undisturbed: simulation

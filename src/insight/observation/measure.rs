@@ -194,6 +194,7 @@ impl Measure {
             | Self::Pending
             | Self::InstanceLatency => false,
             Self::Delivered
+            | Self::Throughput
             | Self::NeverSent
             | Self::Unsettled
             | Self::SendBlocked
@@ -219,6 +220,7 @@ impl Measure {
             Self::Skew => "the skew",
             Self::Latency => "p99 latency",
             Self::Delivered => "the delivered share",
+            Self::Throughput => "the records per second",
             Self::OffsetsSkipped => "skipped offsets",
             Self::Written => "the bytes written",
             Self::Unsent | Self::Acked | Self::Late => return format!("{} records", self.label()),
@@ -261,7 +263,7 @@ impl Measure {
     /// The value of the whole run, given those of two of its parts.
     pub(in crate::insight) fn combine(self, one: f64, other: f64) -> f64 {
         match self {
-            Self::BufferFull | Self::LeastDelivered => one.min(other),
+            Self::BufferFull | Self::Delivered | Self::LeastDelivered => one.min(other),
             Self::Skew
             | Self::PeakLag
             | Self::OpenTime
@@ -294,7 +296,7 @@ impl Measure {
             | Self::Late
             | Self::Backlogged
             | Self::BacklogWait => LATENCY_NOISE,
-            Self::Acked => ACKED_NOISE,
+            Self::Acked | Self::Throughput => ACKED_NOISE,
             _ => NOISE,
         };
         self.increase(pair).abs() >= self.least_difference().max(noise * larger)

@@ -494,6 +494,8 @@ impl State {
             | Step::ResizeDisk(..)
             | Step::ResizeHeap(..)
             | Step::Roll(_)
+            | Step::RestartInTurn(_)
+            | Step::RevertRate(_)
             | Step::DelayRequest(_)
             | Step::RevertIdleTimeout(..)
             | Step::Address(_, _, None)

@@ -12,6 +12,7 @@ use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
 use crate::insight::warning::Subject;
 use crate::sim::Simulation;
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::view::PartitionView;
 use crate::text::number::{self, plural};
 
@@ -155,6 +156,20 @@ impl Source<'_> {
         let down = config
             .broker_indices()
             .filter(|&it| simulation.stays_down(it) && has_replica(it));
+        let has_had = |kind| {
+            let has = |broker| {
+                simulation
+                    .symptoms(kind, None)
+                    .any(|it| it.symptom.broker == broker)
+            };
+            down.clone().all(has)
+        };
+        let reason = match [SymptomKind::OutOfMemory, SymptomKind::LogDirectoryFailed].map(has_had)
+        {
+            [true, _] => " (out of heap)",
+            [_, true] => " (disk full)",
+            _ => "",
+        };
         let down: Vec<_> = down.map(|it| config.brokers[it.index()].id).collect();
         if down.is_empty() {
             return;
@@ -172,7 +187,7 @@ impl Source<'_> {
         };
         row.raise(Mark::Problem);
         row.conclusion = Some(format!(
-            "The run ends without {} {}, so {partitions} {} under-replicated, and `{}` {margin}",
+            "The run ends without {} {}{reason}, so {partitions} {} under-replicated, and `{}` {margin}",
             plural(down.len(), "broker", "brokers"),
             names::numbers(&down),
             plural(self.summary.count(Measure::UnderReplicated), "is", "are"),

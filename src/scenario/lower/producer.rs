@@ -229,6 +229,12 @@ fn client(
     {
         world.python_clients.insert(name.to_owned(), python);
     }
+    if let Some((name, platform)) = fields
+        .text("name")
+        .zip(imported.as_ref().and_then(|it| it.platform))
+    {
+        world.platforms.insert(name.to_owned(), platform);
+    }
     let detected = imported.and_then(|it| {
         it.version
             .filter(|_| !fields.has("version") || it.takes_release(&selection))

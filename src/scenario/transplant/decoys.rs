@@ -84,6 +84,7 @@ impl<'a> Decoys<'a> {
                 it,
                 Step::Command(Command::Broker(..) | Command::Link(Peer::Broker(_) | Peer::Any, ..))
                     | Step::Restart(_)
+                    | Step::RestartInTurn(_)
                     | Step::Address(..)
             )
         });

@@ -165,7 +165,9 @@ fn labels(step: &Step, config: &Config) -> Option<Vec<String>> {
     let producer = |index| names::producer(config, index).to_owned();
     let group = |index| names::group(config, index).to_owned();
     let (subject, state) = match *step {
-        Step::Restart(index) | Step::Roll(index) => (broker(index), "restart".to_owned()),
+        Step::Restart(index) | Step::Roll(index) | Step::RestartInTurn(index) => {
+            (broker(index), "restart".to_owned())
+        }
         Step::Command(Command::Broker(index, fault)) => (broker(index), broker_state(fault)?),
         Step::Command(Command::Link(a, b, fault)) => {
             return Some(link(a, b, &link_state(fault)?, config));

@@ -1,50 +1,36 @@
 //! Fits the remedies for the capacity of disks, heaps, request handlers and networks.
 
-use super::draft::{Draft, MIB, ample};
+use super::draft::{Draft, MIB};
 use super::durability::{assign, extended, replicas};
 use super::operations;
-use crate::command::units::{byte_rate, show_byte_rate};
+use super::size::Unit;
+use crate::command::units::{byte_rate, duration, show_duration};
 use crate::insight::warning::Subject;
+use crate::insight::why::Mechanism;
 use crate::remedy::Remedy;
-use crate::sim::config::environment::{BrokerHost, Capacity, ClientIndex};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::{LinkConfig, Peer};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
-/// The bytes per second that the busiest broker appends, if every load is at its peak.
-fn disk_load(draft: &Draft<'_>) -> f64 {
-    let mut loads = vec![0.0; draft.config.brokers.len()];
-    for topic in draft.config.topic_indices() {
-        let lists = draft.existing(topic).map_or(&[][..], |it| &it.replicas);
-        let bytes = draft.inflow(topic).bytes / lists.len() as f64;
-        for broker in lists.iter().flatten() {
-            loads[broker.index()] += bytes;
-        }
-    }
-    loads.into_iter().fold(0.0, f64::max)
-}
-
-/// A rate for `need`, which is at least twice a limit that seemed enough.
-pub(super) fn raised(limit: u64, need: f64) -> u64 {
-    if limit < need as u64 {
-        ample(need)
-    } else {
-        2 * limit
-    }
-}
-
-/// Raises a limit of the brokers' hosts, where it is lower.
-fn raise(
+/// Raises a capacity of the brokers that have as little of it as the mechanism's broker, or else
+/// as the one with the least.
+fn raise_brokers(
     draft: &mut Draft<'_>,
     key: &str,
-    value: u64,
-    text: &str,
-    of: fn(BrokerHost) -> Option<u64>,
+    unit: Unit,
+    of: &dyn Fn(BrokerIndex) -> Option<u64>,
 ) {
-    let environment = &draft.run.spec.scenario.setup.environment;
-    draft.hosts(key, text, |broker| {
-        of(environment.broker(broker)).is_some_and(|it| it < value)
-    });
+    let least = match draft.mechanism.subject() {
+        Some(Subject::Broker(broker)) => of(broker),
+        _ => draft.config.broker_indices().filter_map(of).min(),
+    };
+    if let Some(least) = least {
+        for table in draft.host_tables(key, |it| of(it) == Some(least)) {
+            draft.raise(&table, key, unit, least as f64);
+        }
+    }
 }
 
 pub(super) fn replica_buffers(draft: &mut Draft<'_>) {
@@ -118,116 +104,137 @@ pub(super) fn spread_leaders(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn faster_disks(draft: &mut Draft<'_>) {
-    let Some(Subject::Broker(broker)) = draft.mechanism.subject() else {
-        return;
-    };
-    let is_slowed = draft
+    let brokers = &draft.config.brokers;
+    if draft
         .causes
         .iter()
-        .any(|it| it.repair() == Remedy::RepairDisk);
-    let Some(limit) = draft.config.brokers[broker.index()]
-        .append_rate
-        .filter(|_| !is_slowed)
-    else {
-        return;
-    };
-    let rate = show_byte_rate(raised(limit, disk_load(draft)));
-    draft.hosts("append-rate", &rate, |it| it == broker);
+        .all(|it| it.repair() != Remedy::RepairDisk)
+    {
+        raise_brokers(draft, "append-rate", Unit::BytesPerSecond, &|it| {
+            brokers[it.index()].append_rate
+        });
+    }
 }
 
 pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
-    let environment = draft.run.simulation.environment();
-    let busiest = draft
-        .services
-        .iter()
-        .map(|it| it.demand.bytes)
-        .fold(0.0, f64::max);
+    let environment = &draft.run.spec.scenario.setup.environment;
+    let key = "host-bandwidth";
     match draft.mechanism.subject() {
-        Some(Subject::Broker(broker)) => {
-            if let Some(limit) = environment.broker(broker).bandwidth {
-                let rate = raised(limit, disk_load(draft));
-                raise(draft, "host-bandwidth", rate, &show_byte_rate(rate), |it| {
-                    it.bandwidth
-                });
-            }
+        Some(Subject::Broker(_) | Subject::Run) => {
+            raise_brokers(draft, key, Unit::BitsPerSecond, &|it| {
+                Some(8 * environment.broker(it).bandwidth?)
+            });
         }
         Some(_) => {
             for service in draft.services.clone() {
-                if let Some(limit) = environment
+                if let Some(bytes) = environment
                     .client(ClientIndex::Producer(service.first))
                     .bandwidth
                 {
-                    draft.set(
-                        &format!("producer.{}", service.name),
-                        "host-bandwidth",
-                        show_byte_rate(raised(limit, busiest)),
-                    );
+                    let table = format!("producer.{}", service.name);
+                    draft.raise(&table, key, Unit::BitsPerSecond, 8.0 * bytes as f64);
                 }
             }
         }
-        None => {
-            let rate = show_byte_rate(ample(busiest));
-            for number in 1..=draft.document().count("link") {
-                let old = draft
-                    .document()
-                    .text("link", &number.to_string(), "bandwidth");
-                if old
-                    .and_then(|it| byte_rate(&it).ok())
-                    .is_some_and(|it| it < ample(busiest))
-                {
-                    draft.set(&format!("link.{number}"), "bandwidth", &rate);
-                }
-            }
-            draft.advise();
-            if draft
-                .config
-                .link
-                .bandwidth
-                .is_some_and(|it| it < ample(busiest))
-            {
-                draft.set("cluster.link", "bandwidth", &rate);
-            }
+        None => widen_links(draft),
+    }
+}
+
+/// The links of the draft's services to the brokers, or those between the brokers.
+pub(super) fn links(draft: &Draft<'_>) -> Vec<LinkConfig> {
+    let config = draft.config;
+    let brokers = || config.broker_indices().map(Peer::Broker);
+    let hosts: Vec<_> = match draft.mechanism {
+        Mechanism::ReplicationSaturated => brokers().collect(),
+        _ => draft
+            .services
+            .iter()
+            .map(|it| Peer::Producer(it.first))
+            .collect(),
+    };
+    let ends = hosts
+        .into_iter()
+        .flat_map(|host| brokers().map(move |broker| (host, broker)));
+    ends.filter(|(one, other)| one != other)
+        .map(|it| config.link_between(it))
+        .collect()
+}
+
+/// Raises the bandwidth of the narrowest of these links, unless a command has limited one.
+fn widen_links(draft: &mut Draft<'_>) {
+    draft.advise();
+    let is_limited = draft.part.cause.is_fault()
+        && draft
+            .causes
+            .iter()
+            .any(|it| it.repair() == Remedy::RepairNetwork);
+    let Some(least) = links(draft)
+        .iter()
+        .filter_map(|it| it.bandwidth)
+        .min()
+        .filter(|_| !is_limited)
+    else {
+        return;
+    };
+
+    for (table, bandwidth) in link_tables(
+        draft,
+        "bandwidth",
+        |it| byte_rate(it).ok(),
+        draft.config.link.bandwidth,
+    ) {
+        if bandwidth == least {
+            draft.raise(&table, "bandwidth", Unit::BitsPerSecond, 8.0 * least as f64);
         }
     }
 }
 
-/// The smallest limited disk or heap.
-fn smallest(draft: &Draft<'_>, of: fn(BrokerHost) -> Capacity) -> Option<Capacity> {
-    let environment = &draft.run.spec.scenario.setup.environment;
-    let all = draft
-        .config
-        .broker_indices()
-        .map(|it| of(environment.broker(it)));
-    all.filter(|it| it.size.is_some())
-        .min_by_key(|it| it.size.map(|size| size.saturating_sub(it.used)))
+/// Divides every round trip by four.
+pub(super) fn move_closer(draft: &mut Draft<'_>) {
+    let default = draft.config.link.latency.times(2);
+    for (table, rtt) in link_tables(draft, "rtt", |it| duration(it).ok(), Some(default)) {
+        let micros = (rtt.as_nanos() / 4_000).max(2);
+        draft.set(&table, "rtt", show_duration(SimSpan::from_micros(micros)));
+    }
+}
+
+/// The tables of links that have a property, with its value. The default link is the last.
+fn link_tables<T>(
+    draft: &Draft<'_>,
+    key: &str,
+    parse: fn(&str) -> Option<T>,
+    default: Option<T>,
+) -> Vec<(String, T)> {
+    let document = draft.document();
+    let own = (1..=document.count("link")).filter_map(|number| {
+        let value = parse(&document.text("link", &number.to_string(), key)?)?;
+        Some((format!("link.{number}"), value))
+    });
+    own.chain(default.map(|it| ("cluster.link".to_owned(), it)))
+        .collect()
 }
 
 pub(super) fn larger_disk(draft: &mut Draft<'_>) {
-    if let Some(Capacity {
-        size: Some(size),
-        used,
-    }) = smallest(draft, |it| it.disk)
-    {
-        let need = used as f64 + disk_load(draft) * draft.run.end().as_seconds();
-        let megabytes = ample(need.max(size as f64) / 1e6);
-        raise(
-            draft,
-            "disk-size",
-            megabytes * 1_000_000,
-            &format!("{megabytes}MB"),
-            |it| it.disk.size,
-        );
-    }
+    let environment = &draft.run.spec.scenario.setup.environment;
+    raise_brokers(draft, "disk-size", Unit::DiskBytes, &|it| {
+        environment.broker(it).disk.size
+    });
 }
 
+/// Twice the smallest heap. The least that lasts for one run would say nothing about the next.
 pub(super) fn larger_heap(draft: &mut Draft<'_>) {
-    if let Some(size) = smallest(draft, |it| it.heap).and_then(|it| it.size) {
-        raise(
-            draft,
+    let environment = &draft.run.spec.scenario.setup.environment;
+    let size_of = |it| environment.broker(it).heap.size;
+    let Some(size) = draft.config.broker_indices().filter_map(size_of).min() else {
+        return;
+    };
+    for table in draft.host_tables("heap-size", |it| {
+        size_of(it).is_some_and(|own| own < 2 * size)
+    }) {
+        draft.set(
+            &table,
             "heap-size",
-            2 * size,
-            &format!("{}MiB", 2 * size.div_ceil(MIB)),
-            |it| it.heap.size,
+            format!("{}MiB", 2 * size.div_ceil(MIB)),
         );
     }
 }

@@ -1,11 +1,11 @@
 //! Fits the remedies for consumer groups, from their processing rates and their input.
 
-use super::draft::{Draft, HEADROOM, MIB, ample, setting};
-use crate::compact::SortedMap;
-use crate::insight::names;
+use super::draft::{Draft, HEADROOM, MIB, ample, services_of, setting};
+use super::size::Unit;
 use crate::kafka::settings::OffsetReset;
+use crate::scenario::set_value;
 use crate::sim::command::Command;
-use crate::sim::config::ConsumerConfig;
+use crate::sim::config::{ConsumerConfig, Rate};
 
 /// The shortest session that allows three heartbeats at the default interval.
 const SESSION_MS: u64 = 10_000;
@@ -132,54 +132,34 @@ pub(super) fn more_partitions(draft: &mut Draft<'_>) {
     }
 }
 
-pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
-    if let Some(it) = Workload::of(draft) {
-        let even = it.partitions.div_ceil(it.members) as f64;
-        let need = it.inflow * even.max(busiest_share(draft) * it.partitions as f64);
-        draft.consumers(|_| setting(true, "rate", ample(need.max(it.rate * HEADROOM))));
-    }
-    faster_source(draft);
-    draft.advise();
-}
-
-/// The share of the group's records that was written to the partitions of its busiest member.
-fn busiest_share(draft: &Draft<'_>) -> f64 {
-    let partitions = draft.run.simulation.group(draft.groups[0]).partitions;
-    let mut members = SortedMap::<_, u64>::new();
-    for view in &partitions {
-        if let Some(owner) = view.owner {
-            *members.entry(owner).or_default() += view.high_watermark;
-        }
-    }
-
-    let total: u64 = partitions.iter().map(|it| it.high_watermark).sum();
-    members.into_values().max().unwrap_or(0) as f64 / total.max(1) as f64
-}
-
 /// The `rate` of a `source` load is the speed at which it processes records.
-fn faster_source(draft: &mut Draft<'_>) {
-    let simulation = &draft.run.simulation;
-    let sources: Vec<_> = draft
-        .groups
-        .iter()
-        .flat_map(|&it| simulation.sources_of(it))
-        .collect();
-    let (Some(source), &[topic]) = (sources.first(), &draft.topics[..]) else {
+pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
+    draft.advise();
+    let rate = Workload::of(draft).map(|it| it.rate);
+    let Some(&group) = draft.groups.first() else {
         return;
     };
 
-    let partitions = draft.config.partitions_of(topic).max(1);
-    let share = f64::from(partitions.div_ceil(sources.len() as u32)) / f64::from(partitions);
-    let rate = ample(draft.inflow(topic).records * share);
-    if draft
-        .run
-        .insight
-        .demand(simulation, source.producer, None)
-        .records
-        < rate as f64
-    {
-        let service = names::service_of(simulation, source.producer);
-        draft.set(&format!("producer.{service}.load.1"), "rate", rate);
+    if let Some(rate) = rate {
+        let name = &draft.config.groups[group.index()].name;
+        for table in draft.document().tables_with("consumer", "group", name) {
+            draft.raise(&table, "rate", Unit::RecordsPerSecond, rate);
+        }
+    }
+    let simulation = &draft.run.simulation;
+    for service in services_of(
+        draft.run,
+        simulation.sources_of(group).map(|it| it.producer),
+    ) {
+        if service.config.loads[0].rate != Rate::Max {
+            let table = format!("producer.{}.load.1", service.name);
+            draft.raise(
+                &table,
+                "rate",
+                Unit::RecordsPerSecond,
+                service.demand.records,
+            );
+        }
     }
 }
 
@@ -215,7 +195,17 @@ pub(super) fn static_membership(draft: &mut Draft<'_>) {
             .members_of(group)
             .all(|it| !ids.contains_key(&it))
     });
-    draft.consumers(|_| setting(true, "config.group.instance.id", "instance"));
+
+    // A scenario adds each member's number to the id, which a real consumer does not.
+    for group in std::mem::take(&mut draft.groups) {
+        let name = &draft.config.groups[group.index()].name;
+        draft.groups = vec![group];
+        draft.consumers(|_| setting(true, "config.group.instance.id", set_value(name)));
+        if let Some(shown) = draft.fix.shown.last_mut() {
+            shown.set_value(&format!("{name}-N"));
+            shown.note = Some("another N for each member".to_owned());
+        }
+    }
     draft.advise();
 }
 

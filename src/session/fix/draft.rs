@@ -3,10 +3,13 @@
 use std::cmp::Reverse;
 use std::fmt::Display;
 
+use super::label::size_note;
+use super::size::{Capacity, FIRST_STEP, Unit};
 use super::target::{Kind, Target};
 use super::{Fix, Shown, fit_of};
 use crate::compact::{Sort, push_new};
 use crate::explain::client::{Configured, Library};
+use crate::explain::platform::spell_setting;
 use crate::insight::triage::{Class, SymptomPart};
 use crate::insight::warning::Subject;
 use crate::insight::why::{Demand, Mechanism};
@@ -67,7 +70,7 @@ pub(super) struct Draft<'a> {
     pub(super) services: Vec<Service<'a>>,
     pub(super) topics: Vec<TopicIndex>,
     pub(super) groups: Vec<GroupIndex>,
-    fix: Fix,
+    pub(super) fix: Fix,
     is_advice: bool,
 }
 
@@ -143,11 +146,11 @@ impl<'a> Draft<'a> {
         if self.run.is_live() {
             // The settings of real clients are unknown, so any client setting may apply.
             let applies =
-                self.is_advice || !self.fix.changes.is_empty() || !remedy.settings().is_empty();
+                self.is_advice || self.fix.can_be_replayed() || !remedy.settings().is_empty();
             return applies.then_some(advice);
         }
 
-        if self.fix.changes.is_empty() {
+        if !self.fix.can_be_replayed() {
             return self.is_advice.then_some(self.fix);
         }
         self.add_prerequisites(remedy);
@@ -246,27 +249,43 @@ impl<'a> Draft<'a> {
         self.show_on(Target::of(path, self.document()), key, text);
     }
 
+    /// [`Draft::show`] for a change that the user makes elsewhere.
     pub(super) fn show_on(&mut self, target: Target, key: &str, text: String) {
-        push_new(
-            &mut self.fix.shown,
-            Shown {
-                target,
-                key: key.to_owned(),
-                text,
-            },
-        );
+        let (path, value) = self.fix.changes.last().cloned().unwrap_or_default();
+        let shown = Shown {
+            path,
+            note: size_note(key, &value),
+            ..Shown::new(target, key, text)
+        };
+        push_new(&mut self.fix.shown, shown);
     }
 
     /// Sets `key` in the table at `table`.
     pub(super) fn set(&mut self, table: &str, key: &str, value: impl Display) {
-        let path = format!("{table}.{key}");
+        self.put(format!("{table}.{key}"), &value);
         let key = key.trim_start_matches("config.");
-        self.show_on(
-            Target::of(&path, self.document()),
-            key,
-            format!("{key}={value}"),
-        );
-        self.put(path, value);
+        self.show(key, format!("{key}={value}"));
+    }
+
+    /// Raises a capacity at `table` above its `configured` value. Replays decide how far.
+    pub(super) fn raise(&mut self, table: &str, key: &str, unit: Unit, configured: f64) {
+        self.set(table, key, configured);
+        self.size(format!("{table}.{key}"), unit, configured);
+    }
+
+    /// Makes the change at `path` a [`Capacity`]. A buffer is that of the service at the path.
+    pub(super) fn size(&mut self, path: String, unit: Unit, configured: f64) {
+        let mut services = self.services.iter();
+        let owner = services.find(|it| path.starts_with(&format!("producer.{}.", it.name)));
+        let capacity = Capacity {
+            path,
+            unit,
+            configured,
+            step: FIRST_STEP,
+            producers: owner.map_or(0..0, |it| it.first.index()..it.first.index() + it.instances),
+        };
+        self.fix.resize(&capacity, capacity.at(FIRST_STEP));
+        push_new(&mut self.fix.capacities, capacity);
     }
 
     /// Adds a table to a numbered list, such as `quota`.
@@ -293,8 +312,13 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Does nothing if the library lacks the setting.
-    pub(super) fn client(&mut self, service: Service<'_>, key: &str, value: &str) -> Option<()> {
+    /// Returns the setting's path. It does nothing if the library lacks the setting.
+    pub(super) fn client(
+        &mut self,
+        service: Service<'_>,
+        key: &str,
+        value: &str,
+    ) -> Option<String> {
         let Configured { library, given } = service.client;
         let (key, text) = if let Library::Python(_) = library {
             let key = library.key(key)?;
@@ -304,11 +328,15 @@ impl<'a> Draft<'a> {
             // Under another alias, the old value would stay beside the new one.
             let alias = service.config.client.component().given(given, key);
             let key = alias.map_or(key, |(alias, _)| alias);
-            (key.to_owned(), format!("{key}={value}"))
+            let text = format!("{key}={value}");
+            let platform = self.run.spec.scenario.platforms.get(service.name);
+            let spelled = platform.and_then(|it| spell_setting(it, &text));
+            (key.to_owned(), spelled.unwrap_or(text))
         };
-        self.put(format!("producer.{}.config.{key}", service.name), value);
+        let path = format!("producer.{}.config.{key}", service.name);
+        self.put(path.clone(), value);
         self.show_on(Target::named(Kind::Producer, service.name), &key, text);
-        Some(())
+        Some(path)
     }
 
     pub(super) fn loads(&mut self, change: impl Fn(&ClientConfig, &LoadConfig) -> Setting) {
@@ -385,26 +413,26 @@ impl<'a> Draft<'a> {
         self.set("cluster", &format!("config.{key}"), value);
     }
 
-    /// Sets a property of the hosts that fall short, wherever the scenario has it.
-    pub(super) fn hosts(
-        &mut self,
+    /// The tables that give these brokers a property of their hosts.
+    pub(super) fn host_tables(
+        &self,
         key: &str,
-        value: &str,
-        falls_short: impl Fn(BrokerIndex) -> bool,
-    ) {
+        is_selected: impl Fn(BrokerIndex) -> bool,
+    ) -> Vec<String> {
         let own = self.document().tables_having("broker", key);
-        for broker in self.config.broker_indices().filter(|&it| falls_short(it)) {
+        let mut tables = Vec::new();
+        for broker in self.config.broker_indices().filter(|&it| is_selected(it)) {
             let table = format!("broker.{}", self.config.brokers[broker.index()].id);
-            self.set(
+            push_new(
+                &mut tables,
                 if own.contains(&table) {
-                    &table
+                    table
                 } else {
-                    "cluster"
+                    "cluster".to_owned()
                 },
-                key,
-                value,
             );
         }
+        tables
     }
 }
 

@@ -6,7 +6,7 @@ use crate::compact::SortedSet;
 use crate::kafka::settings::Acks;
 use crate::remedy::Remedy;
 use crate::session::faults::Fault;
-use crate::sim::config::{AtEnd, Config, ExistingTopic};
+use crate::sim::config::{AtEnd, Config, ExistingTopic, Peer};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 const MIN_ISR: &str = "config.min.insync.replicas";
@@ -104,10 +104,13 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
         .iter()
         .filter(|&&it| draft.existing(it).is_none());
     let created: Vec<_> = created.map(|&it| config.topic_name(it)).collect();
-    let has_transactions = config
-        .producers
-        .iter()
-        .any(|it| it.client.transactional_id().is_some());
+    let mut services = draft.services.iter();
+    let has_transactions = services.any(|it| it.config.client.transactional_id().is_some());
+    let has_groups = !draft.groups.is_empty()
+        || draft
+            .part
+            .producers()
+            .any(|it| draft.run.consumes(Peer::Producer(it)));
     for (topics, key, factor) in [
         (
             &created[..],
@@ -115,7 +118,7 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
             settings.default_replication_factor,
         ),
         (
-            &["__consumer_offsets"][..usize::from(!config.groups.is_empty())],
+            &["__consumer_offsets"][..usize::from(has_groups)],
             "offsets.topic.replication.factor",
             settings.groups.offsets_replication_factor,
         ),

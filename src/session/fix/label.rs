@@ -1,13 +1,67 @@
 //! Describes the changes of a fix, with or without their targets.
 
+use super::Fix;
 use super::target::{self, Group, Kind, Target};
-use super::{Fix, Shown};
+use crate::compact::push_new;
+use crate::sim::command::property::PRODUCER_BYTE_RATE;
+use crate::text::number;
 
 /// A label gives the settings of this many targets of one kind.
 const GROUPS_MAX: usize = 2;
 
+/// A smaller number of bytes needs no unit to be read.
+const SIZE_MIN: u64 = 10_000;
+
+/// One change as the user would make it.
+#[derive(Clone, Debug)]
+pub(super) struct Shown {
+    pub(super) target: Target,
+    pub(super) key: String,
+    pub(super) text: String,
+    /// The path for `--set` that stands for it; empty in a lesson's suggestion.
+    pub(super) path: String,
+    /// What a sentence adds in parentheses, such as the value with its unit.
+    pub(super) note: Option<String>,
+}
+
+/// Several paths can stand for one change.
+impl PartialEq for Shown {
+    fn eq(&self, other: &Self) -> bool {
+        self.target == other.target && self.text == other.text
+    }
+}
+
+/// The value of a Kafka setting with its unit, if it is a large size.
+pub(super) fn size_note(key: &str, value: &str) -> Option<String> {
+    let (factor, per) = match key.rsplit(['.', '_']).next()? {
+        "bytes" | "size" | "memory" => (1, ""),
+        "kbytes" => (1_024, ""),
+        _ if key == PRODUCER_BYTE_RATE => (1, "/s"),
+        _ => return None,
+    };
+    let bytes = value.parse::<u64>().ok()? * factor;
+    (SIZE_MIN <= bytes).then(|| number::size(bytes) + per)
+}
+
 impl Shown {
-    fn is_setting(&self) -> bool {
+    pub(super) fn new(target: Target, key: &str, text: String) -> Self {
+        Self {
+            target,
+            key: key.to_owned(),
+            text,
+            path: String::new(),
+            note: None,
+        }
+    }
+
+    /// Replaces the value of a setting, and keeps the spelling of its name.
+    pub(super) fn set_value(&mut self, value: &str) {
+        self.note = size_note(&self.key, value);
+        let start = self.text.find('=').map_or(0, |it| it + 1);
+        self.text.replace_range(start.., value);
+    }
+
+    pub(super) fn is_setting(&self) -> bool {
         let is_simulated = matches!(
             self.target.kind,
             Kind::Application | Kind::Cluster | Kind::Operation
@@ -44,7 +98,9 @@ impl Fix {
                 } else {
                     " "
                 };
-                parts.push(code(&settings.join(separator)) + &target.phrase());
+                parts.push(
+                    code(&settings.join(separator)) + &self.notes(settings) + &target.phrase(),
+                );
             }
             let others: usize = groups
                 .iter()
@@ -54,6 +110,20 @@ impl Fix {
             parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
         parts.join(", ")
+    }
+
+    /// The notes on some of its changes in parentheses, with a leading space; empty without any.
+    fn notes(&self, settings: &[String]) -> String {
+        let mut notes = Vec::new();
+        for shown in self.shown.iter().filter(|it| settings.contains(&it.text)) {
+            if let Some(note) = &shown.note {
+                push_new(&mut notes, note.as_str());
+            }
+        }
+        match notes[..] {
+            [] => String::new(),
+            _ => format!(" ({})", notes.join(", ")),
+        }
     }
 
     /// A sentence with its label. Changes to an application, a cluster or a timeline only stand for
@@ -112,4 +182,25 @@ impl Fix {
 
 fn code(text: &str) -> String {
     format!("`{text}`")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::size_note;
+
+    #[test]
+    fn only_large_sizes_get_a_unit() {
+        for (key, value, note) in [
+            ("buffer.memory", "150994944", Some("144 MiB")),
+            ("batch.size", "16384", Some("16 KiB")),
+            ("queue.buffering.max.kbytes", "2048", Some("2 MiB")),
+            ("producer_byte_rate", "1048576", Some("1 MiB/s")),
+            ("batch.size", "9999", None),
+            ("send.buffer.bytes", "-1", None),
+            ("queue.buffering.max.messages", "500000", None),
+            ("delivery.timeout.ms", "330000", None),
+        ] {
+            assert_eq!(size_note(key, value).as_deref(), note, "{key}");
+        }
+    }
 }

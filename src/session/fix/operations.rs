@@ -1,11 +1,14 @@
 //! Fits an operator's actions: they leave out, move or rewrite commands of the timeline.
 
-use super::Fix;
 use super::draft::{Draft, MIB, ample};
+use super::target::Target;
+use super::{Fix, Shown};
 use crate::command::units::show_duration;
 use crate::compact::{Sort, SortedSet};
+use crate::insight::names;
 use crate::insight::warning::Subject;
 use crate::kafka::acl::ResourceType;
+use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::scenario::quoted;
 use crate::secrets::masked;
@@ -79,14 +82,82 @@ pub(super) fn repairs(run: &Session, causes: &[&Fault]) -> Vec<Fix> {
         }
     }
     for fix in &mut fixes {
-        let kept = entries(run)
-            .into_iter()
-            .filter(|it| !fix.omitted.iter().any(|fault| it.is_in(fault)));
-        let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
-        fix.omission = Some(format!("timeline=[{}]", kept.join(",")));
-        fix.ended_at = ended_at(&fix.omitted, run.now());
+        fix.describe_omission(run);
     }
     fixes
+}
+
+impl Fix {
+    /// Completes a fix whose `omitted` faults are known.
+    fn describe_omission(&mut self, run: &Session) {
+        let kept = entries(run)
+            .into_iter()
+            .filter(|it| !self.omitted.iter().any(|fault| it.is_in(fault)));
+        let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
+        self.omission = Some(format!("timeline=[{}]", kept.join(",")));
+        self.ended_at = ended_at(&self.omitted, run.now());
+    }
+}
+
+/// Leaves out the restarts and deploys among the causes. A crash is nobody's decision.
+pub(super) fn keep_running(draft: &mut Draft<'_>) {
+    let is_planned = |it: &&&Fault| it.is_deploy() || it.repair() == Remedy::StopGracefully;
+    draft.fix.omitted = draft
+        .causes
+        .iter()
+        .filter(is_planned)
+        .map(|&it| it.clone())
+        .collect();
+    if !draft.fix.omitted.is_empty() {
+        draft.fix.describe_omission(draft.run);
+    }
+}
+
+/// Rolls the restarts among `causes`, and the stops of several brokers that have an end. Every
+/// other restart is rolled too, because one that stays could overlap with them.
+pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
+    let brokers_of = |operation: &Operation| -> Option<Vec<String>> {
+        let is_group_stop = operation.duration.is_some() && operation.steps.len() > 1;
+        let id_of = |step: &Step| match *step {
+            Step::Restart(it) => Some(it),
+            Step::Command(Command::Broker(it, BrokerFault::Stop)) if is_group_stop => Some(it),
+            _ => None,
+        };
+        let ids = operation
+            .steps
+            .iter()
+            .map(|it| Some(names::broker(run.simulation.config(), id_of(it)?)));
+        ids.collect()
+    };
+    let mut fix = Fix {
+        remedies: vec![Remedy::StaggerRestarts],
+        ..Fix::default()
+    };
+
+    let mut is_cause = false;
+    let mut restarts = 0;
+    for entry in entries(run) {
+        let Some(ids) = brokers_of(entry.operation) else {
+            continue;
+        };
+        is_cause |= causes.iter().any(|it| entry.is_in(it));
+        restarts += ids.len();
+        let is_all = ids.len() == run.simulation.config().brokers.len();
+        let line = format!(
+            "broker restart {} --roll",
+            if is_all {
+                "*".to_owned()
+            } else {
+                ids.join(",")
+            }
+        );
+        fix.shown
+            .push(Shown::new(Target::default(), &entry.path, line.clone()));
+        fix.changes.push((format!("{}.do", entry.path), line));
+    }
+
+    // A single restart has nothing to wait for, unless another fault is in force.
+    (is_cause && (restarts > 1 || run.applied_faults().len() > 1)).then_some(fix)
 }
 
 /// The faults that each take one broker down and bring it back, if there are several.
@@ -104,8 +175,8 @@ fn restarts(draft: &Draft<'_>) -> Vec<Fault> {
     faults
 }
 
-/// Kills are a rolling restart if there are several, and they take a different broker each, one at
-/// a time. Any others are crashes.
+/// Kills are a rolling restart if they take each broker once, one at a time. Any others are
+/// crashes.
 pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
     if !draft.config.brokers[0].settings.controlled_shutdown {
         return draft.brokers("controlled.shutdown.enable", true);
@@ -117,7 +188,7 @@ pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
             [Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))]
         )
     });
-    if faults.len() < 2 {
+    if faults.len() < draft.config.brokers.len().max(2) {
         return;
     }
 
@@ -149,6 +220,7 @@ pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
 }
 
 /// Gives each broker as long to catch up as it was down, or as much of that as the run has left.
+/// Only a stop can be postponed: a crash stays where it is, and a restart is [`rolled`].
 pub(super) fn stagger_restarts(draft: &mut Draft<'_>) {
     let faults = restarts(draft);
     let [first, .., last] = &faults[..] else {
@@ -161,15 +233,25 @@ pub(super) fn stagger_restarts(draft: &mut Draft<'_>) {
         .as_millis()
         / 1_000
         / (faults.len() as u64 - 1);
+    let is_stop = |it: &Fault| {
+        matches!(
+            it.steps(),
+            [Step::Command(Command::Broker(_, BrokerFault::Stop))]
+        )
+    };
     if faults
         .windows(2)
-        .any(|it| it[1].at < it[0].at + down(&it[0]))
+        .any(|it| it[1].at < it[0].at + down(&it[0]) && is_stop(&it[1]))
     {
         draft.advise();
     }
     let mut earliest = first.at;
     for fault in faults.iter().filter(|_| spare > 0) {
-        let delay = earliest.since(fault.at);
+        let delay = if is_stop(fault) {
+            earliest.since(fault.at)
+        } else {
+            SimSpan::ZERO
+        };
         if delay > SimSpan::ZERO {
             for entry in entries(draft.run).iter().filter(|it| it.is_in(fault)) {
                 draft.put(format!("{}.at", entry.path), short_time(entry.at + delay));
@@ -290,9 +372,11 @@ pub(super) fn repair_broker(draft: &mut Draft<'_>) {
         && let Some(fastest) = brokers.iter().map(|it| it.request_time).min()
         && fastest < brokers[slow.index()].request_time
     {
-        draft.hosts("request-time", &show_duration(fastest), |it| {
+        for table in draft.host_tables("request-time", |it| {
             fastest < brokers[it.index()].request_time
-        });
+        }) {
+            draft.set(&table, "request-time", show_duration(fastest));
+        }
     }
 }
 

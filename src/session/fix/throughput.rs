@@ -1,9 +1,8 @@
 //! Fits the remedies for throughput: quotas, compression, batching and the use of the client.
 
-use super::capacity::raised;
 use super::draft::{Draft, HEADROOM, Service, ample, services_of, setting};
 use super::durability::{has_idempotence, replicas};
-use crate::command::units::show_byte_rate;
+use super::size::Unit;
 use crate::explain::client::IN_FLIGHT;
 use crate::insight::triage::Class;
 use crate::insight::warning::Subject;
@@ -11,6 +10,7 @@ use crate::insight::why::{Mechanism, RequestLimit};
 use crate::insight::{names, obstacle};
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{quoted, set_value};
+use crate::sim::command::property::PRODUCER_BYTE_RATE;
 use crate::sim::config::TransactionEnd;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{AwaitAcks, ClientConfig, LoadConfig, Peer, Polling, Rate, ValueConfig};
@@ -23,23 +23,29 @@ const SMALL_BATCH_BYTES: u32 = 16_384;
 const WINDOW_BYTES: f64 = 102_400.0;
 const LINGER: SimSpan = SimSpan::from_millis(20);
 
-/// A quota applies to each broker, and the whole load may go to one.
 pub(super) fn raise_quota(draft: &mut Draft<'_>) {
-    let simulation = &draft.run.simulation;
-    for (number, quota) in (1..).zip(&draft.config.quotas) {
-        let services = draft.services.iter().filter(|it| {
-            obstacle::quota_among(&draft.config.quotas, it.first, simulation) == Some(quota)
-        });
-        let need: f64 = services
-            .map(|it| it.demand.bytes * it.instances as f64)
-            .sum();
-        if need > 0.0 {
-            let rate = raised(quota.producer_byte_rate, need);
-            draft.put(
-                format!("quota.{number}.producer-byte-rate"),
-                show_byte_rate(rate),
-            );
-            draft.show("quota", format!("producer_byte_rate={rate}"));
+    let config = draft.config;
+    let quota_of =
+        |it: &Service<'_>| obstacle::quota_among(&config.quotas, it.first, &draft.run.simulation);
+    let applying: Vec<_> = draft.services.iter().filter_map(quota_of).collect();
+
+    for (number, quota) in (1..)
+        .zip(&config.quotas)
+        .filter(|(_, it)| applying.contains(it))
+    {
+        let path = format!("quota.{number}.producer-byte-rate");
+        draft.put(path.clone(), quota.producer_byte_rate);
+        draft.show_quota(quota.producer_byte_rate);
+        draft.size(path, Unit::BytesPerSecond, quota.producer_byte_rate as f64);
+    }
+}
+
+impl Draft<'_> {
+    /// Names the last change, which is a quota of this many bytes per second.
+    fn show_quota(&mut self, rate: u64) {
+        self.show(PRODUCER_BYTE_RATE, format!("{PRODUCER_BYTE_RATE}="));
+        if let Some(shown) = self.fix.shown.last_mut() {
+            shown.set_value(&rate.to_string());
         }
     }
 }
@@ -88,7 +94,7 @@ fn own_quota<'a>(draft: &mut Draft<'a>, service: Service<'a>, rate: u64) {
             quoted(service.name)
         ),
     );
-    draft.show("quota", format!("producer_byte_rate={rate}"));
+    draft.show_quota(rate);
 }
 
 /// Takes the heaviest of the services that have one `client.id` out of their quota.

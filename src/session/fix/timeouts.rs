@@ -1,6 +1,7 @@
 //! Fits the remedies that outlast or shorten an outage, from its length and the producers' rates.
 
-use super::draft::{Draft, HEADROOM, MIB, Service, ample, setting};
+use super::draft::{Draft, Service, setting};
+use super::size::Unit;
 use crate::explain::client::Library;
 use crate::insight::warning::WarningKind;
 use crate::insight::why::Mechanism;
@@ -11,8 +12,6 @@ use crate::sim::config::ClientConfig;
 use crate::sim::fact::Fact;
 use crate::sim::time::SimTime;
 
-/// The largest client buffer that is proposed.
-const BUFFER_BYTES_MAX: u64 = 1 << 30;
 /// The time in which a client reconnects and drains its backlog, at least.
 const RECOVERY_MS: u64 = 10_000;
 /// The default `request.timeout.ms`.
@@ -96,55 +95,44 @@ pub(super) fn outlast_outage(draft: &mut Draft<'_>) {
             longer(client)?,
         )
     });
-    hold_backlog(draft, false);
+    larger_buffer(draft);
 }
 
+/// A load without a rate limit fills any buffer, unless it has a number of records.
 pub(super) fn larger_buffer(draft: &mut Draft<'_>) {
-    hold_backlog(draft, true);
-}
-
-/// Raises each limit that the outage's records exceed. If the buffer `was_full`, the tightest one
-/// at least doubles.
-fn hold_backlog(draft: &mut Draft<'_>, was_full: bool) {
-    let seconds = outage_ms(draft) as f64 / 1e3;
-    let records = |service: &Service<'_>| {
-        let size = service.demand.mean_bytes().max(1.0);
-        let capacity = match &service.config.client {
-            ClientConfig::Java(it) => it.buffer_memory as f64 / size,
-            ClientConfig::Rdkafka(it) => (it.queue.value_bytes_max as f64 / size)
-                .min(it.queue.messages_max.map_or(f64::MAX, f64::from)),
-        };
-        let least = if was_full {
-            2.0 * capacity / HEADROOM
-        } else {
-            0.0
-        };
-        (service.demand.records * seconds)
-            .max(least)
-            .min(BUFFER_BYTES_MAX as f64 / size)
-    };
-    draft.each_service(|service| {
-        let need = (records(service) * service.demand.mean_bytes() * HEADROOM) as u64;
-        let bytes = need.next_power_of_two().clamp(MIB, BUFFER_BYTES_MAX);
-        match &service.config.client {
-            ClientConfig::Java(it) => {
-                setting(it.buffer_memory < need.min(bytes), "buffer.memory", bytes)
-            }
-            ClientConfig::Rdkafka(it) => setting(
-                it.queue.value_bytes_max < need.min(bytes),
-                "queue.buffering.max.kbytes",
-                bytes / 1_024,
-            ),
+    for service in draft.services.clone() {
+        let is_endless = service
+            .config
+            .loads
+            .iter()
+            .any(|it| it.records_max.is_none());
+        if is_endless && draft.run.simulation.is_unpaced(service.first) {
+            continue;
         }
-    });
-    draft.each_service(|service| {
-        let limit = service.config.client.rdkafka()?.queue.messages_max?;
-        setting(
-            f64::from(limit) < records(service),
-            "queue.buffering.max.messages",
-            ample(records(service)),
-        )
-    });
+
+        let limits = match &service.config.client {
+            ClientConfig::Java(it) => vec![("buffer.memory", Unit::Bytes, Some(it.buffer_memory))],
+            ClientConfig::Rdkafka(it) => vec![
+                (
+                    "queue.buffering.max.messages",
+                    Unit::Messages,
+                    it.queue.messages_max.map(u64::from),
+                ),
+                (
+                    "queue.buffering.max.kbytes",
+                    Unit::Kibibytes,
+                    Some(it.queue.value_bytes_max / 1_024),
+                ),
+            ],
+        };
+        for (key, unit, configured) in limits {
+            if let Some(configured) = configured.filter(|&it| it < unit.buffer_max())
+                && let Some(path) = draft.client(service, key, &configured.to_string())
+            {
+                draft.size(path, unit, configured as f64);
+            }
+        }
+    }
 }
 
 /// For a Java client that has dropped its metadata during a fault.

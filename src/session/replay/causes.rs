@@ -425,13 +425,15 @@ impl Experiment<'_, '_> {
             let taken: u64 = taken.map(|(claim, _)| claim.amount).sum();
             let saved = self.total.saturating_sub(amount);
             // Harm that began before a command is due to it only if little is left without it.
-            let is_decisive = 4 * saved >= 3 * claim.amount;
-            let latest = if is_decisive || claim.fault.is_some() {
-                claim.until
-            } else {
-                claim.since
+            let is_decisive = 4 * saved.saturating_sub(taken) >= 3 * claim.amount;
+            let at = self.replayer.faults[fault].at;
+            let is_in_time = match claim.fault {
+                _ if at <= claim.since => true,
+                _ if is_decisive => at < claim.until,
+                Some(_) => at.since(claim.since) <= claim.until.since(at),
+                None => false,
             };
-            if self.replayer.faults[fault].at <= latest {
+            if is_in_time {
                 candidates.push((fault, saved, taken));
             }
         }
@@ -485,7 +487,14 @@ impl Experiment<'_, '_> {
             return partly;
         };
         if 2 * left >= total {
-            return Some(Conclusion::Unrelated(left));
+            let mut confirmed = self.attributions.iter().filter(|it| it.is_confirmed);
+            let has_cause =
+                confirmed.any(|it| it.fault.is_some_and(|fault| self.has_effect(fault)));
+            return Some(if has_cause {
+                Conclusion::Effects
+            } else {
+                Conclusion::Unrelated(left)
+            });
         }
         if !self.causes.untested.is_empty() {
             return Some(Conclusion::Combined(left));

@@ -110,7 +110,7 @@ impl Replayer<'_> {
         }
     }
 
-    fn found_by_replay(&self, fault: Option<usize>) -> Explanation {
+    pub(super) fn found_by_replay(&self, fault: Option<usize>) -> Explanation {
         let Some(fault) = fault.map(|it| &self.faults[it]) else {
             return Explanation::default();
         };

@@ -9,7 +9,7 @@ use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap, push_new};
 use crate::insight::comparison::Measure;
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::{Finding, Problem, ProblemHarm, Role, Symptom};
+use crate::insight::triage::{Finding, Problem, ProblemHarm, Role, Symptom, SymptomPart};
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
 use crate::session::fix::Fix;
@@ -142,6 +142,7 @@ impl Findings {
         findings
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
+        findings.correct_limits(run);
         let outlook = Outlook::untested(run, &summary.triage, &findings.problems);
         replayer.essential = ESSENTIAL_EVENTS;
         findings.outlook = outlook.tested(run, &summary.triage, replayer.available());
@@ -149,6 +150,21 @@ impl Findings {
         findings.events = replayer.spent;
         findings.faults = replayer.faults;
         findings
+    }
+
+    /// Gives the chains of the details the limits that were found for the problems.
+    fn correct_limits(&mut self, run: &Session) {
+        for TestedProblem { bottleneck, .. } in &self.problems {
+            for Revised { harm, explained } in &mut self.diagnoses {
+                bottleneck.correct(&mut explained.cause, harm.producers.iter().copied(), run);
+            }
+            for TestedFinding {
+                finding, explained, ..
+            } in &mut self.symptoms
+            {
+                bottleneck.correct(&mut explained.cause, finding.main().producers(), run);
+            }
+        }
     }
 
     pub(crate) fn of_symptom(&self, symptom: Symptom) -> Option<&TestedFinding> {
@@ -186,7 +202,15 @@ impl Replayer<'_> {
                 fault = result.attributions[lead.index].fault;
                 index = owner(self, fault).or_else(|| result.absorbing(lead, &problems));
                 if index.is_none() {
-                    problems.push(self.corrected(problem, &result));
+                    let mut tested = self.corrected(problem, &result);
+                    if is_tried {
+                        self.essential = ESSENTIAL_EVENTS;
+                        self.find_bottleneck(&mut tested);
+                    }
+                    index = problems
+                        .iter()
+                        .position(|it| it.bottleneck.is_same(&tested.bottleneck));
+                    problems.extend(index.is_none().then_some(tested));
                 }
                 examined.push(result);
             }
@@ -236,10 +260,14 @@ impl Replayer<'_> {
             fault.is_some_and(|it| earlier.faults.contains(&self.faults[it]) || is_needed(it));
         let has_cause = has_root || root.is_some_and(|it| is_gone(Variation::without(it, 0)));
 
-        // A fault of another kind stays a problem of its own, even if one fix helps with both.
+        // A fault of another kind stays a problem of its own, even if one fix helps with both. So
+        // does a harm that began before the faults.
+        let is_earlier =
+            root.is_some() && earlier.faults.iter().all(|it| harm.main().first < it.at);
         let fix = earlier.tested_fix().filter(|it| it.fix.remedies.len() <= 1);
         let has_fix = fix.is_some_and(|it| is_gone(self.variation(&it.fix)))
-            && (has_cause || fault.is_none_or(|it| earlier.has_fault_like(&self.faults[it])));
+            && (has_cause
+                || fault.map_or(!is_earlier, |it| earlier.has_fault_like(&self.faults[it])));
 
         has_fix || (has_cause && earlier.problem.admits(harm.symptom, harm.main()))
     }
@@ -255,15 +283,39 @@ impl Replayer<'_> {
         }
     }
 
+    /// The amount of a part that its fault can account for. A producer that misses its rate anyway
+    /// would have sent only a share of the records that were due during an outage.
+    pub(super) fn avoidable(&mut self, finding: &Finding, part: &SymptomPart) -> u64 {
+        let is_standing = |it: &SymptomPart| it.cause.command().is_none() && it.shares_victim(part);
+        let has_limit = finding.symptom == Symptom::Unsent
+            && part.cause.is_fault()
+            && finding.parts.iter().any(is_standing);
+        let faultless = Variation {
+            omitted: (0..self.faults.len()).collect(),
+            ..Variation::default()
+        };
+        let Some(Ok(outcome)) = has_limit.then(|| self.replay(&faultless)) else {
+            return part.amount;
+        };
+
+        let sent = outcome.completed(&part.victims);
+        let unsent: f64 = part
+            .producers()
+            .map(|it| outcome.measures.sum_of(Measure::NeverSent, &[it]))
+            .sum();
+        (part.amount as f64 * sent / (sent + unsent).max(1.0)) as u64
+    }
+
     fn causes_of(&mut self, finding: &Finding) -> Examined {
         let claims = finding.parts.iter().map(|it| Claim {
-            amount: it.amount,
+            amount: self.avoidable(finding, it),
             since: it.first,
             until: it.last,
             fault: self.fault_of(&it.cause),
             victims: it.producers().filter(|_| !it.is_minor()).collect(),
         });
-        let (causes, attributions) = self.causes(finding.symptom, &claims.collect::<Vec<_>>());
+        let claims: Vec<_> = claims.collect();
+        let (causes, attributions) = self.causes(finding.symptom, &claims);
         Examined {
             symptom: finding.symptom,
             causes,
@@ -295,12 +347,15 @@ impl Replayer<'_> {
             .run
             .proposals(lead, &faults::behind(&self.faults, lead));
         let is_fix = |it: &&Fix| it.can_be_replayed() && !it.is_counterfactual();
-        let fix = proposals.iter().find(is_fix).map(|it| self.variation(it));
+        let fix = proposals.iter().find(is_fix);
+        let fix = fix.map(|it| self.variation(&it.with_largest_buffers()));
+        let limits = self.run.suspect_limits(lead);
+        let relaxation = limits.first().map(|it| self.variation(&it.relaxation));
         let root = self
             .fault_of(&lead.main().cause)
             .map(|it| Variation::without(it, 0));
         self.essential = ESSENTIAL_EVENTS;
-        self.replay_all(root.into_iter().chain(fix).collect());
+        self.replay_all(root.into_iter().chain(relaxation).chain(fix).collect());
 
         let examined = self.with_priority(Priority::Extra, |it| it.causes_of(finding));
         if examined.attributions[lead.index].is_confirmed {

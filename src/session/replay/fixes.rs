@@ -1,6 +1,7 @@
-//! Tests the fixes that are proposed for a problem: replays the run with each, completes one that
-//! leaves something to fix, and ranks them by benefit and side effects.
+//! Searches for the fix of a problem: replays the run with each proposal, tries the parts of one
+//! that fails, pairs one that leaves something to fix, and ranks them by benefit and side effects.
 
+mod sizing;
 #[cfg(test)]
 mod tests;
 pub(super) mod verdict;
@@ -40,22 +41,42 @@ pub(crate) struct Trial {
     pub(crate) failed_expectations: [u64; 2],
     /// The name of an expectation that fails only with the fix.
     pub(crate) broken: Option<String>,
+    /// The brokers that its rolling restart has not reached by the end.
+    pub(crate) unrolled: usize,
     /// The symptoms of the run that it at least halves.
     pub(crate) relieved: Vec<Symptom>,
     /// Whether it adds harm to records, but only to those that another problem harms anyway.
     pub(crate) worsens_other_problem: bool,
+    /// Whether it prevents a quarter of the harm, or may do so.
+    pub(crate) has_effect: bool,
     is_cure: bool,
+    /// Whether a limit of the user's on this harm still fails, or one fails only now.
+    misses_limit: bool,
+    pub(super) score: Score,
+}
+
+/// How far a replay has come towards a cure.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Score {
     /// The share of the problem that remains, in thousandths.
-    left: u64,
+    pub(super) left: u64,
+    /// The user's expectations that have not held.
+    unmet: usize,
+    /// Whether a victim ends with a backlog that does not drain.
+    is_behind: bool,
+    /// The records that the victims have completed, over those of the original run.
+    pub(super) throughput: f64,
 }
 
 /// Lower is better. The fields decide in their order.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
+    lacks_effect: bool,
     verdict: FixVerdict,
     is_last_resort: bool,
     added_harms: usize,
     is_partial: bool,
+    misses_limit: bool,
     /// 0 for every cure.
     left: u64,
     approach: Approach,
@@ -70,15 +91,17 @@ pub(crate) enum FixVerdict {
     /// Another seed gives as little of the symptom without the fix.
     Inconclusive,
     Untested,
-    /// There is less of the symptom, but worse harm or a broken expectation.
+    /// There is more of the symptom, worse harm, or a broken expectation.
     Harmful,
     /// There is less of the symptom, but the records are not delivered, or the backlog grows.
     Postpones,
+    /// Some figures move, but over three quarters of the harm remain.
+    Insufficient,
     NoEffect,
 }
 
 impl Trial {
-    const fn untested(fix: Fix, symptom: Symptom) -> Self {
+    fn untested(fix: Fix, symptom: Symptom) -> Self {
         Self {
             fix,
             symptom,
@@ -92,18 +115,23 @@ impl Trial {
             broken: None,
             relieved: Vec::new(),
             worsens_other_problem: false,
+            unrolled: 0,
+            has_effect: true,
             is_cure: false,
-            left: 0,
+            misses_limit: false,
+            score: Score::default(),
         }
     }
 
     fn rank(&self) -> Rank {
         Rank {
+            lacks_effect: !self.has_effect,
             verdict: self.verdict,
             is_last_resort: self.fix.is_last_resort(),
             added_harms: self.added_harms(),
             is_partial: !self.is_cure,
-            left: if self.is_cure { 0 } else { self.left },
+            misses_limit: self.misses_limit,
+            left: if self.is_cure { 0 } else { self.score.left },
             approach: self.fix.approach(),
             remedies: self.fix.remedies.len(),
         }
@@ -122,7 +150,10 @@ impl Trial {
 
     /// Whether no other fix needs to be tried.
     fn is_final(&self) -> bool {
-        self.verdict == FixVerdict::Helps && self.is_cure && self.added_harms() == 0
+        self.verdict == FixVerdict::Helps
+            && self.is_cure
+            && !self.misses_limit
+            && self.added_harms() == 0
     }
 
     /// The measures that the fix makes worse.
@@ -165,10 +196,24 @@ impl Replayer<'_> {
             };
             for fix in alike {
                 // An alternative to a cure is listed only if it costs no replay.
-                if !is_done(&trials) || self.known(&self.variation(fix)).is_some() {
-                    trials.extend(self.trial(problem, harm, fix.clone()));
+                let is_free =
+                    || fix.rates().is_empty() && self.known(&self.variation(fix)).is_some();
+                if !is_done(&trials) || is_free() {
+                    trials.extend(self.attempt(problem, harm, fix));
                 }
             }
+
+            // One setting can cancel another, as a larger buffer does a longer timeout.
+            let failed = trials[start..]
+                .iter()
+                .filter(|it| FixVerdict::Untested < it.verdict);
+            for part in failed.flat_map(|it| it.fix.parts()).collect::<Vec<_>>() {
+                if !is_done(&trials) {
+                    let trial = self.attempt(problem, harm, &part);
+                    trials.extend(trial.filter(|it| it.verdict == FixVerdict::Helps));
+                }
+            }
+
             if !is_done(&trials)
                 && let Some(best) = trials[start..].iter_mut().min_by_key(|it| it.rank())
             {
@@ -176,6 +221,14 @@ impl Replayer<'_> {
             }
         }
         trials.stable_sort_by_key(Trial::rank);
+
+        let helpful = trials
+            .iter_mut()
+            .filter(|it| it.verdict == FixVerdict::Helps);
+        for (rank, trial) in helpful.enumerate() {
+            self.minimize(problem, harm, trial, rank == 0);
+        }
+
         // Two remedies can come to the same settings.
         let mut distinct: Vec<Trial> = Vec::new();
         for trial in trials {
@@ -190,8 +243,8 @@ impl Replayer<'_> {
         distinct
     }
 
-    /// Adds the first remedy of the victims' worst remaining problem, such as the next limit that
-    /// they reach, and keeps it if the rank improves. Another problem of the run has its own fix.
+    /// Adds a remedy for the victims' worst remaining problem, such as the next limit that they
+    /// reach, and keeps the pair if the rank improves.
     fn extend(
         &mut self,
         problem: &Problem,
@@ -201,35 +254,64 @@ impl Replayer<'_> {
     ) -> Option<()> {
         let mut latest = best.clone();
         for _ in 0..EXTENSIONS_MAX {
-            if latest.is_final() || latest.verdict == FixVerdict::NoEffect {
-                break;
-            }
             let outcome = self.known(&self.variation(&latest.fix))?;
-            let is_others = |left: &Leftover| {
-                let has_root = |it: &ProblemHarm| it.main().cause.has_root_of(&left.harm.cause);
-                let is_own = has_root(harm) && problem.admits(left.symptom, &left.harm);
-                let mut others = self.triage.leads();
-                !is_own && others.any(|it| it.shares_victim(&left.harm) && has_root(it))
-            };
             let mut leftovers = outcome.leftovers.iter();
-            let next = leftovers.find(|it| problem.shares_victim(&it.harm) && !is_others(it))?;
+            let next = leftovers.find(|it| self.is_next(it, problem, harm, &latest))?;
+
             // A costlier proposal is tried alone, because it may need nothing else.
-            let is_proposed = proposals.iter().any(|it| it.remedies == next.fix.remedies);
-            if is_proposed && latest.fix.approach().max(Approach::Wait) < next.fix.approach() {
-                break;
+            let approach = latest.fix.approach().max(Approach::Wait);
+            let is_later = |fix: &&Fix| {
+                approach < fix.approach() && proposals.iter().any(|it| it.remedies == fix.remedies)
+            };
+            let mut pairs: Vec<Trial> = Vec::new();
+            for fix in next.fixes.iter().filter(|it| !is_later(it)) {
+                if let Some(pair) = latest.fix.with(fix)
+                    && !pairs.iter().any(Trial::is_final)
+                {
+                    pairs.extend(self.attempt(problem, harm, &pair));
+                }
             }
-            latest = self.trial(problem, harm, latest.fix.with(&next.fix)?)?;
+
+            latest = pairs.into_iter().min_by_key(Trial::rank)?;
             if latest.verdict == FixVerdict::Helps && latest.rank() < best.rank() {
-                // A first remedy that did not help may not be needed at all.
-                let alone = (best.verdict != FixVerdict::Helps
-                    && best.fix.prices().next().is_some())
-                .then(|| self.trial(problem, harm, next.fix.clone()));
-                *best = alone
-                    .flatten()
-                    .filter(|it| it.rank() < latest.rank())
-                    .unwrap_or_else(|| latest.clone());
+                best.clone_from(&latest);
+            }
+            if latest.is_final() || !latest.has_effect {
+                break;
             }
         }
         Some(())
+    }
+
+    /// Whether a problem that a trial has left is worth a second remedy. Another problem of the run
+    /// has its own fix, unless it defeats this one.
+    fn is_next(
+        &self,
+        left: &Leftover,
+        problem: &Problem,
+        harm: &ProblemHarm,
+        trial: &Trial,
+    ) -> bool {
+        let has_root = |it: &ProblemHarm| it.main().cause.has_root_of(&left.harm.cause);
+        let is_own = has_root(harm) && problem.admits(left.symptom, &left.harm);
+        let mut leads = self.triage.leads();
+        let is_others = !is_own && leads.any(|it| it.shares_victim(&left.harm) && has_root(it));
+        let is_new = left
+            .fixes
+            .iter()
+            .any(|it| !trial.fix.remedies.contains(&it.remedies[0]));
+        let has_moved = || {
+            !left
+                .harm
+                .cause
+                .mechanisms()
+                .all(|it| harm.main().cause.has(it))
+        };
+
+        problem.shares_victim(&left.harm)
+            && match trial.verdict {
+                FixVerdict::Helps | FixVerdict::Inconclusive => !is_others,
+                _ => trial.has_effect || (is_new && has_moved()),
+            }
     }
 }

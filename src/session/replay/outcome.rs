@@ -3,15 +3,19 @@
 use std::cell::LazyCell;
 
 use super::Variation;
-use crate::insight::Judgement;
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::run_summary::RunSummary;
+use crate::insight::trend::recorder::Buffered;
 use crate::insight::triage::{Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage};
-use crate::insight::warning::{Warning, WarningKind};
+use crate::insight::warning::{Subject, Warning, WarningKind};
 use crate::insight::why::Diagnosis;
+use crate::insight::{Judgement, Outcome};
 use crate::session::fix::Fix;
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;
+
+/// The most proposals that are kept for a problem of a replay.
+const LEFTOVER_FIXES_MAX: usize = 3;
 
 pub(super) struct ReplayOutcome {
     pub(super) amounts: Amounts,
@@ -24,18 +28,27 @@ pub(super) struct ReplayOutcome {
     pub(super) measures: Summary,
     /// The problems of a replay for which a setting is known.
     pub(super) leftovers: Vec<Leftover>,
+    /// By producer: the peak use of its buffer.
+    pub(super) peaks: Vec<Buffered>,
+    /// The brokers that a rolling restart has not reached by the end.
+    pub(super) unrolled: usize,
 }
 
 pub(super) struct Leftover {
     pub(super) symptom: Symptom,
     pub(super) harm: SymptomPart,
-    pub(super) fix: Fix,
+    /// Its first proposals.
+    pub(super) fixes: Vec<Fix>,
 }
 
 impl ReplayOutcome {
     pub(super) fn of(session: &Session, triage: &Triage, measures: Summary) -> Self {
         let insight = session.insight();
+        let peak = |producer| insight.curves.producers.get(&producer).map(|it| it.peak);
+        let producers = session.simulation.config().producer_indices();
         Self {
+            peaks: producers.map(|it| peak(it).unwrap_or_default()).collect(),
+            unrolled: session.simulation.brokers_to_roll(),
             amounts: triage.amounts.clone(),
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
@@ -72,12 +85,15 @@ impl ReplayOutcome {
         let is_setting = |it: &Fix| !it.changes.is_empty() && !it.is_last_resort();
         for lead in summary.triage.leads() {
             let proposals = session.proposals(lead, &faults::behind(&all, lead));
-            let fix = proposals.into_iter().find(is_setting);
-            outcome.leftovers.extend(fix.map(|fix| Leftover {
-                symptom: lead.symptom,
-                harm: lead.whole(),
-                fix,
-            }));
+            let fixes = proposals.into_iter().filter(is_setting);
+            let fixes: Vec<_> = fixes.take(LEFTOVER_FIXES_MAX).collect();
+            if !fixes.is_empty() {
+                outcome.leftovers.push(Leftover {
+                    symptom: lead.symptom,
+                    harm: lead.whole(),
+                    fixes,
+                });
+            }
         }
         outcome
     }
@@ -118,6 +134,22 @@ impl ReplayOutcome {
         ];
         let others = others.iter().map(|&it| self.measures.sum_of(it, producers));
         others.chain(aborted.map(|it| it.amount as f64)).sum()
+    }
+
+    /// The records that these victims have had acknowledged, or have consumed.
+    pub(super) fn completed(&self, victims: &[Subject]) -> f64 {
+        let of = |victim: &Subject| match *victim {
+            Subject::Producer(it) => Some(self.measures.sum_of(Measure::Acked, &[it])),
+            Subject::Group(it) => self.measures.of_group(Measure::Consumed, it),
+            _ => None,
+        };
+        victims.iter().filter_map(of).sum()
+    }
+
+    /// The expectations that have failed or are inconclusive.
+    pub(super) fn unmet(&self) -> usize {
+        let all = self.judgements.iter();
+        all.filter(|it| it.outcome != Outcome::Held).count()
     }
 
     pub(super) fn parts(&self, symptom: Symptom) -> impl Iterator<Item = &SymptomPart> {

@@ -1,12 +1,13 @@
 //! One problem after its replays: its corrected cause, and the trials of its fixes.
 
+use super::bottleneck::Bottleneck;
 use super::causes::{Causes, Conclusion};
 use super::chains::Explained;
 use super::findings::Examined;
 use super::fixes::{FixVerdict, Trial};
 use super::{ESSENTIAL_EVENTS, Replayer, Variation};
 use crate::compact::push_new;
-use crate::insight::triage::{Class, Finding, Problem, ProblemHarm};
+use crate::insight::triage::{Class, Finding, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::why::Explanation;
 use crate::remedy::{Approach, Remedy};
 use crate::session::faults::{self, Fault};
@@ -24,6 +25,7 @@ pub(crate) struct TestedProblem {
     pub(crate) explained: Explained,
     /// The fault of that part, and those that did the same harm.
     pub(crate) faults: Vec<Fault>,
+    pub(crate) bottleneck: Bottleneck,
     /// The best first.
     pub(crate) trials: Vec<Trial>,
     /// The remedies that no replay can test.
@@ -100,7 +102,7 @@ impl Replayer<'_> {
         });
         let standing = standing_cause(
             self.triage.finding_of(lead),
-            lead,
+            lead.main(),
             &causes,
             attribution.fault,
         );
@@ -112,6 +114,10 @@ impl Replayer<'_> {
                 && let Some(seen) = self.seen_cause(lead.symptom, attribution.fault)
             {
                 *cause = seen;
+            }
+            // A cause never follows its harm.
+            for (part, fault) in lead.parts.iter_mut().zip(behind.iter().cycle()) {
+                part.first = part.first.max(fault.at);
             }
         } else if let Some(standing) = standing {
             *cause = standing;
@@ -132,9 +138,28 @@ impl Replayer<'_> {
             faults: behind.into_iter().cloned().collect(),
             problem,
             causes,
+            bottleneck: Bottleneck::Untested,
             trials: Vec::new(),
             advice: Vec::new(),
             counterfactual: None,
+        }
+    }
+
+    /// Replaces the limit that a problem's chains name by the one that replays find.
+    pub(super) fn find_bottleneck(&mut self, tested: &mut TestedProblem) {
+        tested.bottleneck = self.bottleneck(&tested.problem);
+        let victims = tested.lead().whole();
+        let TestedProblem {
+            bottleneck,
+            explained,
+            problem,
+            ..
+        } = tested;
+
+        bottleneck.correct(&mut explained.cause, victims.producers(), self.run);
+        for part in problem.harms.iter_mut().flat_map(|it| &mut it.parts) {
+            let harmed: Vec<_> = part.producers().collect();
+            bottleneck.correct(&mut part.cause, harmed.into_iter(), self.run);
         }
     }
 
@@ -169,7 +194,10 @@ impl Replayer<'_> {
         let proposals_for = |harm| {
             let mut proposals = run.proposals(harm, &causes);
             // A rollback would be one more restart.
-            proposals.retain(|fix| !fix.omitted.iter().any(|it| restarts.contains(it)));
+            proposals.retain(|fix| {
+                fix.remedies != [Remedy::RollBack]
+                    || !fix.omitted.iter().any(|it| restarts.contains(it))
+            });
             proposals
         };
         let is_advice = |it: &Fix| !it.can_be_replayed() || it.is_counterfactual();
@@ -213,21 +241,28 @@ impl Replayer<'_> {
             .faults
             .retain(|it| Some(it) == root || !restarts.contains(it));
         if root.is_some_and(|it| restarts.contains(it)) {
-            let note = "the restart does this, with or without new settings";
+            let mut note = "the restart does this, with or without new settings";
+            // A review after the restart has seen only the new client, which was not to blame.
+            if tested.lead().symptom == Symptom::Unsent
+                && tested.lead().main().cause.command().is_none()
+            {
+                tested.explained.cause = self.found_by_replay(tested.explained.attribution.fault);
+                note = "a process sends nothing while it restarts";
+            }
             push_new(&mut tested.problem.notes, note.to_owned());
         }
     }
 }
 
 /// The limit that harmed the same victims before a fault, if much of the harm that followed the
-/// fault remains without it. The fault has then only made that limit worse.
+/// fault remains without it. The fault has then only made that limit worse. For unsent records,
+/// [`Replayer::avoidable`] has allowed for the limit already.
 fn standing_cause(
     finding: &Finding,
-    harm: &ProblemHarm,
+    main: &SymptomPart,
     causes: &Causes,
     fault: Option<usize>,
 ) -> Option<Explanation> {
-    let main = harm.main();
     let (_, without) = causes.counted_effects().find(|it| Some(it.0) == fault)?;
     let unexplained = main
         .amount
@@ -237,5 +272,6 @@ fn standing_cause(
     });
     let limit = earlier.max_by_key(|it| it.amount)?;
     let is_lasting = main.first.since(limit.last) < limit.last.since(limit.first);
-    (is_lasting && main.amount <= unexplained * PARTS).then(|| limit.cause.clone())
+    (is_lasting && main.amount <= unexplained * PARTS && finding.symptom != Symptom::Unsent)
+        .then(|| limit.cause.clone())
 }

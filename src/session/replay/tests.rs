@@ -1,7 +1,6 @@
 //! Checks the shortcuts of replays against whole runs with every analysis.
 
 use super::findings::Findings;
-use super::fixes::FixVerdict;
 use super::*;
 use crate::scenario::{self, Overrides, Source, library};
 
@@ -59,12 +58,7 @@ fn check_shortcuts(name: &str) -> usize {
             let whole = replayer
                 .trial(problem, problem.lead(), fix.clone())
                 .unwrap();
-            assert_eq!(
-                whole.verdict,
-                FixVerdict::NoEffect,
-                "{name}: {}",
-                fix.advice()
-            );
+            assert!(!whole.has_effect, "{name}: {}", fix.advice());
         }
     }
     replayer.cut_off.len()

@@ -113,6 +113,7 @@ impl Effects {
                 self.broker(broker, BrokerFault::Start);
                 self.interrupts = true;
             }
+            Step::RestartInTurn(_) => self.interrupts = true,
             Step::RevertLink(a, b, fault) => self.assignments.push(Assignment {
                 value: Value::Unset,
                 ..of_link(a, b, fault)
@@ -161,6 +162,7 @@ impl Effects {
             Step::RemoveAcls(_)
             | Step::Deferred(_)
             | Step::Roll(_)
+            | Step::RevertRate(_)
             | Step::DelayRequest(_)
             | Step::Produce(_)
             | Step::ResetGroups(_) => {}
@@ -201,6 +203,7 @@ impl Effects {
             } => {
                 let part = PropertyOwner::Host(Peer::Producer(producer));
                 self.set_key(part, RATE, Value::Rate(rate));
+                self.undo.push(Step::RevertRate(producer));
             }
             Command::SetConsumerRate {
                 group,

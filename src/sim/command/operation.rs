@@ -16,7 +16,7 @@ use crate::sim::command::property::RATE;
 use crate::sim::command::tool::{GroupReset, Report, ToolProducer};
 use crate::sim::command::{BrokerFault, Command, LinkFault, TransactionsInquiry};
 use crate::sim::config::{Config, Peer};
-use crate::sim::ids::{BrokerIndex, GroupIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 use meaning::{Effect, Meaning, Subject, Target, Value};
@@ -55,6 +55,10 @@ pub(crate) enum Step {
     ResizeHeap(BrokerIndex, u64),
     /// Adds a broker to the rolling restart that follows a change of its heap.
     Roll(BrokerIndex),
+    /// A [`Step::Restart`] that waits for earlier ones of its kind, and for every ISR to be full.
+    RestartInTurn(BrokerIndex),
+    /// Ends a producer's burst, and returns it to its previous rate.
+    RevertRate(ProducerIndex),
     DelayRequest(RequestDelay),
     /// Sets or removes the middlebox between two endpoints.
     IdleTimeout(Peer, Peer, Option<SimSpan>),
@@ -237,6 +241,14 @@ impl Operation {
         }
     }
 
+    /// The `rate` command, if the operation is one with `--for`.
+    pub(crate) fn burst(&self) -> Option<&Command> {
+        match (self.steps.as_slice(), self.duration) {
+            ([Step::Command(it @ Command::SetRate { .. })], Some(_)) => Some(it),
+            _ => None,
+        }
+    }
+
     pub(crate) fn deferred(&self) -> Option<&Deferred> {
         match self.steps.first()? {
             Step::Deferred(deferred) => Some(deferred),
@@ -313,7 +325,9 @@ impl Step {
         let host = |broker: &BrokerIndex| [Peer::Broker(*broker)];
         let meaning = match self {
             Self::Command(command) => command::meaning(command, config),
-            Self::Restart(it) => Meaning::delayed(Verb::RestartBroker, BROKER_START).on(host(it)),
+            Self::Restart(it) | Self::RestartInTurn(it) => {
+                Meaning::delayed(Verb::RestartBroker, BROKER_START).on(host(it))
+            }
             Self::ResizeDisk(it, _) => Meaning::delayed(Verb::ResizeDisk, ROLLOUT).on(host(it)),
             Self::ResizeHeap(it, _) => Meaning::delayed(Verb::ResizeHeap, ROLLOUT).on(host(it)),
             Self::Deferred(_) => Meaning::fault(Verb::Deferred),
@@ -366,6 +380,7 @@ impl Step {
             | Self::Start(_)
             | Self::RevertLink(..)
             | Self::RevertDiskRate(_)
+            | Self::RevertRate(_)
             | Self::RevertIdleTimeout(..) => return Vec::new(),
         };
         vec![meaning]

@@ -282,6 +282,8 @@ impl Step {
             | Self::ResizeDisk(..)
             | Self::ResizeHeap(..)
             | Self::Roll(_)
+            | Self::RestartInTurn(_)
+            | Self::RevertRate(_)
             | Self::RevertIdleTimeout(..)
             | Self::FailScrapes(_)
             | Self::HealScrapes(_)

@@ -26,7 +26,9 @@ use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
 use crate::sim::config::environment::FailedSend;
-use crate::sim::config::{Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig};
+use crate::sim::config::{
+    Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig, Rate, RateStep,
+};
 use crate::sim::fact::Fact;
 use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::ids::ProducerIndex;
@@ -342,11 +344,18 @@ impl Application {
         }
     }
 
-    /// Sets the combined rate, split equally among the loads.
-    pub fn set_rate(&mut self, micro_records_per_second: u64, now: SimTime) {
-        let share = micro_records_per_second / (self.loads.len() as u64).max(1);
+    /// Sets the combined rate, split equally among the loads; `None` restores their schedules.
+    pub fn set_rate(&mut self, micro_records_per_second: Option<u64>, now: SimTime) {
         for index in 0..self.loads.len() {
-            self.change_pace(index, now, |pace| pace.set(share, now));
+            let rate = match micro_records_per_second {
+                Some(total) => Rate::Steps(vec![RateStep {
+                    from: now,
+                    micro_records_per_second: total / self.loads.len() as u64,
+                    ramp: SimSpan::ZERO,
+                }]),
+                None => self.loads[index].config.rate.clone(),
+            };
+            self.change_pace(index, now, |pace| pace.set(rate));
         }
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };

@@ -36,7 +36,7 @@ impl Producer {
         self.start_process(ctx);
         self.rate_set = original.rate_set;
         if let (Some(application), Some(rate)) = (&mut self.application, self.rate_set) {
-            application.set_rate(rate, ctx.now);
+            application.set_rate(Some(rate), ctx.now);
         }
         self.schedule(ctx);
     }

@@ -106,7 +106,7 @@ impl Producer {
         self.start_process(ctx);
         self.rate_set = rate;
         if let (Some(application), Some(rate)) = (&mut self.application, rate) {
-            application.set_rate(rate, ctx.now);
+            application.set_rate(Some(rate), ctx.now);
         }
     }
 }

@@ -20,6 +20,7 @@ use crate::compact::Sort;
 use crate::kafka::transport::BrokerTransport;
 use crate::sim::cache::prefetch_at;
 use crate::sim::command::LinkFault;
+use crate::sim::command::property::joins;
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{Config, LATENCY_MIN, Peer};
 use crate::sim::fact::LinkState;
@@ -180,7 +181,7 @@ impl Network {
         network.first_clone = network.links.len();
         for link in network.links.iter_mut().filter(|link| link.has_client()) {
             let mut rules = environment.idle_timeouts.iter().rev();
-            let rule = rules.find(|(a, b, _)| joins(*a, *b, link.ends));
+            let rule = rules.find(|(a, b, _)| joins((*a, *b), link.ends));
             link.set_idle_timeout(rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO));
             link.configured_idle_timeout = link.idle_timeout();
         }
@@ -244,8 +245,7 @@ impl Network {
     fn add_links(&mut self, config: &Config, (peer, host): (Peer, usize)) {
         for broker in (0..self.brokers as u16).map(BrokerIndex) {
             let ends = (peer, Peer::Broker(broker));
-            let over = config.links.iter().rev().find(|it| joins(it.a, it.b, ends));
-            let mut link = over.map_or(config.link, |over| over.link);
+            let mut link = config.link_between(ends);
             link.latency = link.latency.max(LATENCY_MIN);
             self.direction_states
                 .extend([DirectionState::NEW, DirectionState::NEW]);
@@ -519,7 +519,7 @@ impl Network {
             .step_by(self.brokers.max(1))
             .filter(|first| a.includes(host(first)) || b.includes(host(first)))
             .flat_map(|first| first..first + self.brokers as u32)
-            .filter(|&index| joins(a, b, self.links[index as usize].ends))
+            .filter(|&index| joins((a, b), self.links[index as usize].ends))
             .filter(|&index| !self.absent.contains(&self.links[index as usize].ends.0))
             .map(LinkIndex)
             .collect();
@@ -596,10 +596,6 @@ impl Network {
 pub enum LinkChange {
     Apply(LinkFault),
     Revert(LinkFault),
-}
-
-fn joins(a: Peer, b: Peer, ends: (Peer, Peer)) -> bool {
-    (a.includes(ends.0) && b.includes(ends.1)) || (a.includes(ends.1) && b.includes(ends.0))
 }
 
 #[cfg(test)]

@@ -187,7 +187,7 @@ impl Simulation {
             Command::SetRate {
                 producer,
                 micro_records_per_second: rate,
-            } => producers[producer.index()].set_rate(ctx, *rate)?,
+            } => producers[producer.index()].set_rate(ctx, Some(*rate))?,
 
             Command::Consumer(consumer, fault) => {
                 let (mut ctx, consumers) = self.split_consumers(at);

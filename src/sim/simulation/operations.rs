@@ -53,6 +53,17 @@ impl Simulation {
         for step in steps {
             // Released commands report themselves.
             if let Step::Command(command) = step {
+                if let (
+                    &Command::SetRate {
+                        producer,
+                        micro_records_per_second,
+                    },
+                    Some(duration),
+                ) = (&command, duration)
+                {
+                    self.producers[producer.index()]
+                        .begin_burst(micro_records_per_second, at + duration);
+                }
                 let applied = self.apply_command(at, command).map(Arc::unwrap_or_clone);
                 reverse.extend(
                     applied
@@ -98,7 +109,7 @@ impl Simulation {
 
     fn apply_step(&mut self, at: SimTime, step: &Step) -> Outcome {
         const NO_CLIENT_LINK: &str = "there is no client link between these hosts";
-        let (mut ctx, cluster, _) = self.split(at);
+        let (mut ctx, cluster, producers) = self.split(at);
         match *step {
             Step::Command(ref command) => drop(self.apply_command(at, command.clone())),
             Step::Restart(broker) => {
@@ -116,6 +127,8 @@ impl Simulation {
             Step::ResizeDisk(broker, size) => cluster.resize_disk(&mut ctx, broker, size),
             Step::ResizeHeap(broker, size) => cluster.resize_heap(broker, size)?,
             Step::Roll(broker) => cluster.roll(broker)?,
+            Step::RestartInTurn(broker) => cluster.restart_in_turn(&mut ctx, broker),
+            Step::RevertRate(producer) => producers[producer.index()].end_burst(&mut ctx),
             Step::DelayRequest(delay) => self.request_delays.push(delay),
             Step::IdleTimeout(a, b, timeout) => {
                 let is_found = self.network.set_idle_timeout((a, b), |_| timeout);

@@ -68,13 +68,9 @@ impl Pace {
         self.steady = (from, self.compute_step(from).interval);
     }
 
-    /// Sets a constant rate from `now` on.
-    pub fn set(&mut self, micro_records_per_second: u64, now: SimTime) {
-        self.rate = Rate::Steps(vec![RateStep {
-            from: now,
-            micro_records_per_second,
-            ramp: SimSpan::ZERO,
-        }]);
+    /// Replaces the schedule.
+    pub fn set(&mut self, rate: Rate) {
+        self.rate = rate;
         self.find_steady();
     }
 

@@ -251,7 +251,7 @@ fn of_warnings(
                 }
             };
             if has_total {
-                cause.restate(kind, &warning.text);
+                cause.restate(Mechanism::Condition(kind, warning.subject), &warning.text);
             }
             let amount = amounts.warnings[index].1;
             let is_minor =

@@ -12,6 +12,7 @@ use crate::sim::command::operation::Step;
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Severity {
+    is_loss: bool,
     fails_expectation: bool,
     level: Level,
     records: u64,
@@ -38,6 +39,7 @@ impl Severity {
         let level = match (symptom, symptom.class()) {
             (_, Class::Loss) => Level::Loss,
             _ if part.cause.has(Mechanism::Hanging) => Level::Loss,
+            _ if part.cause.has(Mechanism::HeldRecords) => Level::Failure,
             (Symptom::Records(Measure::Reordered), _) => Level::Shortfall,
             (Symptom::Records(Measure::Failed | Measure::Refused), _) | (_, Class::Integrity) => {
                 Level::Failure
@@ -53,6 +55,7 @@ impl Severity {
             (_, Class::Risk | Class::Expectation | Class::Sign) => Level::None,
         };
         Self {
+            is_loss: level == Level::Loss,
             fails_expectation: part.fails_expectation(),
             level,
             records: if level == Level::None { 0 } else { records },
@@ -81,7 +84,7 @@ impl ProblemHarm {
             (
                 Symptom::Records(Measure::Abandoned | Measure::Aborted),
                 Some((_, Step::Command(Command::Producer(..)))),
-            ) => Level::Unfinished,
+            ) if !self.main().cause.has(Mechanism::HeldRecords) => Level::Unfinished,
             _ => Severity::of(self.symptom, self.main(), 0).level,
         }
     }
@@ -90,9 +93,13 @@ impl ProblemHarm {
 /// Puts the worst first, among the problems and among the harms of each.
 pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
     for problem in &mut *problems {
-        problem
-            .harms
-            .stable_sort_by_key(|it| Reverse((it.main().fails_expectation(), it.level())));
+        problem.harms.stable_sort_by_key(|it| {
+            Reverse((
+                it.level() == Level::Loss,
+                it.main().fails_expectation(),
+                it.level(),
+            ))
+        });
     }
 
     problems.stable_sort_by_cached_key(|problem| {
@@ -134,9 +141,14 @@ mod tests {
     fn the_kind_of_harm_ranks_before_its_amount() {
         let any = part(Mechanism::Failover);
         let worst_first = [
-            Severity::of(Symptom::Late, &expected(Mechanism::Failover), 1),
             Severity::of(LOST, &any, 2),
             Severity::of(LAG, &part(Mechanism::Hanging), 1),
+            Severity::of(Symptom::Late, &expected(Mechanism::Failover), 1),
+            Severity::of(
+                Symptom::Records(Measure::Abandoned),
+                &part(Mechanism::HeldRecords),
+                40,
+            ),
             Severity::of(Symptom::Records(Measure::Refused), &any, 30),
             Severity::of(Symptom::Records(Measure::Duplicated), &any, 20),
             Severity::of(FAILED, &any, 10),

@@ -304,7 +304,7 @@ warnings! {
         trigger: "An application has created at least 100 clients.",
         remedies: [ShareProducer],
         total: OfRun,
-        cause: "the load replaces its client after records-per-client records",
+        cause: "the application keeps replacing its producer instead of reusing one",
     }
     ConsumersLockedOut {
         check: GroupCondition(condition::consumers_locked_out),

@@ -73,10 +73,18 @@ impl Context<'_> {
             }
             (Obstacle::Unpolled, _) => Cause::setting(
                 Mechanism::of_producer(WarningKind::ReportsUnpolled, producer),
-                text(),
+                text() + self.stored_but_unreported(producer),
             ),
             _ => Cause::Root(Link::now(text())),
         }
+    }
+
+    /// A clause on the records behind unread delivery reports, if none of them can have failed.
+    fn stored_but_unreported(self, producer: ProducerIndex) -> &'static str {
+        let has_failed = self.last(|it| {
+            matches!(*it, Fact::BatchFailed { producer: own, .. } | Fact::UnassignedFailed { producer: own, .. } if own == producer)
+        });
+        has_failed.map_or(", so stored records count as pending", |_| "")
     }
 
     /// The cause of an obstacle at a broker. A follower's obstacle has no producer.

@@ -41,13 +41,12 @@ impl Explanation {
         &self.chain
     }
 
-    /// The links that a summary keeps.
-    pub(crate) fn summary(&self) -> impl Iterator<Item = &Link> {
-        self.notable().map(|(link, _)| link)
+    pub(crate) const fn is_fault(&self) -> bool {
+        self.is_fault
     }
 
     /// The links that say more than the command at the root does, with their mechanisms.
-    fn notable(&self) -> impl DoubleEndedIterator<Item = (&Link, Mechanism)> {
+    pub(crate) fn notable(&self) -> impl DoubleEndedIterator<Item = (&Link, Mechanism)> {
         let all = self.chain.iter().zip(self.mechanisms.iter().copied());
         all.filter(|(_, mechanism)| match mechanism {
             Mechanism::Detail => false,
@@ -132,11 +131,47 @@ impl Explanation {
         }
     }
 
-    /// Replaces the text of the first link that states this condition.
-    pub(crate) fn restate(&mut self, kind: WarningKind, text: &str) {
-        let condition = Mechanism::Condition(kind, Subject::Run);
-        if let Some(index) = self.mechanisms.iter().position(|it| it.is_like(condition)) {
+    /// Replaces the text of the first link with this kind of mechanism.
+    pub(crate) fn restate(&mut self, mechanism: Mechanism, text: &str) {
+        if let Some(index) = self.mechanisms.iter().position(|it| it.is_like(mechanism)) {
             text.clone_into(&mut Arc::make_mut(&mut self.chain)[index].text);
+        }
+    }
+
+    /// The chain with other links between its first refuted one and its command. A link that only
+    /// leads to that one is replaced too.
+    pub(crate) fn replaced_from(
+        &self,
+        is_refuted: impl Fn(Mechanism) -> bool,
+        links: Vec<(Mechanism, String)>,
+    ) -> Self {
+        let mut all: Vec<_> = self
+            .mechanisms
+            .iter()
+            .copied()
+            .zip(self.chain.iter().cloned())
+            .collect();
+        let end = all.len() - usize::from(self.command.is_some());
+        let refuted = all[..end]
+            .iter()
+            .position(|it| is_refuted(it.0))
+            .unwrap_or(end);
+        let start = all[..refuted]
+            .iter()
+            .rposition(|it| it.0 != Mechanism::Detail)
+            .map_or(0, |it| it + 1);
+        all.splice(
+            start..end,
+            links
+                .into_iter()
+                .map(|(mechanism, text)| (mechanism, Link::now(text))),
+        );
+
+        let (mechanisms, chain): (Vec<_>, Vec<_>) = all.into_iter().unzip();
+        Self {
+            chain: chain.into(),
+            mechanisms: mechanisms.into(),
+            ..self.clone()
         }
     }
 

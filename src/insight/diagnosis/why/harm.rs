@@ -5,10 +5,11 @@ use std::sync::Arc;
 use crate::insight::events::message::count;
 use crate::insight::ledger::DuplicateCause;
 use crate::insight::measure::Measure;
+use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::{ErrorClass, Exception};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number::plural;
 
 /// A bad outcome of a record. Causes come before their consequences.
@@ -90,11 +91,21 @@ impl Incident {
         }
     }
 
-    /// Whether a Java batch failed because all its attempts timed out within `delivery.timeout.ms`.
-    pub(super) fn has_spent_retries(&self, client: &ClientConfig) -> bool {
-        let (Some(exception), Some(java)) = (&self.exception, client.java()) else {
+    /// Whether a batch failed because all its attempts timed out within the delivery timeout.
+    /// librdkafka reports that as an expiry, which it cannot be if no record has waited so long.
+    pub(super) fn has_spent_retries(&self, client: &ClientConfig, longest_wait: SimSpan) -> bool {
+        let (Some(exception), Harm::Failed(_)) = (&self.exception, self.harm) else {
             return false;
         };
+        let Some(java) = client.java() else {
+            let has_expired = client
+                .delivery_timeout()
+                .is_some_and(|it| it <= longest_wait);
+            return exception.class == RdkafkaError::MsgTimedOut.into()
+                && client.retries() < i32::MAX.cast_unsigned()
+                && !has_expired;
+        };
+
         let attempts = u64::from(java.retries) + 1;
         exception.is_request_timeout()
             && attempts.saturating_mul(java.request_timeout_ms) < java.delivery_timeout_ms

@@ -19,7 +19,7 @@ use crate::sim::command::property::{PropertyOwner, RECORD_SIZE};
 use crate::sim::config::{ClientConfig, Peer};
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// More than the headers of a batch and of its only record.
 const OVERHEAD_BYTES: u32 = 128;
@@ -52,7 +52,7 @@ impl Context<'_> {
         let injected = || self.fault(self.injected(Some(incident.partition?), code, None));
         let recent = injected().filter(|it| it.is_recent(incident.at));
         let found = recent.or_else(|| match Family::of(class) {
-            Family::Timeout if incident.has_spent_retries(client) => {
+            Family::Timeout if incident.has_spent_retries(client, self.longest_wait(producer)) => {
                 Some(self.retriable(incident, code, evidence))
             }
             Family::Timeout => Some(self.timeout(incident, class, evidence)),
@@ -133,6 +133,12 @@ impl Context<'_> {
             }
             _ => cause,
         }
+    }
+
+    /// An upper bound on how long any record of a producer has waited.
+    fn longest_wait(self, producer: ProducerIndex) -> SimSpan {
+        let latency = self.insight.latency.by_record.producer(producer);
+        latency.map_or(SimSpan::ZERO, |it| it.peak) + self.config().sample.times(2)
     }
 
     /// The timeouts that a record has just run into.
@@ -228,10 +234,10 @@ impl Context<'_> {
                 };
                 let name = names::topic(self.config(), topic);
                 let text = format!("topic `{name}` accepts batches of {}={limit}", keys[0]);
-                let largest = self
+                let demand = self
                     .insight
-                    .demand(self.simulation, incident.producer, Some(topic))
-                    .largest;
+                    .demand(self.simulation, incident.producer, Some(topic));
+                let largest = demand.largest;
                 let client = self.simulation.client_settings(incident.producer);
                 let batch_size = client.batch_size();
                 // The Java client splits a batch that is too large.
@@ -248,10 +254,16 @@ impl Context<'_> {
                             .after(Mechanism::BatchTooLarge, Link::now(text)),
                     );
                 }
-                return Some(
-                    self.follow(cause)
-                        .after(Mechanism::RecordTooLarge, Link::now(text)),
-                );
+                // librdkafka fails a whole batch, and a Java batch with a large record has no other.
+                let mut cause = self.follow(cause);
+                let mean = demand.mean_bytes();
+                if client.rdkafka().is_some() && limit < batch_size && mean < f64::from(limit) {
+                    let text = format!(
+                        "records that fit fail with a large one in their batch (batch.size={batch_size})"
+                    );
+                    cause = cause.after(Mechanism::Reason, Link::now(text));
+                }
+                return Some(cause.after(Mechanism::RecordTooLarge, Link::now(text)));
             }
         };
         let cause = self.follow(self.size_change(incident.producer));
@@ -437,8 +449,16 @@ impl Context<'_> {
                 .filter(|_| self.simulation.has_exited_on_failure(producer));
             fatal.or_else(|| evidence.failed.clone().map(|it| it.0))
         };
+        let held = |cause: Explanation| match evidence.recent_delay(now) {
+            Some(delay) if !delay.ends_like(&cause) => {
+                let text = "it still held the records that an earlier fault had delayed";
+                cause.after(Mechanism::HeldRecords, Link::now(text.to_owned()))
+            }
+            _ => cause,
+        };
         let cause = self
             .fault(ended)
+            .map(held)
             .or_else(|| evidence.recent_delay(now))
             .or_else(failed)
             .or_else(is_fenced);

@@ -213,7 +213,8 @@ impl Applied {
         use BrokerFault::{Fence, Kill, Pause, Stop};
         match &self.step {
             Step::Command(Command::Broker(it, Kill { .. } | Stop | Pause | Fence))
-            | Step::Restart(it) => *it == broker,
+            | Step::Restart(it)
+            | Step::RestartInTurn(it) => *it == broker,
             Step::Command(Command::KillCoordinator(kill)) => kill.found == Some(broker),
             _ => false,
         }

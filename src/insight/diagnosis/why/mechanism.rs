@@ -36,6 +36,10 @@ pub(crate) enum Mechanism {
     /// The round-trip time and the in-flight limit bound the throughput.
     RoundTrips,
     LinkSaturated,
+    /// The links between brokers limit replication. Only a replay finds this.
+    ReplicationSaturated,
+    /// A process ended while it held records that another fault had delayed.
+    HeldRecords,
     Linger,
     /// The application waits for each acknowledgement or commit.
     Synchronous,
@@ -97,7 +101,10 @@ impl Mechanism {
                 Remedy::MoreInFlight,
                 Remedy::LargerBatches,
             ],
-            Self::LinkSaturated => &[Remedy::Compress, Remedy::MoreBandwidth],
+            Self::LinkSaturated | Self::ReplicationSaturated => {
+                &[Remedy::Compress, Remedy::MoreBandwidth]
+            }
+            Self::HeldRecords => &[Remedy::KeepRunning, Remedy::DurableSource],
             Self::Linger => &[
                 Remedy::Asynchronous,
                 Remedy::SmallerBatches,

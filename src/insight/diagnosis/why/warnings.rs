@@ -5,6 +5,7 @@ use super::{Cause, Context, Effect, Link};
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::warning::{Subject, Warning, WarningKind as Kind};
 use crate::sim::fact::BlockedOn;
+use crate::sim::ids::GroupIndex;
 use crate::sim::time::SimSpan;
 
 /// The time between two checks of the warnings.
@@ -91,6 +92,19 @@ impl<'a> Context<'a> {
         active.find(|it| it.subject == subject && it.kind() == Some(kind))
     }
 
+    /// The growth of a topic, if a group has begun one of its new partitions at the end.
+    fn skipped_in_added_partitions(self, group: GroupIndex) -> Cause {
+        let partitions = self.simulation.group(group).partitions;
+        let mut all = partitions.iter().map(|it| it.partition);
+        let Some(partition) = all.find(|&it| self.simulation.skipped(group, it).at_start > 0)
+        else {
+            return Cause::Unknown;
+        };
+
+        let topic = partition.name().topic;
+        self.caused_by(|it| it.growth().is_some_and(|(grown, _)| grown == topic))
+    }
+
     /// A warning about a recent fault or a setting. Its text names the setting.
     pub(super) fn warned(self, kind: Kind, subject: Subject) -> (Link, Cause) {
         let warning = self.warning(kind, subject);
@@ -108,6 +122,7 @@ impl<'a> Context<'a> {
                     self.keys_moved(it.partition.name().topic)
                 })
             }
+            (Subject::Group(it), Kind::OffsetsSkipped) => self.skipped_in_added_partitions(it),
             (Subject::Producer(it), Kind::Throttled) => Cause::Effect(Effect::Throttled(it)),
             (Subject::Producer(it), Kind::LostAtExit) => {
                 self.process_change(it, raised - CHECK_INTERVAL)

@@ -14,7 +14,7 @@ use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::PartitionView;
+use crate::sim::view::{PartitionView, ProducerView};
 
 /// The buckets of all clients' backlogs, and the limits for one of them.
 const BUCKETS_TOTAL: usize = 16_384;
@@ -31,12 +31,33 @@ pub(crate) struct ProducerCurves {
     pub(crate) backlog: Curve,
     /// The used share of the buffer. Its traffic is the acknowledged records.
     pub(crate) fill: Curve,
+    pub(crate) peak: Buffered,
     /// The last sample before which a record was acknowledged.
     pub(crate) last_ack: SimTime,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
     /// The index of its service in [`Curves::latencies`].
     service: usize,
+}
+
+/// The use of a Java client's buffer, or of librdkafka's queue. Only that counts messages.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Buffered {
+    pub(crate) bytes: u64,
+    pub(crate) messages: u64,
+}
+
+impl Buffered {
+    fn raise_to(&mut self, view: &ProducerView) {
+        let pooled = view
+            .buffer
+            .total_bytes
+            .saturating_sub(view.buffer.available_bytes);
+        self.bytes = self
+            .bytes
+            .max(view.queue.map_or(pooled, |it| it.value_bytes));
+        self.messages = self.messages.max(view.queue.map_or(0, |it| it.messages));
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -197,6 +218,7 @@ impl Curves {
             if curves.fill.total < view.totals.records_acked {
                 curves.last_ack = simulation.now();
             }
+            curves.peak.raise_to(view);
             curves
                 .fill
                 .push(view.fill().0 as f32, view.totals.records_acked);

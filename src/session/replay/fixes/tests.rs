@@ -12,7 +12,7 @@ fn rank(verdict: FixVerdict, remedies: &[Remedy], left: u64) -> Rank {
     let mut trial = Trial::untested(Fix::default(), Symptom::Late);
     trial.fix.remedies = remedies.to_vec();
     trial.verdict = verdict;
-    trial.left = left;
+    trial.score.left = left;
     trial.is_cure = left as f64 <= 1e3 * verdict::CURED;
     trial.rank()
 }

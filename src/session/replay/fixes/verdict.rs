@@ -1,10 +1,11 @@
 //! Judges one fix against all harms of its problem, by comparing its replay with the original run.
 
-use super::{FixVerdict, Trial};
+use super::{FixVerdict, Score, Trial};
 use crate::compact::SortedSet;
 use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::hazard::Hazard;
+use crate::insight::names;
 use crate::insight::trend::Trend;
 use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::warning::{Subject, WarningKind};
@@ -27,12 +28,34 @@ pub(super) const CURED: f64 = 0.05;
 const LAG_CURED: f64 = 0.2;
 /// In thousandths: what a fix leaves of a delay when its gain is beyond doubt.
 const CLEAR_GAIN_LEFT: u64 = 200;
+/// A harm is worse if it has grown by over 1/N.
+const WORSE_PARTS: u64 = 10;
 /// A problem lasts until the end if it is still there in the last 1/N of the run.
 const LAST_PARTS: u64 = 10;
 
 impl Replayer<'_> {
     /// Replays a fix for one harm of a problem; `None` if the scenario rejects it.
     pub(crate) fn trial(
+        &mut self,
+        problem: &Problem,
+        harm: &ProblemHarm,
+        fix: Fix,
+    ) -> Option<Trial> {
+        let trial = self.probe(problem, harm, fix)?;
+        Some(self.checked_for_chance(harm, trial))
+    }
+
+    pub(super) fn checked_for_chance(&mut self, harm: &ProblemHarm, mut trial: Trial) -> Trial {
+        if trial.verdict == FixVerdict::Helps
+            && self.with_priority(Priority::Extra, |it| it.is_chance(harm, &trial)) == Some(true)
+        {
+            trial.verdict = FixVerdict::Inconclusive;
+        }
+        trial
+    }
+
+    /// [`Replayer::trial`] without the replays of other seeds.
+    pub(crate) fn probe(
         &mut self,
         problem: &Problem,
         harm: &ProblemHarm,
@@ -54,37 +77,67 @@ impl Replayer<'_> {
         };
 
         let left = pair.share_left(harm);
-        pair.measure(&mut trial);
-        trial.left = (1e3 * left.max(pair.share_undelivered(harm))).ceil() as u64;
+        let victims = harm.whole().victims;
+        pair.measure(&mut trial, &self.names_of(&victims));
+        trial.has_effect = left <= EFFECT;
         trial.is_cure = pair.is_cure(harm, left);
+        trial.score = Score {
+            left: (1e3 * left.max(pair.share_undelivered(harm))).ceil() as u64,
+            unmet: 0,
+            is_behind: victims
+                .iter()
+                .any(|&it| after.amounts.ending.trend(it).persists()),
+            throughput: after.completed(&victims) / before.completed(&victims).max(1.0),
+        };
+
         // The expectations of a lesson or a library incident describe its fault.
         let scenario = self.run.loaded();
+        let mut breaks_limit = false;
         if !scenario.has_lesson_expectations()
             && !matches!(scenario.origin.source, Source::Embedded(_))
         {
-            trial.failed_expectations =
-                [&before, &after].map(|it| it.amount(Symptom::Expectations));
-            trial.broken = self.broken_goal(&after, symptom);
+            let [failed, failing] = [&before, &after].map(|it| it.amount(Symptom::Expectations));
+            let broken = self.broken_goal(&after, symptom);
+            breaks_limit = broken.is_some_and(|it| before.judgements[it].outcome == Judged::Held);
+            trial.failed_expectations = [failed, failing];
+            trial.broken = broken.map(|it| scenario.specs[it].expectation.name.clone());
+            trial.misses_limit =
+                broken.is_some() || (harm.main().fails_expectation() && failed <= failing);
+            trial.score.unmet = after.unmet();
         }
 
-        trial.verdict = if EFFECT < left {
-            FixVerdict::NoEffect
+        trial.verdict = if !trial.has_effect {
+            let has_moved = trial
+                .effects
+                .iter()
+                .any(|it| it.role < effects::Role::Detail);
+            without_benefit(harm.amount, pair.remainder(harm), has_moved)
         } else if self.stays_behind(harm, &trial, &after)
             || after.stalls_a_move(&before)
             || pair.is_postponed(harm)
             || (trial.fix.omitted.is_empty() && pair.disk_fills_later())
         {
             FixVerdict::Postpones
-        } else if trial.broken.is_some() || after.loses_more(&before) || is_harmful(symptom, &trial)
-        {
+        } else if breaks_limit || after.loses_more(&before) || is_harmful(symptom, &trial) {
             FixVerdict::Harmful
-        } else if self.with_priority(Priority::Extra, |it| it.is_chance(harm, &trial)) == Some(true)
-        {
-            FixVerdict::Inconclusive
         } else {
             FixVerdict::Helps
         };
         Some(trial)
+    }
+
+    /// The names under which a comparison measures these victims.
+    fn names_of(&self, victims: &[Subject]) -> Vec<&str> {
+        let simulation = &self.run.simulation;
+        let of = |victim: &Subject| match *victim {
+            Subject::Producer(it) => vec![
+                names::service_of(simulation, it),
+                names::producer(simulation.config(), it),
+            ],
+            Subject::Group(it) => vec![names::group(simulation.config(), it)],
+            _ => Vec::new(),
+        };
+        victims.iter().flat_map(of).collect()
     }
 
     /// Whether the victims end a replay with a backlog that does not drain.
@@ -110,18 +163,21 @@ impl Replayer<'_> {
             .remedies
             .iter()
             .any(|it| it.approach() == Approach::Wait);
-        let grows = last_part <= main.last && trends().any(Trend::persists);
+        let grows = last_part <= harm.whole().last && trends().any(Trend::persists);
         let drains = trends().any(|it| matches!(it, Trend::Draining(_)))
             && behind(&self.faults, harm).iter().all(|it| it.is_over(end));
+        // A load without a rate limit always has a full buffer, which is fine if that is delivered.
+        let mut paced = producers(harm);
+        paced.retain(|&it| !self.run.simulation.is_unpaced(it));
         matches!(harm.symptom.class(), Class::Delivery | Class::Delay)
-            && (grows || (waits && after.amounts.stuck(&producers(harm)) > 0 && !drains))
+            && (grows || (waits && after.amounts.stuck(&paced) > 0 && !drains))
     }
 
     /// Whether other seeds explain a trial's gain; `None` if the budget does not cover them.
     fn is_chance(&mut self, harm: &ProblemHarm, trial: &Trial) -> Option<bool> {
         let symptom = harm.symptom;
         // No seed shortens a delay by this much.
-        if symptom.class() == Class::Delay && trial.left <= CLEAR_GAIN_LEFT {
+        if symptom.class() == Class::Delay && trial.score.left <= CLEAR_GAIN_LEFT {
             return Some(false);
         }
         if !trial.is_cure {
@@ -149,17 +205,17 @@ impl Replayer<'_> {
         None
     }
 
-    /// An expectation that only the fix fails. One that requires an event or a high value may
+    /// The index of an expectation that only the fix fails, one that held first. One that requires an event or a high value may
     /// describe the harm, as does one that also fails without a fault. Curing the harm fails those.
-    fn broken_goal(&self, after: &ReplayOutcome, symptom: Symptom) -> Option<String> {
+    fn broken_goal(&self, after: &ReplayOutcome, symptom: Symptom) -> Option<usize> {
         let fails = |outcome: &ReplayOutcome, index: usize| {
             outcome
                 .judgements
                 .get(index)
                 .is_some_and(|it| it.outcome == Judged::Failed)
         };
-        let mut specs = self.run.loaded().specs.iter().enumerate();
-        let (_, spec) = specs.find(|&(index, spec)| {
+        let specs = self.run.loaded().specs.iter().enumerate();
+        let broken = specs.filter(|&(index, spec)| {
             let mut unfixed = self
                 .outcomes
                 .iter()
@@ -167,8 +223,11 @@ impl Replayer<'_> {
             (spec.is_upper_limit() || symptom.class() >= Class::Expectation)
                 && fails(after, index)
                 && !unfixed.any(|(_, it)| fails(it, index))
-        })?;
-        Some(spec.expectation.name.clone())
+        });
+        let original = self.original();
+        let (index, _) =
+            broken.min_by_key(|&(it, _)| original.judgements[it].outcome != Judged::Held)?;
+        Some(index)
     }
 }
 
@@ -191,8 +250,8 @@ impl Pair<'_> {
         self.after.remainder(harm, self.before)
     }
 
-    /// Fills in what a trial reports.
-    fn measure(self, trial: &mut Trial) {
+    /// Fills in what a trial reports. Its gains are those of the subjects with these `names`.
+    fn measure(self, trial: &mut Trial, names: &[&str]) {
         let Self {
             problem,
             before,
@@ -206,7 +265,9 @@ impl Pair<'_> {
             [&before.measures, &after.measures],
             [&before.amounts, &after.amounts],
             &symptoms,
+            names,
         );
+        trial.unrolled = after.unrolled;
 
         let victims = producers(problem.lead());
         let is_others = |measure| {
@@ -328,6 +389,17 @@ impl Pair<'_> {
             Symptom::Warning(WarningKind::DiskFilling) => ends_with(Hazard::FillingDisk),
             _ => EFFECT < self.share_undelivered(harm),
         }
+    }
+}
+
+/// The verdict on a fix that leaves most of a harm, or more than there was.
+const fn without_benefit(amount: u64, remainder: u64, has_moved: bool) -> FixVerdict {
+    if !has_moved {
+        FixVerdict::NoEffect
+    } else if amount + amount / WORSE_PARTS < remainder {
+        FixVerdict::Harmful
+    } else {
+        FixVerdict::Insufficient
     }
 }
 
