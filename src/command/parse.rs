@@ -249,7 +249,10 @@ fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
                 Some(tool) if is_misspelled_tool(&word.text, tool) => Resembles::KafkaTool,
                 Some(_) => Resembles::Command,
             };
-            let problem = Problem::new(message, word.range.clone()).maybe(near, choices);
+            let mut problem = Problem::new(message, word.range.clone()).maybe(near, choices);
+            if definition.get_name() == "broker" && word.text.starts_with("roll") {
+                problem = problem.hint("did you mean `broker restart * --roll`?");
+            }
             return Err(problem.of_kind(Kind::UnknownCommand(resembles)));
         };
         definition = inner;

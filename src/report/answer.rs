@@ -511,3 +511,24 @@ fn chain(symptom: Symptom, cause: &Explanation, notes: &[String]) -> Vec<String>
 fn sentence(clause: &str) -> String {
     escaped(&sentence_case(clause)) + "."
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::insight::warning::Subject;
+
+    #[test]
+    fn a_full_buffer_explains_only_the_records_that_it_keeps_out() {
+        let full = Mechanism::Condition(WarningKind::BufferBound, Subject::Run);
+        for (mechanism, symptom, expected) in [
+            (full, Symptom::Unsent, true),
+            (full, Symptom::Records(Measure::Refused), true),
+            (full, Symptom::Late, false),
+            (full, Symptom::Stuck, false),
+            (full, Symptom::Records(Measure::Failed), false),
+            (Mechanism::LinkSaturated, Symptom::Late, true),
+        ] {
+            assert_eq!(explains(mechanism, symptom), expected, "{symptom:?}");
+        }
+    }
+}

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::harms;
+use super::{harms, outlook};
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
 use crate::insight::triage::{Class, Symptom};
 use crate::scenario::Source;
 use crate::scenario::document::Document;
@@ -109,12 +108,9 @@ impl<'a> Tried<'a> {
 
         let need = trial.fix.need.iter();
         let mut sentences: Vec<_> = need
-            .map(|it| format!("The value has a margin: a replay needs {it}."))
+            .map(|it| format!("A replay needs {it}; the rest is margin."))
             .collect();
-        if trial.unrolled > 0 {
-            let brokers = count(trial.unrolled as u64, "broker");
-            sentences.push(format!("The run ends with {brokers} still to restart."));
-        }
+        sentences.extend(outlook::unfinished_roll(trial.unrolled).map(|it| it + "."));
         if !left.is_empty() {
             sentences.push(format!("Even then, {}.", harms::joined(&left)));
         }

@@ -7,6 +7,7 @@ use super::model::rounded;
 use super::replays::{command, fault_json, sentence_case};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
+use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
 use crate::insight::triage::{Class, ProblemHarm, Symptom};
 use crate::insight::warning::{Subject, WarningKind};
@@ -19,8 +20,20 @@ use crate::text::strings::escaped;
 /// Harms are dated to the second.
 const PRECISION: SimSpan = SimSpan::from_seconds(1);
 
-/// Escaped sentences without full stops. There are none for a change that was seen to be harmless.
+/// Escaped sentences without full stops.
 pub(super) fn sentences(outlook: &Outlook, session: &Session) -> Vec<String> {
+    let roll = unfinished_roll(session.simulation().brokers_to_roll());
+    roll.into_iter().chain(forecast(outlook, session)).collect()
+}
+
+/// A sentence without a full stop, unless a rolling restart has reached all its brokers.
+pub(super) fn unfinished_roll(waiting: usize) -> Option<String> {
+    let brokers = count(waiting as u64, "broker");
+    (waiting > 0).then(|| format!("The run ends with {brokers} still to restart"))
+}
+
+/// It is empty for a change that was seen to be harmless.
+fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
     let continuation = outlook.continuation.as_ref();
     let Some(continuation) = continuation.filter(|_| !outlook.faults.is_empty()) else {
         let untested = in_force(&outlook.faults).map(|it| format!("{it}, with an untested effect"));

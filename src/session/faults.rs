@@ -80,6 +80,15 @@ impl Fault {
         deploys.iter().any(|it| !it.only_scales())
     }
 
+    /// Whether it is a deploy, or a restart of a producer or consumer.
+    pub(crate) fn restarts_client(&self) -> bool {
+        self.is_deploy() || self.repair == Remedy::StopGracefully
+    }
+
+    pub(crate) fn is_roll(&self) -> bool {
+        matches!(self.steps(), [Step::RestartInTurn(_), ..])
+    }
+
     /// How a sentence refers to it.
     pub(crate) fn name(&self, quote: fn(&str) -> String) -> String {
         match &self.summary {

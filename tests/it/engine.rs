@@ -10,6 +10,7 @@ mod ledger;
 mod limits;
 mod observed;
 mod old_versions;
+mod operations;
 mod rate_limits;
 mod release_rules;
 mod session;

@@ -2,6 +2,8 @@
 
 use super::draft::{Draft, HEADROOM, MIB, ample, services_of, setting};
 use super::size::Unit;
+use crate::insight::warning::WarningKind;
+use crate::insight::why::Mechanism;
 use crate::kafka::settings::OffsetReset;
 use crate::scenario::set_value;
 use crate::sim::command::Command;
@@ -187,7 +189,16 @@ fn limit_polls(draft: &mut Draft<'_>, seconds: fn(&ConsumerConfig) -> f64) {
     draft.advise();
 }
 
+/// It spares a group the rebalances of restarts, but not the wait for a member that stays away.
 pub(super) fn static_membership(draft: &mut Draft<'_>) {
+    let is_stall = matches!(
+        draft.mechanism,
+        Mechanism::Condition(WarningKind::RebalanceStalls, _)
+    );
+    if is_stall && !draft.causes.iter().any(|it| it.restarts_client()) {
+        return;
+    }
+
     let ids = &draft.run.spec.scenario.setup.groups.instance_ids;
     let simulation = &draft.run.simulation;
     draft.groups.retain(|&group| {

@@ -139,10 +139,10 @@ impl Fix {
         }
     }
 
-    /// Whether it has a setting or a tool's option that the user can copy to a real cluster.
+    /// Whether it has a setting, a tool's option or a capacity that applies to a real cluster.
     pub(crate) fn has_real_values(&self) -> bool {
         let is_real = |it: &Shown| it.is_setting() || it.target.kind == Kind::Operation;
-        self.shown.iter().any(is_real)
+        self.shown.iter().any(is_real) || !self.capacities.is_empty()
     }
 
     fn without(&self, quote: fn(&str) -> String) -> Option<String> {

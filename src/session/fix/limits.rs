@@ -1,4 +1,4 @@
-//! The limits that may hold a producer back without any fault, each with the change that relaxes it.
+//! The limits that may hold a producer back without a fault, each with the change that relaxes it.
 //! Replays decide which of them binds.
 
 use super::draft::{Draft, Service, services_of};
@@ -195,7 +195,7 @@ fn bytes_of(service: &Service<'_>) -> f64 {
 }
 
 impl Limit {
-    /// `None` if the scenario lacks this limit, or has plenty of it although a chain has not named it.
+    /// `None` if the scenario lacks this limit, or has plenty of it and no chain names it.
     fn of(draft: Draft<'_>, victim: ProducerIndex, is_named: bool) -> Option<Self> {
         let Draft { run, mechanism, .. } = draft;
         let (remedy, relaxed) = relaxation(mechanism)?;

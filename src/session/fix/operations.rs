@@ -101,11 +101,10 @@ impl Fix {
 
 /// Leaves out the restarts and deploys among the causes. A crash is nobody's decision.
 pub(super) fn keep_running(draft: &mut Draft<'_>) {
-    let is_planned = |it: &&&Fault| it.is_deploy() || it.repair() == Remedy::StopGracefully;
     draft.fix.omitted = draft
         .causes
         .iter()
-        .filter(is_planned)
+        .filter(|it| it.restarts_client())
         .map(|&it| it.clone())
         .collect();
     if !draft.fix.omitted.is_empty() {

@@ -151,7 +151,10 @@ pub(super) fn grouped(changes: &[super::Shown]) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     for target in changes.iter().map(|it| &it.target) {
         let own = changes.iter().filter(|it| it.target == *target);
-        let settings: Vec<_> = own.map(|it| it.text.clone()).collect();
+        let mut settings = Vec::new();
+        for shown in own {
+            push_new(&mut settings, shown.text.clone());
+        }
         let is_same = |it: &&mut Group| it.target.kind == target.kind && it.settings == settings;
         if let Some(group) = groups.iter_mut().find(is_same) {
             for name in &target.names {

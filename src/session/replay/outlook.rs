@@ -113,7 +113,8 @@ impl Outlook {
 
         let refusals = &run.insight.commands.refusals;
         let remaining = all.iter().filter(|fault| {
-            (fault.is_in_force(run.now()) || stalling.contains(fault))
+            let is_rolling = fault.is_roll() && run.simulation.brokers_to_roll() > 0;
+            (fault.is_in_force(run.now()) || is_rolling || stalling.contains(fault))
                 && refusals.iter().all(|it| it.at != fault.at)
         });
         let (harmful, harmless): (Vec<_>, _) = remaining

@@ -191,3 +191,17 @@ impl Property {
         Some(Value::Text(text))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_star_joins_every_pair_in_either_direction() {
+        let trips = Peer::Producer(crate::sim::ids::ProducerIndex(0));
+        let ends = (trips, Peer::Broker(BrokerIndex(1)));
+        assert!(joins((trips, Peer::Any), ends));
+        assert!(joins((Peer::Any, trips), ends));
+        assert!(!joins((trips, Peer::Controller), ends));
+    }
+}

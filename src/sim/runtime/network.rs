@@ -597,17 +597,3 @@ pub enum LinkChange {
     Apply(LinkFault),
     Revert(LinkFault),
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_star_joins_every_pair_in_either_direction() {
-        let trips = Peer::Producer(ProducerIndex(0));
-        let broker = Peer::Broker(BrokerIndex(1));
-        assert!(joins(trips, Peer::Any, (trips, broker)));
-        assert!(joins(Peer::Any, trips, (trips, broker)));
-        assert!(!joins(trips, Peer::Controller, (trips, broker)));
-    }
-}

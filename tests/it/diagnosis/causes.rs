@@ -3,12 +3,14 @@
 
 mod advice;
 mod answers;
+mod bottlenecks;
 mod decoys;
 pub mod generated;
 mod independent;
 mod library;
 mod remedies;
 mod replays;
+mod sizes;
 
 use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};

@@ -78,6 +78,11 @@ impl ProblemHarm {
         self.symptom.class() == Class::Delivery && Level::Unfinished < self.level()
     }
 
+    /// Whether it needs a fault to strike at the right instant, so that any change can hide it.
+    pub(crate) fn depends_on_timing(&self) -> bool {
+        self.symptom.is_left_to_chance() || self.main().cause.has(Mechanism::Hanging)
+    }
+
     /// What a crash finds in flight depends on the instant, so it describes a problem last.
     fn level(&self) -> Level {
         match (self.symptom, self.main().cause.command()) {

@@ -217,7 +217,7 @@ warnings! {
         check: Group(consumer::rebalance_stalls),
         summary: "consumer groups have a stalled rebalance",
         trigger: "A group has been rebalancing for at least 10 s.",
-        remedies: [ShorterSession, RestoreProcess],
+        remedies: [StaticMembership, ShorterSession, RestoreProcess],
     }
     RepeatedRebalances {
         check: Group(rebalances::repeated_rebalances),

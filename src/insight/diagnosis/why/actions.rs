@@ -4,7 +4,6 @@
 use super::history::Applied;
 use super::{Cause, Context, Link, Mechanism};
 use crate::insight::names;
-use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::command::effects::Aspect;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, RATE};
@@ -26,6 +25,12 @@ pub(super) struct Change<'a> {
 pub(super) fn attribute_to(change: Option<Change<'_>>) -> Cause {
     let fault = change.filter(|it| it.is_fault);
     fault.map_or(Cause::Unknown, |it| Cause::Command(it.applied.clone()))
+}
+
+/// Whether a new size is a fault. One that is too small after a rise was too small before, so the
+/// rise is not to blame. `None` is unlimited.
+fn is_reduction(before: Option<u64>, size: u64) -> bool {
+    before.is_none_or(|before| size < before)
 }
 
 /// The cause of a symptom that has outlasted its fault.
@@ -128,10 +133,7 @@ impl<'a> Context<'a> {
     /// The command that filled or shrank a broker's disk.
     pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).disk.size;
-        let resize = self.last_resize(configured, |step| match *step {
-            Step::ResizeDisk(other, size) if other == broker => Some(size),
-            _ => None,
-        });
+        let resize = self.last_resize(&Property::DiskSize(broker), configured);
         // A resize also ends `disk full`, but `disk heal` does not restore the size.
         let fill = self.last_change(|it| match it.step {
             Step::ResizeDisk(other, _) if other == broker => Some(false),
@@ -142,23 +144,16 @@ impl<'a> Context<'a> {
 
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).heap.size;
-        attribute_to(self.last_resize(configured, |step| match *step {
-            Step::ResizeHeap(other, size) if other == broker => Some(size),
-            _ => None,
-        }))
+        attribute_to(self.last_resize(&Property::Heap(broker), configured))
     }
 
-    /// The latest step that set a size. It is a fault if it lowered the size.
-    fn last_resize(
-        self,
-        configured: Option<u64>,
-        size_of: impl Fn(&Step) -> Option<u64>,
-    ) -> Option<Change<'a>> {
+    /// The latest step that set a size.
+    fn last_resize(self, property: &Property, configured: Option<u64>) -> Option<Change<'a>> {
         let steps = self.insight.history.steps().rev();
-        let mut resizes = steps.filter_map(|it| Some((it, size_of(&it.step)?)));
+        let mut resizes = steps.filter_map(|it| Some((it, it.number(property)?)));
         let (applied, size) = resizes.next()?;
         let before = resizes.next().map(|(_, size)| size).or(configured);
-        let is_fault = before.is_none_or(|before| size < before);
+        let is_fault = is_reduction(before, size);
         Some(Change { applied, is_fault })
     }
 
@@ -213,25 +208,15 @@ impl<'a> Context<'a> {
             .map_or(Cause::Unknown, |it| Cause::Command(it.clone()))
     }
 
-    /// The deploy that gave a producer the behavior that `is_set` finds in it, unless it is undone.
-    pub(super) fn deployed(
-        self,
-        producer: ProducerIndex,
-        is_set: fn(&ApplicationChanges) -> Option<bool>,
-    ) -> Cause {
-        attribute_to(self.last_change(|it| {
-            match &it.step {
-                Step::Deploy(deploy)
-                    if deploy.target.hosts().contains(&Peer::Producer(producer)) =>
-                {
-                    deploy
-                        .rollback
-                        .map(|_| false)
-                        .or_else(|| is_set(&deploy.application))
-                }
-                _ => None,
-            }
-        }))
+    /// The deploy that changed this key of a producer's application, unless it is rolled back.
+    pub(super) fn deployed(self, producer: ProducerIndex, key: &str) -> Cause {
+        let host = Peer::Producer(producer);
+        let mut changes =
+            self.setting_changes(|owner, it| owner == PropertyOwner::Host(host) && it == key);
+        let rollback = self.last_change(|it| it.rolls_back(host).then_some(false));
+        let is_in_force =
+            |it: &Change<'_>| rollback.is_none_or(|end| end.applied.at < it.applied.at);
+        attribute_to(changes.next().filter(is_in_force))
     }
 
     /// The latest command that gave one of these producers or groups another rate than its own.
@@ -276,5 +261,22 @@ impl<'a> Context<'a> {
         let entries = self.insight.log().entries().rev();
         let mut matching = entries.filter(|entry| is_match(&entry.first.fact));
         matching.next().map(|entry| entry.first.at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_reduction;
+
+    #[test]
+    fn only_a_smaller_size_is_a_fault() {
+        for (before, size, is_fault) in [
+            (None, u64::MAX, true),
+            (Some(100), 99, true),
+            (Some(100), 100, false),
+            (Some(100), 101, false),
+        ] {
+            assert_eq!(is_reduction(before, size), is_fault, "{before:?} {size}");
+        }
     }
 }

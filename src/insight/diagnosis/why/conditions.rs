@@ -6,10 +6,11 @@ use super::{Cause, Context, Effect, Link};
 use crate::insight::condition::Observed;
 use crate::insight::warning::{Subject, WarningKind};
 use crate::sim::command::operation::Step;
+use crate::sim::command::property::{CALLBACK_TIME, RECORDS_PER_CLIENT};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::fact::symptom::{Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 
 impl<'a> Context<'a> {
     pub(super) fn conditions(self, subject: Subject) -> Vec<Effect> {
@@ -65,10 +66,10 @@ impl<'a> Context<'a> {
                 .or_else(|| attribute_to(self.disk_rate_change(broker))),
             (WarningKind::BrokerBandwidthBound, Subject::Broker(it)) => self.network_load(it),
             (WarningKind::SlowCallbacks, Subject::Producer(producer)) => {
-                self.deployed(producer, |it| Some(it.callback_time? > SimSpan::ZERO))
+                self.deployed(producer, CALLBACK_TIME)
             }
             (WarningKind::ClientChurn, Subject::Producer(producer)) => {
-                self.deployed(producer, |it| Some(it.records_per_client? > 0))
+                self.deployed(producer, RECORDS_PER_CLIENT)
             }
             _ => seen.map_or(Cause::Unknown, |it| self.symptom_cause(&it)),
         };

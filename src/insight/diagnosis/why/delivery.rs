@@ -81,8 +81,10 @@ impl Context<'_> {
 
     /// A clause on the records behind unread delivery reports, if none of them can have failed.
     fn stored_but_unreported(self, producer: ProducerIndex) -> &'static str {
-        let has_failed = self.last(|it| {
-            matches!(*it, Fact::BatchFailed { producer: own, .. } | Fact::UnassignedFailed { producer: own, .. } if own == producer)
+        let has_failed = self.last(|it| match *it {
+            Fact::BatchFailed { producer: own, .. }
+            | Fact::UnassignedFailed { producer: own, .. } => own == producer,
+            _ => false,
         });
         has_failed.map_or(", so stored records count as pending", |_| "")
     }

@@ -254,7 +254,7 @@ impl Context<'_> {
                             .after(Mechanism::BatchTooLarge, Link::now(text)),
                     );
                 }
-                // librdkafka fails a whole batch, and a Java batch with a large record has no other.
+                // librdkafka fails a whole batch, while Java gives a large record its own.
                 let mut cause = self.follow(cause);
                 let mean = demand.mean_bytes();
                 if client.rdkafka().is_some() && limit < batch_size && mean < f64::from(limit) {

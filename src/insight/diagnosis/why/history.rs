@@ -9,9 +9,9 @@ use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::sim::command::effects::{Aspect, Assignment};
 use crate::sim::command::operation::{Operation, Step};
-use crate::sim::command::property::Property;
+use crate::sim::command::property::{Property, Value};
 use crate::sim::command::{BrokerFault, Command};
-use crate::sim::config::Config;
+use crate::sim::config::{Config, Peer};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{BrokerState, Fact, Stamped};
@@ -206,6 +206,21 @@ impl Applied {
                 .value
                 .is_fault(),
         )
+    }
+
+    /// The number that the step assigns to a property.
+    pub(super) fn number(&self, property: &Property) -> Option<u64> {
+        self.assignments.iter().find_map(|it| match it.value {
+            Value::Number(number) if it.property == *property => Some(number),
+            _ => None,
+        })
+    }
+
+    pub(super) fn rolls_back(&self, host: Peer) -> bool {
+        let Step::Deploy(deploy) = &self.step else {
+            return false;
+        };
+        deploy.rollback.is_some() && deploy.target.hosts().contains(&host)
     }
 
     /// Whether the step stops, pauses or fences a broker.

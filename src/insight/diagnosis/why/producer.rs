@@ -97,8 +97,13 @@ impl<'a> Context<'a> {
                 format!("the queue of `{name}` is full: {} messages", queue.messages)
             }
             None => format!(
-                "buffer.memory of `{name}` is full: {} batches hold {} of {}",
+                "buffer.memory of `{name}` is full: {} {} {} of {}",
                 view.buffer.batches,
+                if view.buffer.batches == 1 {
+                    "batch holds"
+                } else {
+                    "batches hold"
+                },
                 bytes(view.buffer.total_bytes - view.buffer.available_bytes),
                 bytes(view.buffer.total_bytes),
             ),

@@ -12,7 +12,7 @@ use crate::session::replay::Replayer;
 
 /// The highest step that is tried, at 256 times the scenario's value.
 const STEP_MAX: u32 = 4 * FIRST_STEP;
-/// The factors above a buffer's peak use that are tried in turn. A peak can lie between two samples.
+/// The factors above a buffer's peak use that are tried in turn. Samples can miss the peak.
 const BUFFER_MARGINS: [f64; 3] = [1.32, 2.0, 4.0];
 /// The most subjects that a fix is tried without.
 const SUBJECTS_MAX: usize = 8;
@@ -128,12 +128,16 @@ impl Replayer<'_> {
             harm,
             trial,
         };
-        if is_best {
+        // One replay cannot show that a protection against such harm is unnecessary.
+        let can_spare = is_best && !harm.depends_on_timing();
+        if can_spare {
             search.spare_remedies();
         }
         search.shrink_buffers();
-        if is_best {
+        if can_spare {
             search.spare_bystanders();
+        }
+        if is_best {
             for rate in search.trial.fix.rates() {
                 search.lower(rate);
             }
@@ -185,12 +189,8 @@ impl Search<'_, '_> {
         }
     }
 
-    /// Leaves out each service, topic or link that the fix can do without. A loss or a duplicate
-    /// can spare one of them by chance.
+    /// Leaves out each service, topic or link that the fix can do without.
     fn spare_bystanders(&mut self) {
-        if self.harm.symptom.is_left_to_chance() {
-            return;
-        }
         let run = self.replayer.run;
         let harmed = self
             .problem
@@ -225,6 +225,31 @@ impl Search<'_, '_> {
         }
         if !self.adopt(self.trial.fix.with_margin(rate, least)) {
             self.adopt(self.trial.fix.with_rate(rate, least));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Score;
+
+    #[test]
+    fn a_capacity_rises_further_only_after_a_gain() {
+        let score = |left, unmet, throughput| Score {
+            left,
+            unmet,
+            is_behind: false,
+            throughput,
+        };
+        for (later, is_cure, expected) in [
+            (score(1_000, 0, 1.0), false, true),
+            (score(799, 1, 1.0), false, true),
+            (score(800, 1, 1.25), false, false),
+            (score(1_000, 1, 1.26), false, true),
+            (score(1_000, 1, 4.0), true, false),
+        ] {
+            let earlier = score(1_000, 1, 1.0);
+            assert_eq!(later.improves_on(earlier, is_cure), expected, "{later:?}");
         }
     }
 }

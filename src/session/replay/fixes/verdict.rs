@@ -205,8 +205,9 @@ impl Replayer<'_> {
         None
     }
 
-    /// The index of an expectation that only the fix fails, one that held first. One that requires an event or a high value may
-    /// describe the harm, as does one that also fails without a fault. Curing the harm fails those.
+    /// The index of an expectation that only the fix fails, preferably one that held. One that
+    /// requires an event or a high value may describe the harm, as does one that also fails without
+    /// a fault. Curing the harm fails those.
     fn broken_goal(&self, after: &ReplayOutcome, symptom: Symptom) -> Option<usize> {
         let fails = |outcome: &ReplayOutcome, index: usize| {
             outcome
@@ -417,4 +418,21 @@ fn is_harmful(symptom: Symptom, trial: &Trial) -> bool {
             | Measure::Reordered => symptom.class() > Class::Delivery,
             _ => false,
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fix_has_no_effect_only_if_no_figure_moves() {
+        for (remainder, has_moved, verdict) in [
+            (100, false, FixVerdict::NoEffect),
+            (80, true, FixVerdict::Insufficient),
+            (110, true, FixVerdict::Insufficient),
+            (111, true, FixVerdict::Harmful),
+        ] {
+            assert_eq!(without_benefit(100, remainder, has_moved), verdict);
+        }
+    }
 }

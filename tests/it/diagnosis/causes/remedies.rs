@@ -84,22 +84,38 @@ fn a_small_scenario_gets_its_cause_and_a_fix_that_lasts() {
 }
 
 #[test]
-fn a_change_that_fails_an_expectation_is_no_fix() {
-    // Records expire after 120 s, or else wait for the whole outage of 300 s.
-    let limit = "expect=[{metric='producer.*.kdrill-record-latency-max-ms', below=200000}]";
-    let report = report(
-        &Sandbox::of("remedies"),
-        &format!("outage.toml --set \"{limit}\""),
-    );
-    let fixes = report["replays"]["problems"][0]["fixes"]
-        .as_array()
-        .unwrap();
-    let longer = fixes
-        .iter()
-        .find(|it| it["remedies"][0] == "outlast-outage")
-        .unwrap();
-    assert_eq!(longer["verdict"], "harmful");
-    assert!(longer["text"].to_string().contains("fails the expectation"));
+fn a_change_is_no_fix_only_if_it_fails_an_expectation_that_held() {
+    // Of 2,000 records, over 20 expire after 120 s, unless they wait for the whole outage of 300 s.
+    // Their latency is unknown, so a limit on it is inconclusive.
+    for (metric, most, verdict, words) in [
+        (
+            "ledger.records-acked",
+            1_990,
+            "harmful",
+            "fails the expectation",
+        ),
+        (
+            "producer.*.kdrill-record-latency-max-ms",
+            200_000,
+            "helps",
+            "fails with it",
+        ),
+    ] {
+        let limit = format!("expect=[{{metric='{metric}', below={most}}}]");
+        let report = report(
+            &Sandbox::of("remedies"),
+            &format!("outage.toml --set \"{limit}\""),
+        );
+        let mut fixes = report["replays"]["problems"][0]["fixes"]
+            .as_array()
+            .unwrap()
+            .iter();
+        let longer = fixes
+            .find(|it| it["remedies"][0] == "outlast-outage")
+            .unwrap();
+        assert_eq!(longer["verdict"], verdict, "{metric}");
+        assert!(longer["text"].to_string().contains(words), "{metric}");
+    }
 }
 
 #[cfg(target_os = "linux")]
