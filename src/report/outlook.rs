@@ -29,7 +29,8 @@ pub(super) fn sentences(outlook: &Outlook, session: &Session) -> Vec<String> {
 /// A sentence without a full stop, unless a rolling restart has reached all its brokers.
 pub(super) fn unfinished_roll(waiting: usize) -> Option<String> {
     let brokers = count(waiting as u64, "broker");
-    (waiting > 0).then(|| format!("The run ends with {brokers} still to restart"))
+    let reason = "a roll goes on only while all replicas are in sync";
+    (waiting > 0).then(|| format!("The run ends with {brokers} still to restart: {reason}"))
 }
 
 /// It is empty for a change that was seen to be harmless.

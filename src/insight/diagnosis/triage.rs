@@ -282,7 +282,9 @@ fn recovery(harm: &ProblemHarm, simulation: &Simulation, insight: &Insight) -> O
         .producers()
         .filter_map(|it| insight.latency().by_record.producer(it)?.last_late)
         .max()?;
-    if harm.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY {
+    // A later fault can make a few more records late.
+    let is_own = last_late <= harm.whole().last + RECOVERY;
+    if harm.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY || !is_own {
         return None;
     }
     let config = simulation.config();

@@ -69,7 +69,8 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
     let brokers = config.brokers.len() as u32;
     // No number of replicas outlasts the loss of every broker at once.
     let stops_all = |fault: &&Fault| {
-        fault.repair() == Remedy::RestoreBroker && config.brokers.len() <= fault.steps().len()
+        let is_at_once = fault.repair() == Remedy::RestoreBroker && !fault.is_roll();
+        is_at_once && config.brokers.len() <= fault.steps().len()
     };
     if brokers > 1 && draft.causes.iter().any(stops_all) {
         return;

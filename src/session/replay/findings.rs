@@ -223,6 +223,10 @@ impl Replayer<'_> {
                 self.try_fixes(&mut problems[index], &suggestions);
             }
         }
+
+        for tested in &mut problems {
+            self.apportion(&mut tested.problem);
+        }
         problems
     }
 
@@ -283,13 +287,13 @@ impl Replayer<'_> {
         }
     }
 
-    /// The amount of a part that its fault can account for. A producer that misses its rate anyway
-    /// would have sent only a share of the records that were due during an outage.
-    pub(super) fn avoidable(&mut self, finding: &Finding, part: &SymptomPart) -> u64 {
-        let is_standing = |it: &SymptomPart| it.cause.command().is_none() && it.shares_victim(part);
+    /// The amount of a part that its fault accounts for. A producer that misses its rate anyway
+    /// would have left some records unsent during an outage too.
+    fn avoidable(&mut self, finding: &Finding, part: &SymptomPart) -> u64 {
+        let own = || finding.parts.iter().filter(|it| it.shares_victim(part));
         let has_limit = finding.symptom == Symptom::Unsent
             && part.cause.is_fault()
-            && finding.parts.iter().any(is_standing);
+            && own().any(|it| it.cause.command().is_none());
         let faultless = Variation {
             omitted: (0..self.faults.len()).collect(),
             ..Variation::default()
@@ -298,12 +302,42 @@ impl Replayer<'_> {
             return part.amount;
         };
 
-        let sent = outcome.completed(&part.victims);
-        let unsent: f64 = part
-            .producers()
-            .map(|it| outcome.measures.sum_of(Measure::NeverSent, &[it]))
+        let victims: Vec<_> = part.producers().collect();
+        let [with, without] =
+            [self.original(), outcome].map(|it| it.measures.sum_of(Measure::NeverSent, &victims));
+        let claimed: u64 = own()
+            .filter(|it| it.cause.is_fault())
+            .map(|it| it.amount)
             .sum();
-        (part.amount as f64 * sent / (sent + unsent).max(1.0)) as u64
+        let share = (with - without) / claimed.max(1) as f64;
+        (part.amount as f64 * share.clamp(0.0, 1.0)).round() as u64
+    }
+
+    /// Gives a lasting limit the unsent records that no fault accounts for. Its fix cannot deliver
+    /// them during an outage, so this follows the trials.
+    fn apportion(&mut self, problem: &mut Problem) {
+        for harm in problem
+            .harms
+            .iter_mut()
+            .filter(|it| it.symptom == Symptom::Unsent)
+        {
+            let finding = self.triage.finding_of(harm);
+            let is_limit = harm.main().cause.command().is_none();
+            for part in &finding.parts {
+                let mut own = harm.parts.iter();
+                let is_own =
+                    own.any(|it| it.cause.has_root_of(&part.cause) && it.shares_victim(part));
+                if is_own && !is_limit {
+                    harm.amount -= harm.amount.min(part.amount - self.avoidable(finding, part));
+                } else if is_limit
+                    && harm.shares_victim(part)
+                    && let excess @ 1.. = part.amount - self.avoidable(finding, part)
+                {
+                    harm.amount += excess;
+                    harm.parts[0].last = harm.parts[0].last.max(part.last);
+                }
+            }
+        }
     }
 
     fn causes_of(&mut self, finding: &Finding) -> Examined {

@@ -41,7 +41,7 @@ pub(crate) struct Trial {
     pub(crate) failed_expectations: [u64; 2],
     /// The name of an expectation that fails only with the fix.
     pub(crate) broken: Option<String>,
-    /// The brokers that its rolling restart has not reached by the end.
+    /// The brokers that a roll has not reached by the end, unless the original has such too.
     pub(crate) unrolled: usize,
     /// The symptoms of the run that it at least halves.
     pub(crate) relieved: Vec<Symptom>,

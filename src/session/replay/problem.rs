@@ -123,12 +123,14 @@ impl Replayer<'_> {
             *cause = standing;
         }
 
-        // A change of settings can be a cause without being in the chain.
+        // A change of settings or of the rate can be a cause without being in the chain.
         let original = self.original();
         for &(index, _) in &causes.effects {
             let without = self.known(&Variation::without(index, 0));
             let is_own = without.is_some_and(|it| it.remainder(lead, &original) < lead.amount);
-            if is_own && self.faults[index].repair() == Remedy::RollBack && !has_part(index) {
+            let repair = self.faults[index].repair();
+            if is_own && matches!(repair, Remedy::RollBack | Remedy::LowerRate) && !has_part(index)
+            {
                 push_new(&mut behind, &self.faults[index]);
             }
         }

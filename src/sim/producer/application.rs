@@ -355,11 +355,15 @@ impl Application {
                 }]),
                 None => self.loads[index].config.rate.clone(),
             };
-            self.change_pace(index, now, |pace| pace.set(rate));
+            let threads = self.threads.iter().filter(|it| it.load == Some(index));
+            let queued = threads.filter(|it| self.loads[index].has_queue(it, now));
+            let queued_since = queued.map(|it| it.arrives_at).min();
+            self.change_pace(index, now, |pace| pace.set(rate, now, queued_since));
         }
         for thread in &mut self.threads {
             let Some(load) = thread.load else { continue };
-            if thread.waiting == Waiting::Working && thread.pending_record.is_none() {
+            let is_idle = thread.waiting == Waiting::Working && thread.pending_record.is_none();
+            if is_idle && !self.loads[load].has_queue(thread, now) {
                 let pace = &self.loads[load].pace;
                 let arrival = self.loads[load].config.arrival;
                 let next = thread.next_interval(pace, arrival, now);

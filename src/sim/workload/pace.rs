@@ -16,6 +16,9 @@ const MICRO: u64 = 1_000_000;
 #[derive(Clone, Debug)]
 pub struct Pace {
     rate: Rate,
+    /// The replaced schedules by which queued records have arrived, each with its end. The oldest
+    /// comes first.
+    replaced: Vec<(Vec<RateStep>, SimTime)>,
     threads: u64,
     /// Rate factor of a throttle, in parts per million.
     factor_ppm: u32,
@@ -39,6 +42,7 @@ impl Pace {
     pub fn new(rate: &Rate, threads: u32) -> Self {
         let mut pace = Self {
             rate: rate.clone(),
+            replaced: Vec::new(),
             threads: u64::from(threads.max(1)),
             factor_ppm: 1_000_000,
             interval_min: SimSpan::ZERO,
@@ -65,21 +69,39 @@ impl Pace {
             Rate::Max => SimTime::ZERO,
             Rate::Steps(steps) => steps.last().map_or(SimTime::ZERO, |it| it.from + it.ramp),
         };
+        let from = self.replaced.last().map_or(from, |it| from.max(it.1));
         self.steady = (from, self.compute_step(from).interval);
     }
 
-    /// Replaces the schedule.
-    pub fn set(&mut self, rate: Rate) {
-        self.rate = rate;
+    /// Replaces the schedule at `now`. The earlier ones stay known from `queued_since`, when the
+    /// oldest record that is still to be sent has arrived.
+    pub fn set(&mut self, rate: Rate, now: SimTime, queued_since: Option<SimTime>) {
+        if let Rate::Steps(steps) = std::mem::replace(&mut self.rate, rate) {
+            self.replaced.push((steps, now));
+        }
+        self.replaced
+            .retain(|it| queued_since.is_some_and(|since| since < it.1));
         self.find_steady();
+    }
+
+    /// Whether the rate has not been `"max"` between two times.
+    pub(crate) fn has_schedule_since(&self, since: SimTime, now: SimTime) -> bool {
+        self.paced_since(now) <= since && self.records_between(since, now).is_some()
+    }
+
+    /// The steps in force at a time, and until when; `None` for `"max"`.
+    fn schedule_at(&self, at: SimTime) -> Option<(&[RateStep], SimTime)> {
+        match (self.replaced.iter().find(|it| at < it.1), &self.rate) {
+            (Some((steps, end)), _) => Some((steps, *end)),
+            (None, Rate::Steps(steps)) => Some((steps, SimTime::NEVER)),
+            (None, Rate::Max) => None,
+        }
     }
 
     /// Millionths of records per second that all threads together try at `now`.
     pub fn micro_rate(&self, now: SimTime) -> u64 {
-        let base = match &self.rate {
-            Rate::Max => RATE_MAX * MICRO,
-            Rate::Steps(steps) => rate_of(steps, now).0,
-        };
+        let schedule = self.schedule_at(now);
+        let base = schedule.map_or(RATE_MAX * MICRO, |(steps, _)| rate_of(steps, now).0);
         (u128::from(base) * u128::from(self.factor_ppm) / u128::from(MICRO)) as u64
     }
 
@@ -93,7 +115,14 @@ impl Pace {
             return None;
         }
         let factor = f64::from(self.factor_ppm) / MICRO as f64;
-        Some((records_until(steps, to) - records_until(steps, from)) * factor)
+        let mut records = 0.0;
+        let mut start = from;
+        for (steps, end) in &self.replaced {
+            let end = start.max(to.min(*end));
+            records += records_until(steps, end) - records_until(steps, start);
+            start = end;
+        }
+        Some((records + (records_until(steps, to) - records_until(steps, start))) * factor)
     }
 
     /// The end of the last step at `"max"` before `now`, or else time zero.
@@ -122,10 +151,10 @@ impl Pace {
     }
 
     fn compute_step(&self, now: SimTime) -> Step {
-        let until = match &self.rate {
-            Rate::Max => SimTime::NEVER,
-            Rate::Steps(steps) => rate_of(steps, now).1,
-        };
+        let schedule = self.schedule_at(now);
+        let until = schedule.map_or(SimTime::NEVER, |(steps, end)| {
+            rate_of(steps, now).1.min(end)
+        });
         let rate = self.micro_rate(now);
         let interval = if rate == 0 {
             u128::from(u64::MAX) << 32

@@ -76,6 +76,27 @@ fn a_roll_waits_for_a_follower_that_is_out_of_sync() {
 }
 
 #[test]
+fn the_queue_of_an_open_load_is_sent_after_its_burst() {
+    // The host carries a third of the burst, and drains the rest in under 10 s.
+    let narrow =
+        "--set pacing=open --set producer.app.host-bandwidth=300kB/s --set buffer.memory=131072";
+    for timeline in [
+        &[(2, "rate app 8000 --for 3s")][..],
+        &[(2, "rate app 8000"), (5, "rate app 100")],
+    ] {
+        let sandbox = Sandbox::empty();
+        sandbox.write("run.toml", scenario(3, 30, timeline));
+        let line = format!("run run.toml --format json --replay-budget 0 {narrow} --set expect=[]");
+        let totals = &sandbox.run(&line, 0).json()["totals"];
+        let sent = totals["records_sent"].as_u64().expect("a count");
+        assert!(
+            sent.abs_diff(100 * 27 + 8_000 * 3) <= 5,
+            "{timeline:?}: {sent}"
+        );
+    }
+}
+
+#[test]
 fn a_guessed_command_for_a_roll_leads_to_the_real_one() {
     for line in ["broker roll *", "broker rolling-restart"] {
         let message = rejection(&scenario(3, 20, &[(1, line)]));

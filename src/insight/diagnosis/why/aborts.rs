@@ -6,7 +6,7 @@ use crate::insight::names::{self, transactional_id};
 use crate::insight::transaction_history::Activity;
 use crate::insight::warning::WarningKind;
 use crate::sim::command::operation::Step;
-use crate::sim::command::{Command, ProducerFault};
+use crate::sim::command::{Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
@@ -194,14 +194,28 @@ impl Context<'_> {
             .producer_indices()
             .filter(|&it| transactional_id(config, it) == id)
             .collect();
-        // An instance that was stopped or cut off, or has no lasting load, is meant to be replaced.
+        // An instance that was stopped or cut off when another started, or has no lasting load, is
+        // meant to be replaced.
         let is_replaced = |&it: &ProducerIndex| {
             let fault = self.caused_by(|command| match *command {
-                Command::Producer(other, fault) => other == it && fault != ProducerFault::Restart,
-                Command::Link(one, other, _) => [one, other].contains(&Peer::Producer(it)),
+                Command::Producer(other, fault) => {
+                    other == it && !matches!(fault, ProducerFault::Restart | ProducerFault::Resume)
+                }
+                Command::Link(
+                    one,
+                    other,
+                    LinkFault::Cut | LinkFault::Refuse | LinkFault::Delay(_),
+                ) => [one, other].contains(&Peer::Producer(it)),
                 _ => false,
             });
-            matches!(fault, Cause::Command(_)) || config.producers[it.index()].loads.is_empty()
+            let others = sharing.iter().filter(|&&other| other != it);
+            let takeover = others.filter_map(|&it| self.last_start(it)).max();
+            let lasts = |fault| {
+                self.repair_time(fault)
+                    .is_none_or(|end| takeover <= Some(end))
+            };
+            matches!(&fault, Cause::Command(it) if lasts(it))
+                || config.producers[it.index()].loads.is_empty()
         };
         let has_returned = |it: &ProducerIndex| {
             let lane = self.insight.transaction_history().producers.get(it);

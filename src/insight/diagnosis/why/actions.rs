@@ -83,6 +83,16 @@ impl<'a> Context<'a> {
         }))
     }
 
+    /// When a later step first restored something that this one broke.
+    pub(super) fn repair_time(self, fault: &Applied) -> Option<SimTime> {
+        let mut later = self.insight.history.steps().filter(|it| fault.at < it.at);
+        let repairs = |step: &&Applied| {
+            let mut broken = fault.assignments.iter();
+            broken.any(|it| step.breaks(&it.property, it.aspect) == Some(false))
+        };
+        Some(later.find(repairs)?.at)
+    }
+
     /// The latest command that cut a link, even if that has healed.
     pub(super) fn last_cut(self, one: Peer, two: Peer) -> Cause {
         let link = Property::Link(one, two);

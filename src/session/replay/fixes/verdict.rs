@@ -268,7 +268,11 @@ impl Pair<'_> {
             &symptoms,
             names,
         );
-        trial.unrolled = after.unrolled;
+        trial.unrolled = if before.unrolled == 0 {
+            after.unrolled
+        } else {
+            0
+        };
 
         let victims = producers(problem.lead());
         let is_others = |measure| {
@@ -373,9 +377,11 @@ impl Pair<'_> {
         let increase =
             |measure| after.amounts.total(measure) as f64 - before.amounts.total(measure) as f64;
         let saved = harm.amount.saturating_sub(self.remainder(harm)) as f64;
+        let victims = harm.whole().victims;
+        let gained = after.completed(&victims) - before.completed(&victims);
         let ends_with = |hazard| {
             let mut threats = after.amounts.ending.threats(hazard);
-            threats.any(|it| harm.whole().victims.contains(&it.subject))
+            threats.any(|it| victims.contains(&it.subject))
         };
 
         match harm.symptom {
@@ -385,6 +391,10 @@ impl Pair<'_> {
             }
             Symptom::Late => {
                 2.0 * increase(Measure::Backlogged).max(increase(Measure::Unsent)) >= saved
+            }
+            // The application's own queue has only moved into the client.
+            Symptom::Unsent if RECORDS_FEW as f64 <= saved && gained < (1.0 - EFFECT) * saved => {
+                true
             }
             Symptom::Warning(WarningKind::LagGrows) => ends_with(Hazard::RisingLag),
             Symptom::Warning(WarningKind::DiskFilling) => ends_with(Hazard::FillingDisk),

@@ -74,6 +74,13 @@ impl Load {
         self.demand.at = now;
     }
 
+    /// Whether records that have arrived on a schedule wait for a thread.
+    pub(super) fn has_queue(&self, thread: &Thread, now: SimTime) -> bool {
+        self.config.pacing == Pacing::Open
+            && thread.arrives_at < now
+            && self.pace.has_schedule_since(thread.arrives_at, now)
+    }
+
     /// Whether a thread's latest record has arrived on a schedule, and is late before it is
     /// accepted.
     pub(super) fn is_backlogged(&self, thread: &Thread, limit: LatencyLimit, now: SimTime) -> bool {

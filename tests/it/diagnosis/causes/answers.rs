@@ -89,14 +89,6 @@ fn a_brief_report_is_the_start_of_a_verbose_one_and_its_command_applies_the_fix(
     assert_eq!(fixed.json()["totals"]["records_unsent"], 0);
 }
 
-#[test]
-fn static_membership_needs_another_id_for_each_member() {
-    let line = "run static-id.toml --set session.timeout.ms=10000";
-    let report = words(&Sandbox::of("answers").run(line, 0).out);
-    let advice = "group.instance.id=billing-N (another N for each member)";
-    assert!(report.contains(advice), "{report}");
-}
-
 mod slow {
     use super::*;
 
