@@ -165,7 +165,7 @@ remedies! {
         needs: [Idempotence],
     }
     OutlastOutage: Wait {
-        advice: "Give records enough time and buffer space to outlast the delay.",
+        advice: "Let the client hold its records through the delay.",
         set: ["delivery.timeout.ms>=600000"],
     }
     LargerBuffer: Wait {

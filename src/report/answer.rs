@@ -17,7 +17,7 @@ use crate::insight::warning::WarningKind;
 use crate::insight::why::{Explanation, Mechanism};
 use crate::remedy::{self, Approach};
 use crate::session::faults::{self, Fault};
-use crate::session::replay::bottleneck::{Binding, Bottleneck};
+use crate::session::replay::bottleneck::Bottleneck;
 use crate::session::replay::causes::{Attribution, Conclusion};
 use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
@@ -221,12 +221,12 @@ impl<'a> Section<'a> {
         };
         let mut chain = chain(symptom, cause, &tested.problem.notes);
         let relaxed = relaxed(tested);
-        let has_own_table = |it: &Binding| {
-            tested
+        // The table of a fix that gets around the limit is evidence enough.
+        let is_evident = tested.bottleneck.binding().is_some()
+            && tested
                 .tested_fix()
-                .is_some_and(|trial| trial.fix.remedies == it.trial.fix.remedies)
-        };
-        if !tested.bottleneck.binding().is_some_and(has_own_table) {
+                .is_some_and(|it| it.fix.approach() != Approach::Wait);
+        if !is_evident {
             chain.extend(relaxed.clone());
         }
 

@@ -53,31 +53,10 @@ impl<'a> Tried<'a> {
         )
     }
 
-    /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
-    pub(super) fn reservations(self) -> Vec<String> {
+    /// Clauses on the other harms that it leaves. Its figures show what is left of its own symptom,
+    /// and a lesser warning would add nothing.
+    fn remaining_harms(self) -> Vec<String> {
         let trial = self.trial;
-        let verdict = match (trial.verdict, &trial.broken) {
-            (FixVerdict::Helps, _) => None,
-            (FixVerdict::Untested, _) => Some(format!("This is untested: {}.", self.obstacle)),
-            (FixVerdict::Inconclusive, _) => {
-                Some("Another seed does as well without it.".to_owned())
-            }
-            (FixVerdict::Harmful, Some(name)) if trial.has_effect => {
-                Some(format!("It fails the expectation \"{}\".", escaped(name)))
-            }
-            (FixVerdict::Harmful, _) => Some("It does worse harm.".to_owned()),
-            (FixVerdict::Postpones, _) => {
-                Some("It leaves the records undelivered or the backlog growing.".to_owned())
-            }
-            (FixVerdict::Insufficient | FixVerdict::NoEffect, _) => {
-                Some("It does not help.".to_owned())
-            }
-        };
-        if let Some(verdict) = verdict {
-            return vec![verdict];
-        }
-
-        // Its figures show what is left of its own symptom, and a lesser warning would add nothing.
         let left = trial
             .leaves
             .iter()
@@ -105,10 +84,37 @@ impl<'a> Tried<'a> {
         let mut left: Vec<_> = left.collect();
         left.dedup();
         left.truncate(LEFT_MAX);
+        left
+    }
 
+    /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
+    pub(super) fn reservations(self) -> Vec<String> {
+        let trial = self.trial;
+        let verdict = match (trial.verdict, &trial.broken) {
+            (FixVerdict::Helps, _) => None,
+            (FixVerdict::Untested, _) => Some(format!("This is untested: {}.", self.obstacle)),
+            (FixVerdict::Inconclusive, _) => {
+                Some("Another seed does as well without it.".to_owned())
+            }
+            (FixVerdict::Harmful, Some(name)) if trial.has_effect => {
+                Some(format!("It fails the expectation \"{}\".", escaped(name)))
+            }
+            (FixVerdict::Harmful, _) => Some("It does worse harm.".to_owned()),
+            (FixVerdict::Postpones, _) => {
+                Some("It leaves the records undelivered or the backlog growing.".to_owned())
+            }
+            (FixVerdict::Insufficient | FixVerdict::NoEffect, _) => {
+                Some("It does not help.".to_owned())
+            }
+        };
+        if let Some(verdict) = verdict {
+            return vec![verdict];
+        }
+
+        let left = self.remaining_harms();
         let need = trial.fix.need.iter();
         let mut sentences: Vec<_> = need
-            .map(|it| format!("A replay needs {it}; the rest is margin."))
+            .map(|it| format!("A replay needs about {it}."))
             .collect();
         sentences.extend(outlook::unfinished_roll(trial.unrolled).map(|it| it + "."));
         if !left.is_empty() {

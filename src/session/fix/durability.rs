@@ -63,16 +63,21 @@ pub(super) fn two_in_sync(draft: &mut Draft<'_>) {
     });
 }
 
+/// No number of replicas outlasts the loss of every broker at once.
+fn stops_all(fault: &Fault, brokers: usize) -> bool {
+    fault.repair() == Remedy::RestoreBroker && !fault.is_roll() && brokers <= fault.steps().len()
+}
+
 /// Three replicas, or one more than `min.insync.replicas`, as far as there are brokers.
 pub(super) fn replicate(draft: &mut Draft<'_>) {
     let config = draft.config;
     let brokers = config.brokers.len() as u32;
-    // No number of replicas outlasts the loss of every broker at once.
-    let stops_all = |fault: &&Fault| {
-        let is_at_once = fault.repair() == Remedy::RestoreBroker && !fault.is_roll();
-        is_at_once && config.brokers.len() <= fault.steps().len()
-    };
-    if brokers > 1 && draft.causes.iter().any(stops_all) {
+    if brokers > 1
+        && draft
+            .causes
+            .iter()
+            .any(|it| stops_all(it, config.brokers.len()))
+    {
         return;
     }
 
@@ -97,9 +102,15 @@ pub(super) fn replicate(draft: &mut Draft<'_>) {
             );
         }
     }
+    replicate_created_topics(draft);
+}
+
+/// The same for the topics that the brokers create. Their settings apply only to new topics, so a
+/// real cluster needs a reassignment instead.
+fn replicate_created_topics(draft: &mut Draft<'_>) {
+    let config = draft.config;
     let settings = &config.brokers[0].settings;
-    let least = brokers.min(3) as u16;
-    // These settings only create topics, so a real cluster needs a reassignment instead.
+    let least = config.brokers.len().min(3) as u16;
     let created = draft
         .topics
         .iter()

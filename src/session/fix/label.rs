@@ -1,10 +1,10 @@
 //! Describes the changes of a fix, with or without their targets.
 
 use super::Fix;
+use super::size::Unit;
 use super::target::{self, Group, Kind, Target};
 use crate::compact::push_new;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
-use crate::text::number;
 
 /// A label gives the settings of this many targets of one kind.
 const GROUPS_MAX: usize = 2;
@@ -33,14 +33,14 @@ impl PartialEq for Shown {
 
 /// The value of a Kafka setting with its unit, if it is a large size.
 pub(super) fn size_note(key: &str, value: &str) -> Option<String> {
-    let (factor, per) = match key.rsplit(['.', '_']).next()? {
-        "bytes" | "size" | "memory" => (1, ""),
-        "kbytes" => (1_024, ""),
-        _ if key == PRODUCER_BYTE_RATE => (1, "/s"),
+    let unit = match key.rsplit(['.', '_']).next()? {
+        "bytes" | "size" | "memory" => Unit::Bytes,
+        "kbytes" => Unit::Kibibytes,
+        _ if key == PRODUCER_BYTE_RATE => Unit::BytesPerSecond,
         _ => return None,
     };
-    let bytes = value.parse::<u64>().ok()? * factor;
-    (SIZE_MIN <= bytes).then(|| number::size(bytes) + per)
+    let value = value.parse().ok()?;
+    (SIZE_MIN <= value || unit == Unit::Kibibytes).then(|| unit.text(value))
 }
 
 impl Shown {
@@ -139,10 +139,10 @@ impl Fix {
         }
     }
 
-    /// Whether it has a setting, a tool's option or a capacity that applies to a real cluster.
+    /// Whether it has a setting or a tool's option that the user can copy to a real cluster.
     pub(crate) fn has_real_values(&self) -> bool {
         let is_real = |it: &Shown| it.is_setting() || it.target.kind == Kind::Operation;
-        self.shown.iter().any(is_real) || !self.capacities.is_empty()
+        self.shown.iter().any(is_real)
     }
 
     fn without(&self, quote: fn(&str) -> String) -> Option<String> {
@@ -194,7 +194,7 @@ mod tests {
             ("buffer.memory", "150994944", Some("144 MiB")),
             ("batch.size", "16384", Some("16 KiB")),
             ("queue.buffering.max.kbytes", "2048", Some("2 MiB")),
-            ("producer_byte_rate", "1048576", Some("1 MiB/s")),
+            ("producer_byte_rate", "2300000", Some("2.3MB/s")),
             ("batch.size", "9999", None),
             ("send.buffer.bytes", "-1", None),
             ("queue.buffering.max.messages", "500000", None),

@@ -110,7 +110,7 @@ impl Session {
                         .iter()
                         .all(|it| it.relaxation.changes != new.relaxation.changes) =>
                 {
-                    limits.push(new)
+                    limits.push(new);
                 }
                 None if Some(mechanism) == named => return Vec::new(),
                 _ => {}

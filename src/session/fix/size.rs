@@ -84,7 +84,7 @@ impl Unit {
     }
 
     /// A value as a sentence gives it.
-    fn text(self, value: u64) -> String {
+    pub(super) fn text(self, value: u64) -> String {
         match self {
             Self::Bytes => number::size(value),
             Self::Kibibytes => number::size(1_024 * value),

@@ -23,6 +23,7 @@ const FIXES_MAX: usize = 8;
 const EXTENSIONS_MAX: usize = 2;
 
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Trial {
     pub(crate) fix: Fix,
     pub(crate) verdict: FixVerdict,
@@ -70,6 +71,7 @@ pub(super) struct Score {
 
 /// Lower is better. The fields decide in their order.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of one order")]
 struct Rank {
     lacks_effect: bool,
     verdict: FixVerdict,
@@ -252,6 +254,12 @@ impl Replayer<'_> {
         best: &mut Trial,
         proposals: &[Fix],
     ) -> Option<()> {
+        // A protection has done its job if the harm is gone and no other has taken its place.
+        let is_gone = best.verdict == FixVerdict::Helps && best.amount == Some(0);
+        if harm.depends_on_timing() && is_gone && best.added_harms() == 0 {
+            return None;
+        }
+
         let mut latest = best.clone();
         for _ in 0..EXTENSIONS_MAX {
             let outcome = self.known(&self.variation(&latest.fix))?;

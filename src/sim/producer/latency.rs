@@ -84,7 +84,7 @@ impl Producer {
         }
     }
 
-    /// Emits the wait of an open load's backlog, which an exit or a new rate discards.
+    /// Emits the wait of an open load's backlog, which an exit discards.
     pub(super) fn time_backlog(&self, ctx: &mut Context<'_>) {
         for waiting in self.backlog(ctx.now) {
             ctx.outbox.latency(waiting);

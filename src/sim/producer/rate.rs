@@ -20,7 +20,6 @@ impl Producer {
         ctx: &mut Context<'_>,
         micro_records_per_second: Option<u64>,
     ) -> Result<(), &'static str> {
-        self.time_backlog(ctx);
         let application = self
             .application
             .as_mut()

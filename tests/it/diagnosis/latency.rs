@@ -200,6 +200,7 @@ fn a_backlog_counts_as_late_although_it_is_discarded_or_waits_behind_retries() {
     let late = |report: &Value| report["record_latency"]["app"]["records_late_before_send"].clone();
     // One batch fills the buffer, so records wait from 20 s, and are late 0.11 s after that.
     let tiny = "--set producer.app.config.buffer.memory=16384";
+    // A crash discards the backlog, and a lower rate only keeps it from growing.
     for command in ["rate app 0", "producer crash app"] {
         let added = format!("{tiny} --set \"timeline.2={{at='25s', do='{command}'}}\"");
         assert_near(&late(&report(&open, &added)), 4_890.0);

@@ -3,7 +3,7 @@
 
 use super::{FixVerdict, Score, Trial};
 use crate::insight::names;
-use crate::insight::triage::{Class, Problem, ProblemHarm};
+use crate::insight::triage::{Class, Problem, ProblemHarm, SymptomPart};
 use crate::insight::why::Mechanism;
 use crate::session::fix::Fix;
 use crate::session::fix::limits::relaxation;
@@ -28,7 +28,7 @@ impl Score {
     fn improves_on(self, earlier: Self, is_cure: bool) -> bool {
         self.unmet < earlier.unmet
             || PROGRESS * (self.left as f64) < earlier.left as f64
-            || self.is_behind < earlier.is_behind
+            || (earlier.is_behind && !self.is_behind)
             || (!is_cure && PROGRESS * earlier.throughput < self.throughput)
     }
 }
@@ -197,10 +197,15 @@ impl Search<'_, '_> {
             .harms
             .iter()
             .flat_map(|it| &it.parts)
-            .flat_map(|it| it.producers());
+            .flat_map(SymptomPart::producers);
         let victims: Vec<_> = harmed
             .map(|it| format!("producer.{}", names::service_of(&run.simulation, it)))
             .collect();
+
+        // Every producer of a skewed or lagging topic has a share in that.
+        if victims.is_empty() {
+            return;
+        }
 
         let subjects = self.trial.fix.subjects(&run.loaded().document);
         for table in subjects

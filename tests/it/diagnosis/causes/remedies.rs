@@ -85,12 +85,12 @@ fn a_small_scenario_gets_its_cause_and_a_fix_that_lasts() {
 
 #[test]
 fn a_change_is_no_fix_only_if_it_fails_an_expectation_that_held() {
-    // Of 2,000 records, over 20 expire after 120 s, unless they wait for the whole outage of 300 s.
-    // Their latency is unknown, so a limit on it is inconclusive.
+    // At 5 records/s, 600 are pending when they expire after 120 s, and 1,500 if they wait for the
+    // whole outage. The latency of the expired ones is unknown, so a limit on it is inconclusive.
     for (metric, most, verdict, words) in [
         (
-            "ledger.records-acked",
-            1_990,
+            "ledger.records-under-way",
+            1_000,
             "harmful",
             "fails the expectation",
         ),
@@ -101,7 +101,7 @@ fn a_change_is_no_fix_only_if_it_fails_an_expectation_that_held() {
             "fails with it",
         ),
     ] {
-        let limit = format!("expect=[{{metric='{metric}', below={most}}}]");
+        let limit = format!("expect=[{{metric='{metric}', reduce='max', below={most}}}]");
         let report = report(
             &Sandbox::of("remedies"),
             &format!("outage.toml --set \"{limit}\""),
