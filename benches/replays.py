@@ -35,6 +35,7 @@ def run(binary: Path, name: str, options: list[str]) -> Usage:
     child = subprocess.Popen(
         [binary, FOLDER / f"{name}.toml", "--headless", *options],
         stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
     )
     _, status, usage = os.wait4(child.pid, 0)
     if status != 0:

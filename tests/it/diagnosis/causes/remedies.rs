@@ -104,7 +104,7 @@ fn a_change_is_no_fix_only_if_it_fails_an_expectation_that_held() {
         let limit = format!("expect=[{{metric='{metric}', reduce='max', below={most}}}]");
         let report = report(
             &Sandbox::of("remedies"),
-            &format!("outage.toml --set \"{limit}\""),
+            &format!("outage.toml --set metadata.recovery.strategy=none --set \"{limit}\""),
         );
         let mut fixes = report["replays"]["problems"][0]["fixes"]
             .as_array()
