@@ -229,6 +229,16 @@ impl<'a> Section<'a> {
         if !is_evident {
             chain.extend(relaxed.clone());
         }
+        if let Some(second) = tested
+            .bottleneck
+            .binding()
+            .and_then(|it| it.second.as_ref())
+        {
+            chain.push(format!(
+                "There is a second limit: {} helps too.",
+                second.relaxed
+            ));
+        }
 
         Self {
             problem: Some(problem),

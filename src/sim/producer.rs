@@ -374,11 +374,14 @@ impl Producer {
         self.process_start = ctx.now;
         self.state = ProcessState::Running;
         self.scrapes.go_on(ctx.now, monitor::EarliestScrape::Now);
-        self.rate_set = None;
+        self.rate_set = self.burst_rate();
         self.replays.fill(ReplayPosition::default());
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
-        self.application = Some(application.with_work(&self.work));
+        let application = self.application.insert(application.with_work(&self.work));
+        if self.rate_set.is_some() {
+            application.set_rate(self.rate_set, ctx.now);
+        }
         self.start_source(ctx);
         self.start_client(ctx);
         self.rehash_keys();

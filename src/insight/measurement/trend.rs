@@ -218,9 +218,11 @@ impl Curve {
         let quarter = recent.len() as f32 * self.bucket_seconds() / 4.0;
         let fallen = third.mean() - fourth.mean();
         let tolerance = notable * (quarter / WINDOW_SECONDS_MIN).min(1.0) / 4.0;
+        // A backlog that has risen to a ceiling dips with each response, but does not drain.
+        let dip = if fallen < 0.0 { notable } else { 0.0 };
         if fallen.abs() <= tolerance && self.last() <= third.max + tolerance {
             Trend::Steady
-        } else if self.last() < fourth.mean() {
+        } else if self.last() + dip < fourth.mean() {
             let pace = (fourth.max - self.last()) / quarter;
             Trend::Draining(self.last() / pace)
         } else {

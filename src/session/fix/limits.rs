@@ -101,6 +101,14 @@ impl Session {
             },
         ];
 
+        // A shorter round trip also relaxes a TCP window, so it is no rival of that.
+        let is_window = named
+            .and_then(relaxation)
+            .is_some_and(|it| matches!(it.0, Remedy::SocketBuffers | Remedy::ReplicaBuffers));
+        let others = others
+            .into_iter()
+            .filter(|&it| !(is_window && it == Mechanism::RoundTrips));
+
         let mut limits: Vec<Limit> = Vec::new();
         for mechanism in named.into_iter().chain(others) {
             let draft = Draft::new(self, &part, class, &[], mechanism);
@@ -166,12 +174,12 @@ impl Session {
     fn load_text(&self, producer: ProducerIndex, victim: ProducerIndex, limit: &Limit) -> String {
         let simulation = &self.simulation;
         let [name, victim] = [producer, victim].map(|it| names::service_of(simulation, it));
-        let services = services_of(self, [producer].into_iter());
-        let rate: f64 = services
-            .iter()
-            .map(|it| it.demand.records * it.instances as f64)
+        let instances = simulation
+            .exact_producers()
+            .filter(|&it| names::service_of(simulation, it) == name);
+        let rate: f64 = instances
+            .map(|it| self.insight.demand(simulation, it, None).records)
             .sum();
-
         let load = if simulation.is_unpaced(producer) {
             "has no rate limit".to_owned()
         } else {

@@ -167,7 +167,7 @@ impl Fix {
                 fix = fix.only(|path| path != buffer.path);
             } else {
                 fix.resize(buffer, value);
-                fix.need.get_or_insert_with(|| buffer.unit.text(peak));
+                fix.need.get_or_insert_with(|| self.need_of(buffer, peak));
             }
         }
         Some(fix)
@@ -205,8 +205,19 @@ impl Fix {
     pub(crate) fn with_margin(&self, rate: Rate, least: u32) -> Self {
         let capacity = &self.capacities[rate.index];
         Self {
-            need: Some(capacity.unit.text(capacity.at(least))),
+            need: Some(self.need_of(capacity, capacity.at(least))),
             ..self.with_rate(rate, least + 1)
+        }
+    }
+
+    /// A value of one of its capacities, with the key if it raises several rates.
+    fn need_of(&self, capacity: &Capacity, value: u64) -> String {
+        let text = capacity.unit.text(value);
+        let mut rates = self.capacities.iter().filter(|it| !it.unit.is_buffer());
+        if rates.any(|it| it.key() != capacity.key()) && !capacity.unit.is_buffer() {
+            format!("{text} of `{}`", capacity.key())
+        } else {
+            text
         }
     }
 

@@ -1,8 +1,11 @@
 //! Decides between the limits that may hold a producer back, by replaying the run with each of them
 //! relaxed.
 
+use std::cmp::Reverse;
+
 use super::Replayer;
 use super::fixes::{FixVerdict, Score, Trial};
+use crate::compact::Sort;
 use crate::insight::triage::Problem;
 use crate::insight::why::Explanation;
 use crate::session::Session;
@@ -10,7 +13,7 @@ use crate::session::fix::limits::{Limit, is_about_limit};
 use crate::sim::ids::ProducerIndex;
 
 /// With this gain, no other limit needs to be tried. Four times the capacity can give 0.75.
-const DECISIVE: f64 = 0.6;
+const DECISIVE: f64 = 0.7;
 /// The least gain in throughput that is not a matter of timing.
 const THROUGHPUT_MIN: f64 = 0.05;
 /// The same for the harm, which varies more.
@@ -32,6 +35,8 @@ pub(crate) enum Bottleneck {
 pub(crate) struct Binding {
     pub(crate) limit: Limit,
     pub(crate) trial: Trial,
+    /// Another limit whose replay gains a quarter or more.
+    pub(crate) second: Option<Limit>,
     victims: Vec<ProducerIndex>,
 }
 
@@ -82,8 +87,7 @@ impl Replayer<'_> {
     /// Relaxes the suspects in their order, until one is decisive.
     pub(super) fn bottleneck(&mut self, problem: &Problem) -> Bottleneck {
         let lead = problem.lead();
-        let mut best: Option<(f64, Limit, Trial)> = None;
-        let mut is_tested = false;
+        let mut tested: Vec<(f64, Limit, Trial)> = Vec::new();
         for limit in self.run.suspect_limits(lead) {
             let Some(trial) = self.probe(problem, lead, limit.relaxation.clone()) else {
                 continue;
@@ -91,30 +95,29 @@ impl Replayer<'_> {
             if trial.verdict == FixVerdict::Untested {
                 return Bottleneck::Untested;
             }
-            is_tested = true;
 
             let Score {
                 left, throughput, ..
             } = trial.score;
             let gain = gain(left as f64 / 1e3, throughput);
-            if best.as_ref().map_or(0.0, |it| it.0) < gain {
-                best = Some((gain, limit, trial));
-            }
+            tested.push((gain, limit, trial));
             if DECISIVE <= gain {
                 break;
             }
         }
 
-        match best {
-            Some((_, limit, trial)) => Bottleneck::Found(Box::new(Binding {
+        tested.stable_sort_by_key(|it| Reverse((1e3 * it.0) as u64));
+        let has_chain = lead.main().cause.mechanisms().next().is_some();
+        let mut best_first = tested.into_iter();
+        match best_first.next() {
+            Some((gain, limit, trial)) if gain > 0.0 => Bottleneck::Found(Box::new(Binding {
                 limit,
                 trial,
+                second: best_first.find(|it| RELIEF_MIN <= it.0).map(|it| it.1),
                 victims: lead.whole().producers().collect(),
             })),
-            None if is_tested && lead.main().cause.mechanisms().next().is_some() => {
-                Bottleneck::Unconfirmed
-            }
-            None => Bottleneck::Untested,
+            Some(_) if has_chain => Bottleneck::Unconfirmed,
+            _ => Bottleneck::Untested,
         }
     }
 }

@@ -41,6 +41,12 @@ impl Producer {
         }
     }
 
+    /// The rate in force, if it is that of a burst. A restart does not end one.
+    pub(super) fn burst_rate(&self) -> Option<u64> {
+        self.rate_set
+            .filter(|&rate| self.bursts.iter().any(|it| it.rate == rate))
+    }
+
     /// Ends the burst that is due. A rate that a later command has set stays in force.
     pub(crate) fn end_burst(&mut self, ctx: &mut Context<'_>) {
         let Some(index) = self.bursts.iter().position(|it| it.until <= ctx.now) else {

@@ -76,6 +76,19 @@ fn a_roll_waits_for_a_follower_that_is_out_of_sync() {
 }
 
 #[test]
+fn a_burst_outlasts_a_restart() {
+    let timeline = [(2, "rate app 1000 --for 10s"), (4, "producer restart app")];
+    let sandbox = Sandbox::empty();
+    sandbox.write("run.toml", scenario(3, 20, &timeline));
+    let line = "run run.toml --format json --set expect=[]";
+    let totals = &sandbox.run(line, 0).json()["totals"];
+    let sent = totals["records_sent"].as_u64().expect("a count");
+    // The new process starts within a second, or 1,000 records.
+    let due = 100 * 10 + 1_000 * 10;
+    assert!((due - 1_000..=due).contains(&sent), "{sent}");
+}
+
+#[test]
 fn the_queue_of_an_open_load_is_sent_after_its_burst() {
     // The host carries a third of the burst, and drains the rest in under 10 s.
     let narrow =

@@ -35,7 +35,7 @@ impl Score {
 
 impl Trial {
     /// Whether it does what a larger fix does. Unless a limit of the user's decides, every record
-    /// that the larger one delivers counts, while a delay need only be cured.
+    /// that the larger one delivers counts, and so does every delay that it cures.
     fn is_as_good_as(&self, larger: &Self, harm: &ProblemHarm) -> bool {
         let has_limit = harm.main().fails_expectation() && !larger.misses_limit;
         let is_cure_enough =
@@ -45,6 +45,7 @@ impl Trial {
             && self.score.is_behind <= larger.score.is_behind
             && self.added_harms() <= larger.added_harms()
             && larger.is_cure <= self.is_cure
+            && (has_limit || self.leaves.len() <= larger.leaves.len())
             && (is_cure_enough || self.score.left as f64 <= NOISE * larger.score.left as f64)
     }
 }
