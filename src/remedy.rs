@@ -169,8 +169,7 @@ remedies! {
         set: ["delivery.timeout.ms>=600000"],
     }
     LargerBuffer: Wait {
-        advice: "Enlarge the client's buffer to hold the backlog.",
-        price: "It cannot absorb a lasting overload.",
+        advice: "Enlarge the client's buffer for a temporary backlog.",
         set: ["buffer.memory=BYTES"],
     }
     LongerBlock: Wait {

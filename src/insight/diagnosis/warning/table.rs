@@ -304,7 +304,7 @@ warnings! {
         trigger: "An application has created at least 100 clients.",
         remedies: [ShareProducer],
         total: OfRun,
-        cause: "the application keeps replacing its producer instead of reusing one",
+        cause: "the application keeps replacing its producer",
     }
     ConsumersLockedOut {
         check: GroupCondition(condition::consumers_locked_out),

@@ -3,7 +3,7 @@
 
 use super::{FixVerdict, Score, Trial};
 use crate::insight::names;
-use crate::insight::triage::{Class, Problem, ProblemHarm, SymptomPart};
+use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::why::Mechanism;
 use crate::session::fix::Fix;
 use crate::session::fix::limits::relaxation;
@@ -34,6 +34,12 @@ impl Score {
 }
 
 impl Trial {
+    /// The kinds of harm that it leaves. A warning, such as a nearly full buffer, is none.
+    fn harms_left(&self) -> usize {
+        let is_warning = |it: &Symptom| matches!(it, Symptom::Warning(_));
+        self.leaves.iter().filter(|it| !is_warning(&it.0)).count()
+    }
+
     /// Whether it does what a larger fix does. Unless a limit of the user's decides, every record
     /// that the larger one delivers counts, and so does every delay that it cures.
     fn is_as_good_as(&self, larger: &Self, harm: &ProblemHarm) -> bool {
@@ -45,7 +51,7 @@ impl Trial {
             && self.score.is_behind <= larger.score.is_behind
             && self.added_harms() <= larger.added_harms()
             && larger.is_cure <= self.is_cure
-            && (has_limit || self.leaves.len() <= larger.leaves.len())
+            && (has_limit || self.harms_left() <= larger.harms_left())
             && (is_cure_enough || self.score.left as f64 <= NOISE * larger.score.left as f64)
     }
 }
