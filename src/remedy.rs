@@ -165,7 +165,7 @@ remedies! {
         needs: [Idempotence],
     }
     OutlastOutage: Wait {
-        advice: "Let the client hold its records through the delay.",
+        advice: "Give records time to outlast the delay.",
         set: ["delivery.timeout.ms>=600000"],
     }
     LargerBuffer: Wait {

@@ -316,26 +316,27 @@ impl Replayer<'_> {
     /// Gives a lasting limit the unsent records that no fault accounts for. Its fix cannot deliver
     /// them during an outage, so this follows the trials.
     fn apportion(&mut self, problem: &mut Problem) {
-        for harm in problem
-            .harms
-            .iter_mut()
-            .filter(|it| it.symptom == Symptom::Unsent)
-        {
-            let finding = self.triage.finding_of(harm);
-            let is_limit = harm.main().cause.command().is_none();
-            for part in &finding.parts {
-                let mut own = harm.parts.iter();
-                let is_own =
-                    own.any(|it| it.cause.has_root_of(&part.cause) && it.shares_victim(part));
-                if is_own && !is_limit {
-                    harm.amount -= harm.amount.min(part.amount - self.avoidable(finding, part));
-                } else if is_limit
-                    && harm.shares_victim(part)
-                    && let excess @ 1.. = part.amount - self.avoidable(finding, part)
-                {
-                    harm.amount += excess;
-                    harm.parts[0].last = harm.parts[0].last.max(part.last);
-                }
+        let mut harms = problem.harms.iter_mut();
+        let Some(harm) = harms.find(|it| it.symptom == Symptom::Unsent) else {
+            return;
+        };
+
+        let finding = self.triage.finding_of(harm);
+        let is_limit = finding.parts[harm.index].cause.command().is_none();
+        for part in &finding.parts {
+            // The replays say of a fault without any share that it has no effect.
+            let avoidable = self.avoidable(finding, part);
+            if avoidable == 0 || avoidable == part.amount || !harm.shares_victim(part) {
+                continue;
+            }
+
+            let excess = part.amount - avoidable;
+            let mut own = harm.parts.iter();
+            if is_limit {
+                harm.amount += excess;
+                harm.parts[0].last = harm.parts[0].last.max(part.last);
+            } else if own.any(|it| it.cause.has_root_of(&part.cause)) {
+                harm.amount = harm.amount.saturating_sub(excess);
             }
         }
     }
