@@ -142,6 +142,8 @@ pub struct Session {
     is_finished: bool,
     /// For a changed lesson, the finished run of the unchanged one, once it has been played.
     unchanged: Option<Box<Self>>,
+    /// A finished run that the dashboard draws with this one, as the state before a change.
+    before: Option<Box<Self>>,
     /// The debrief's comparison runs, if they have already been played in this mode.
     trials: Option<Trials>,
     /// Set once `kdrill serve` listens for real clients.
@@ -195,6 +197,7 @@ impl Session {
             tracked: Vec::new(),
             is_finished: false,
             unchanged: None,
+            before: None,
             trials: None,
             real_clients: None,
             lookahead: background::Slot::empty(),

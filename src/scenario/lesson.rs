@@ -15,6 +15,8 @@ pub(crate) struct Lesson {
     /// The lesson's measure, and then those of single suggestions.
     pub(crate) measures: Vec<GaugeSpec>,
     pub(crate) suggestions: Vec<Suggestion>,
+    /// The name of the library scenario that has the state before this lesson's change.
+    pub(crate) before: Option<String>,
     /// The name of a library scenario.
     pub(crate) next: Option<String>,
 }

@@ -12,7 +12,7 @@ use include_dir::{Dir, include_dir};
 
 use super::Level;
 use crate::compact::Sort;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::text::pattern::is_in;
 use crate::text::strings::nearest;
 
@@ -32,7 +32,6 @@ pub(crate) const PATH: [(&str, &str); 5] = [
 
 /// The first lesson, and a time at which each of its four panes shows something happening.
 pub(crate) const TOUR: &str = "tour";
-pub(crate) const TOUR_OPENS_AT: SimTime = SimTime::from_seconds(28);
 
 /// The summary of a library scenario that `kdrill list` and the picker show.
 #[derive(Clone, Debug, PartialEq, Eq)]

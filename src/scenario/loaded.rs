@@ -163,6 +163,16 @@ impl Loaded {
             .ok()
     }
 
+    /// The scenario that an unchanged lesson names as its state before.
+    pub(crate) fn lesson_before(&self) -> Option<Self> {
+        let name = self.lesson.before.clone()?;
+        if self.lesson_changed_from() == Some(SimTime::ZERO) {
+            return None;
+        }
+        self.open_beside(&Source::Embedded(name), &Overrides::default())
+            .ok()
+    }
+
     /// Whether brokers, topics and clients match. Commands and panes refer to them by index.
     pub(crate) fn has_hosts_of(&self, other: &Self) -> bool {
         let one = Names::of(&self.config);

@@ -20,7 +20,7 @@ macro_rules! panes {
 }
 
 panes! {
-    ["fill"],
+    ["fill", "buffers"],
     ["wait", "chart", "latency"],
     ["load", "keys", "heatmap"],
     ["markers", "log", "consumers"],

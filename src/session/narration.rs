@@ -121,6 +121,15 @@ impl Session {
         self.lesson_changed_since().and(self.unchanged.as_deref())
     }
 
+    /// The finished run that shows the state before a lesson's or a demo's change.
+    pub(crate) fn before(&self) -> Option<&Self> {
+        self.before.as_deref()
+    }
+
+    pub(crate) fn set_before(&mut self, before: Option<Self>) {
+        self.before = before.map(Box::new);
+    }
+
     /// The scenario's `[lesson]`.
     pub(crate) fn lesson(&self) -> &Lesson {
         &self.spec.scenario.lesson

@@ -2,6 +2,7 @@
 
 pub(super) mod checklist;
 pub(super) mod console;
+pub(crate) mod demo;
 pub(super) mod dialog;
 pub(crate) mod end_card;
 pub(crate) mod input;

@@ -44,6 +44,8 @@ enum Flag {
     /// The end card opens by itself.
     EndCard,
     Tour,
+    /// The footer has the hints of a first launch.
+    Hints,
     Paused,
     /// The lesson sets its own pace.
     Paced,
@@ -65,6 +67,7 @@ impl Header {
             Flag::Paced => model.view().pacing.is_some(),
             Flag::DirectControls => model.has_direct_controls(),
             Flag::Tour => model.tour.is_some(),
+            Flag::Hints => model.view().shows_hints,
             Flag::Paused => !run.is_moving() && model.tour.is_none() && model.layer == Layer::None,
         };
         Self {
@@ -153,6 +156,7 @@ impl Header {
                 Flag::Paced if speed == Speed::REAL => run.pace_lesson(),
                 Flag::DirectControls => run.send(FrontEndMsg::UseDirectControls),
                 Flag::Tour => run.send(FrontEndMsg::Tour),
+                Flag::Hints => run.send(FrontEndMsg::Hints),
                 Flag::Paused => run.send(FrontEndMsg::Motion(Motion::Paused)),
                 _ => {}
             }

@@ -16,6 +16,11 @@ pub(super) static LESSON: TableSpec = TableSpec {
             Kind::Table(&MEASURE),
             "the value that the lesson is about",
         ),
+        optional(
+            "before",
+            Kind::Name,
+            "the library scenario that this one changes; the dashboard draws both",
+        ),
         optional("next", Kind::Name, "the library scenario to open next"),
         required(
             "suggestion",

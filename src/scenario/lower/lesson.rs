@@ -33,21 +33,29 @@ pub(super) fn lower(
     lesson.unwrap_or_default()
 }
 
-fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<Lesson> {
-    let next = table.text("next");
-    if let Some(name) = next.filter(|name| library::path_of(name).is_none()) {
+/// The value of a key that names a library scenario.
+fn library_name(world: &mut World<'_>, table: &Fields<'_>, key: &str) -> Option<String> {
+    let name = table.text(key)?;
+    if library::path_of(name).is_none() {
         let problem = Problem::unknown(format!("library scenario `{name}`"));
-        let problem = problem.at(table.span_of("next"), "");
+        let problem = problem.at(table.span_of(key), "");
         let names = library::names();
         world.problem(problem.maybe(nearest(name, names.iter().map(String::as_str))));
     }
+    Some(name.to_owned())
+}
+
+fn lesson(world: &mut World<'_>, table: &Fields<'_>, config: &Config) -> Option<Lesson> {
+    let before = library_name(world, table, "before");
+    let next = library_name(world, table, "next");
     if let Some(extra) = table.items("suggestion").get(SUGGESTIONS_MAX) {
         world.problem(too_many("suggestions", SUGGESTIONS_MAX, extra.span));
     }
     let mut lesson = Lesson {
         measures: vec![measure(world, &table.table("measure")?, config)?],
         suggestions: Vec::new(),
-        next: next.map(str::to_owned),
+        before,
+        next,
     };
     for fields in table.tables("suggestion").iter().take(SUGGESTIONS_MAX) {
         let mut index = 0;

@@ -52,6 +52,13 @@ impl Session {
         changes
     }
 
+    /// Whether the timeline or the user kills the coordinator of a `transactional.id`.
+    pub(crate) fn kills_coordinator(&self) -> bool {
+        let faults = self.faults_until(SimTime::NEVER);
+        let mut steps = faults.iter().flat_map(Fault::steps);
+        steps.any(|it| matches!(it, Step::Command(Command::KillCoordinator(_))))
+    }
+
     /// Only what the user has typed, for a rehearsal that hides its faults.
     pub(crate) fn typed_changes(&self) -> Vec<Change> {
         let times = self.change_times();

@@ -11,7 +11,7 @@ use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
 use crate::command::prompt::table::Line;
-use crate::scenario::{Source, library};
+use crate::scenario::library;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 use crate::tui::frontend::input::{FRAME, Input, Inputs, signals};
@@ -134,7 +134,7 @@ fn open_picker(launch: &Launch<'_>, library: Option<&Library<'_>>) -> Box<Picker
     Box::new(picker)
 }
 
-/// Opens a run, with the tour on first use, except in rehearsals, lessons, live or presenter mode.
+/// Opens a run, with hints on first use, except in rehearsals, lessons, live or presenter mode.
 fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     let mut run = launch.open(session, origin);
     run.open_console();
@@ -143,12 +143,7 @@ fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
         && !run.session.is_live()
         && launch.settings.presenter == Switch::Off;
     if has_time && launch.state.take_tour() {
-        run.go_to_data();
-        if run.session.scenario().origin.source == Source::Embedded(library::TOUR.to_owned()) {
-            run.go_to(library::TOUR_OPENS_AT);
-        }
-        run.send(FrontEndMsg::Attend);
-        run.send(FrontEndMsg::Tour);
+        run.send(FrontEndMsg::Hints);
     }
     run
 }

@@ -97,7 +97,7 @@ fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {
     }
     for (slots, flip) in [
         (&plan.dashboard.slots, None),
-        (&plan.beside, Some(Msg::Flip)),
+        (&plan.beside, plan.captions.and(Some(Msg::Flip))),
     ] {
         // A border shared by two panes belongs to the lower one, whose title is on it.
         let under = slots.iter().filter(|slot| slot.outline.contains(at));

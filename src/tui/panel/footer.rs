@@ -7,12 +7,14 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
+use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::{BINDINGS, KeyBinding};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::right_of;
 use crate::tui::state::model::{Layer, Model, Notice};
 use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::tour;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -182,6 +184,28 @@ impl Footer<'_> {
         lines.push(line);
         lines.split_off((chosen_row + 1).saturating_sub(ABOVE_MAX.into()))
     }
+}
+
+/// Draws the hint of a first launch in place of the footer, and returns whether there is one.
+pub(crate) fn draw_hint(model: &Model, now: SimTime, area: Rect, buffer: &mut Buffer) -> bool {
+    let Some((label, hint)) = tour::hint(model, now) else {
+        return false;
+    };
+    let styles = model.theme.styles.text;
+
+    let mut line = Line::from(Span::styled(format!(" {label}  "), styles.subject));
+    let parts = hint
+        .split('`')
+        .zip([styles.plain, styles.accent].into_iter().cycle());
+    line.extend(parts.map(|(part, style)| Span::styled(part.to_owned(), style)));
+    text::put_line(buffer, area, 0, &line);
+
+    let keys = keys_line(&model.theme, Context::of(&model.layer), Some(model), 0);
+    let start = area.width.saturating_sub(keys.width() as u16);
+    if line.width() < start.into() {
+        text::put_line(buffer, right_of(area, start), 0, &keys);
+    }
+    true
 }
 
 /// A status glyph followed by text.

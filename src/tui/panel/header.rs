@@ -16,6 +16,7 @@ use crate::tui::panel::lanes::summary::clock;
 use crate::tui::panel::playbook;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::msg::{Life, Msg};
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::view::Files;
@@ -28,6 +29,8 @@ use crate::tui::widget::timeline::{Mark, Timeline};
 const WIDE_CELLS_MIN: u16 = 100;
 /// A part of an alarm is left out, rather than cut to fewer cells than this.
 const ALARM_PART_CELLS_MIN: usize = 16;
+/// So is the title.
+const TITLE_CELLS_MIN: u16 = 20;
 
 /// The content of the header.
 #[derive(Debug)]
@@ -115,7 +118,12 @@ pub(crate) fn origin(session: &Session) -> String {
 
 /// That a file was edited, or the focus and the changes, or else that a focus would help.
 fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
-    let session = scene.session;
+    // The captions of a demo name its change.
+    let has_change = scene.demo().is_some_and(Demo::has_change);
+    let session = scene
+        .before()
+        .filter(|_| has_change)
+        .unwrap_or(scene.session);
     let styles = scene.theme().styles;
     if scene.model.view().files == Files::Edited {
         let key = scene.model.settings.keymap.label_of(Msg::Restart);
@@ -146,6 +154,15 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
 
 /// The play state, preceded by the branch's name in a forked run.
 fn state(scene: &Scene<'_>) -> Line<'static> {
+    match scene.demo() {
+        Some(demo) if demo.has_change() && scene.before().is_some() => {
+            return Span::styled(demo.second_run, scene.theme().styles.text.subject).into();
+        }
+        // The viewer did not pause it.
+        Some(_) if scene.model.life == Life::Going => return Line::default(),
+        _ => {}
+    }
+
     let mut state = run_state(scene);
     // After the debrief, the simulator's panes and `goto` use the time since the start.
     if scene.session.mode() == Mode::Operator && !scene.session.is_on_call() {
@@ -183,7 +200,16 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
         return state;
     }
     let mut spans = vec![Span::styled("ended", styles.text.strong)];
-    // A lesson reports its goals itself.
+    // The expectations of a lesson describe its fault, so their success is no good news.
+    if scene.session.follows_its_lesson()
+        && scene.model.lesson().is_none()
+        && let Some(gauge) = scene.session.insight().gauges.first()
+    {
+        let label = format!("{}: ", text::visible(gauge.label()));
+        let value = Span::styled(gauge.shown(), styles.text.strong);
+        return Line::from(vec![scene.theme().plain(label), value]);
+    }
+    // A challenge reports its goals itself.
     let shows_verdict = !scene.model.is_on_call() && scene.model.lesson().is_none();
     if let Some((worst, text)) =
         verdict(scene.session.insight().judgements()).filter(|_| shows_verdict)
@@ -236,6 +262,9 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
         return Line::default();
     }
     let times = model.theme.glyphs.times;
+    if scene.demo().is_some() && model.pace.motion == Motion::Paused {
+        return Line::default();
+    }
     if let Some(pacing) = model.pacing(scene.session) {
         let state = match pacing.speed() {
             _ if model.pace.motion != Motion::Running => "auto".to_owned(),
@@ -336,7 +365,7 @@ impl Header<'_> {
                 alarm.spans.pop();
             }
             text::put_line_cut(buffer, title_area, 0, &alarm, self.theme.glyphs.ellipsis);
-        } else {
+        } else if title_area.width >= TITLE_CELLS_MIN.min(text::width(self.title)) {
             let title = text::visible(self.title);
             let title = text::fit(&title, title_area.width, self.theme.glyphs.ellipsis);
             text::put(buffer, title_area, (0, 0), &title, styles.text.plain);

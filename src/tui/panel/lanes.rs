@@ -37,6 +37,7 @@ use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::frame::inside;
 use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
 pub(crate) use faults::overlaps;
+pub(crate) use pairs::differences;
 
 /// The cells of a lane's label, with the blank after it.
 pub(super) const LABEL_CELLS: usize = 9;
@@ -63,6 +64,8 @@ pub(super) struct Lane {
     pub(super) is_list: bool,
     /// The outcome of the run so far, which replaces the text beside another run.
     pub(super) result: Option<Line<'static>>,
+    /// Whether it is the first to be paired with the lane of another run.
+    pub(super) is_outcome: bool,
     pub(super) plot: Plot,
     /// Its share of the spare rows.
     pub(super) weight: u16,
@@ -79,6 +82,7 @@ impl Lane {
             brief: None,
             is_list: false,
             result: None,
+            is_outcome: false,
             plot,
             weight: 1,
             height: 1,
@@ -155,21 +159,18 @@ struct LanePane<'a> {
 }
 
 impl<'a> LanePane<'a> {
-    /// Reads the lanes of this run, pairs them with those of another, and gives each its rows.
-    fn read(scene: &'a Scene<'a>, area: Rect, read: &dyn Fn(&Scene<'_>, Space) -> Lanes) -> Self {
+    /// Reads the lanes of this run, pairs them with those of another unless the whole pane
+    /// `is_doubled`, and gives each its rows.
+    fn read(scene: &'a Scene<'a>, area: Rect, read: &Read<'_>, is_doubled: bool) -> Self {
         let area = below(area, axis_rows(scene, area));
         let space = Space::of(scene, area);
         let mut content = read(scene, space);
-        if let Some(other) = scene.other() {
-            let columns = Columns {
-                now: other.now(),
-                ..space.columns
-            };
-            let others = read(&other, Space { columns, ..space }).all;
-            content.all = pairs::paired(scene, content.all, others, space);
+        if is_doubled {
+            share_rows(&mut content.all, area.height);
+        } else {
+            pairs::arrange(scene, &mut content.all, read, space);
         }
 
-        share_rows(&mut content.all, area.height);
         for lane in &mut content.all {
             if let Some(brief) = lane.brief.take_if(|_| lane.text.len() > lane.height.into()) {
                 lane.text = vec![brief];
@@ -199,12 +200,11 @@ impl<'a> LanePane<'a> {
     }
 }
 
-/// A pane's lanes, if it shows them.
-pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
-    if !scene.shows_lanes(pane) {
-        return None;
-    }
-    let read = |scene: &Scene<'_>, space| match (pane, scene.pane_view(pane)) {
+/// Reads the lanes of one pane or of the summary.
+type Read<'a> = dyn Fn(&Scene<'_>, Space) -> Lanes + 'a;
+
+fn of_pane(scene: &Scene<'_>, pane: Pane, space: Space) -> Lanes {
+    match (pane, scene.pane_view(pane)) {
         (Pane::Cluster, _) => overview::read(scene, space),
         (_, View::Chart) => trend::metric_chart::read(scene, space),
         (_, View::Latency) => latency::read(scene, space),
@@ -214,8 +214,16 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<S
         (Pane::Wait, _) => buffer::wait(scene, space),
         (Pane::Partitions, _) => partitions::lanes::read(scene, space),
         _ => markers::timeline::lanes::read(scene, space),
-    };
-    let mut panel = LanePane::read(scene, area, &read);
+    }
+}
+
+/// A pane's lanes, if it shows them.
+pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
+    if !scene.shows_lanes(pane) {
+        return None;
+    }
+    let read = |scene: &Scene<'_>, space| of_pane(scene, pane, space);
+    let mut panel = LanePane::read(scene, area, &read, scene.doubled_pane() == Some(pane));
     if scene.model.is_focused(pane) {
         panel.selected = scene.model.view().selected;
     }
@@ -230,7 +238,7 @@ pub(super) fn draw(
     read: &dyn Fn(&Scene<'_>, Space) -> Lanes,
     buffer: &mut Buffer,
 ) -> u16 {
-    let pane = LanePane::read(scene, area, read);
+    let pane = LanePane::read(scene, area, read, false);
     if !pane.content.all.is_empty() {
         pane.draw(area, buffer);
     }
@@ -278,7 +286,7 @@ pub(super) fn share_scale(lanes: &mut [Lane], top: impl FnOnce(f64) -> f64) -> f
 
 /// The height of each of `count` equal lanes. Beside another run, half of the rows stay free.
 pub(super) fn equal_height(scene: &Scene<'_>, count: usize, rows: u16) -> u16 {
-    let runs = 1 + usize::from(scene.is_comparison());
+    let runs = 1 + usize::from(scene.is_comparison() && scene.doubled_pane().is_none());
     (usize::from(rows) / (runs * count).max(1)).max(1) as u16
 }
 

@@ -313,7 +313,8 @@ impl Panel for LogPane<'_> {
         if self.shown < all as usize {
             parts.push(format!("{} of {all} partitions", self.shown));
         }
-        if model.is_focused(Pane::Markers) && model.view().front_end != Some(Mode::Plain) {
+        let has_keys = model.view().front_end != Some(Mode::Plain) && self.scene.demo().is_none();
+        if model.is_focused(Pane::Markers) && has_keys {
             let key = |msg: Msg| model.settings.keymap.label_of(msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));
             let left = key(Msg::ProducerPrevious);

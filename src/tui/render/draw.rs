@@ -55,28 +55,36 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         Some(plan.console)
     } else {
         // A highlighted border would cut through lanes that belong together.
-        let has_border = |_: &&Slot| !scene.shows_lanes(scene.model.focus);
+        let has_border = |_: &&Slot| {
+            !scene.shows_lanes(scene.model.focus)
+                && scene.doubled_pane().is_none()
+                && scene.demo().is_none()
+        };
         plan.focused(scene.model)
             .filter(has_border)
             .map(|slot| slot.outline)
     };
     let summary = scene.summary();
-    draw_slots(
-        buffer,
-        &dashboard.slots,
-        &[plan.console, summary],
-        focused,
-        scene,
-    );
+    let doubled = plan.beside.first().filter(|_| plan.captions.is_none());
+    let others = [
+        plan.console,
+        summary,
+        doubled.map_or(Rect::ZERO, |it| it.outline),
+    ];
+    draw_slots(buffer, &dashboard.slots, &others, focused, scene);
     if !summary.is_empty() {
         panel::lanes::summary::draw(scene, summary, buffer);
     }
     if plan.console.is_empty() {
         slot::draw_bottom(buffer, &dashboard.slots, scene);
     }
-    if let Some(other) = &other {
-        draw_slots(buffer, &plan.beside, &[], None, other);
-        draw_captions(buffer, &plan, scene, other);
+    match (&other, doubled) {
+        (Some(other), Some(doubled)) => slot::draw(buffer, doubled, other),
+        (Some(other), None) => {
+            draw_slots(buffer, &plan.beside, &[], None, other);
+            draw_captions(buffer, &plan, scene, other);
+        }
+        (None, _) => {}
     }
     console::draw(buffer, plan.console, scene.model);
     if let Some(difference) = Difference::read(scene) {
@@ -100,7 +108,9 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         overlay.draw(scene.theme(), buffer);
     }
     let footer = Footer { model: scene.model };
-    (&footer).render(dashboard.footer, buffer);
+    if !panel::footer::draw_hint(scene.model, scene.now(), dashboard.footer, buffer) {
+        (&footer).render(dashboard.footer, buffer);
+    }
     footer.cursor(dashboard.footer)
 }
 

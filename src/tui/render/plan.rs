@@ -27,7 +27,7 @@ const TUNER_LINES: u16 = 2;
 pub struct Plan {
     /// Header, body and footer; its slots are those of the branch in focus.
     pub dashboard: Dashboard,
-    /// The slots of the other branch, where both are shown.
+    /// The slots of the other run, where both are shown.
     pub beside: Vec<Slot>,
     /// A line above each branch, A's first, where both are shown.
     pub captions: Option<[Rect; 2]>,
@@ -56,20 +56,12 @@ impl Plan {
             .fork
             .map_or(what_if, |_| difference::lines(area.height));
         let task = lesson::band(scene, area.width.saturating_sub(1)).len() as u16;
-        let mut captions = if card > 0 {
-            card
-        } else if model.view().hides_captions {
-            caption::lines(model, area.width)
-        } else {
-            caption::height(model, scene.session, area.width)
+        let has_free_line = differences + task == 0 && !usage.content.has_playbook;
+        let captions = match scene.demo() {
+            Some(demo) => demo.caption_lines,
+            None => band_lines(scene, area, card, has_free_line),
         };
-        // The overview has a line for the last event.
-        if scene.is_default_layout() && !usage.content.has_playbook && differences + task == 0 {
-            captions = captions.max(1);
-        }
-        if model.is_tuning() {
-            captions = captions.max(TUNER_LINES);
-        }
+
         // The summary's time axis takes the place of the timeline.
         let header = if scene.is_expanded() {
             layout::HEADER_LINES
@@ -78,7 +70,9 @@ impl Plan {
         };
 
         let upper = Rect {
-            height: area.height.saturating_sub(differences + captions + task),
+            // In a demo, the footer falls outside the screen.
+            height: (area.height + u16::from(scene.demo().is_some()))
+                .saturating_sub(differences + captions + task),
             ..area
         };
         let mut console = Rect::ZERO;
@@ -92,6 +86,10 @@ impl Plan {
             panes.any(|it| it == Pane::Events || scene.pane_view(it) == View::Activity),
         );
         scene.set_summary(layout::lanes::summary(dashboard.body, &dashboard.slots));
+        let doubled = scene
+            .doubled_pane()
+            .and_then(|it| halve(&mut dashboard, it));
+
         let mut above_footer = |height: u16| {
             let taken = Rect {
                 height,
@@ -105,7 +103,7 @@ impl Plan {
         let lesson = above_footer(task);
         let plan = Self {
             dashboard,
-            beside: Vec::new(),
+            beside: Vec::from_iter(doubled),
             captions: None,
             difference,
             band,
@@ -148,6 +146,41 @@ impl Plan {
         self.captions = Some(halves.map(|half| Rect { height: 1, ..half }));
         self
     }
+}
+
+/// The height of the band: that of an open end `card`, or else of the captions.
+fn band_lines(scene: &Scene<'_>, area: Rect, card: u16, has_free_line: bool) -> u16 {
+    let model = scene.model;
+    let mut lines = if card > 0 {
+        card
+    } else if model.view().hides_captions {
+        caption::lines(model, area.width)
+    } else {
+        caption::height(model, scene.session, area.width)
+    };
+
+    // The overview has a line for the last event.
+    if scene.is_default_layout() && has_free_line {
+        lines = lines.max(1);
+    }
+    if model.is_tuning() {
+        lines = lines.max(TUNER_LINES);
+    }
+    lines
+}
+
+/// Leaves a pane the lower half of its slot, and returns the upper half.
+fn halve(dashboard: &mut Dashboard, pane: Pane) -> Option<Slot> {
+    let slot = dashboard
+        .slots
+        .iter_mut()
+        .find(|it| it.panes == pane.alone())?;
+    let upper;
+    [upper, slot.outline] = layout::rows(slot.outline, slot.outline.height.div_ceil(2));
+    Some(Slot {
+        outline: upper,
+        panes: slot.panes,
+    })
 }
 
 /// The height of the console's outline in a body of this height; 0 hides it.

@@ -30,6 +30,7 @@ use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::Slot;
 use crate::tui::render::layout::overview;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
@@ -63,8 +64,10 @@ pub struct Scene<'a> {
     pub marks: Vec<Mark>,
     /// The branch that this scene shows, if the run is forked.
     pub branch: Option<Branch>,
-    /// The other branch of a fork, or the run before a what-if. Chart axes are shared with it.
+    /// The other branch of a fork, or the run before a change. Chart axes are shared with it.
     beside: Option<&'a Session>,
+    /// Whether this is the scene of the run beside the dashboard's own.
+    is_other: bool,
     /// Index of the producer that both branches show; on call, its row of the board.
     producer: usize,
     shared: steady::Shared,
@@ -151,6 +154,7 @@ impl<'a> Scene<'a> {
             marks: seek::marks(session, visibility),
             branch: model.fork,
             beside: None,
+            is_other: false,
             shared: steady::Shared::default(),
             producer: if model.is_pinned() {
                 model.producer
@@ -163,7 +167,10 @@ impl<'a> Scene<'a> {
     /// Adds the other branch, or the run before a what-if.
     #[must_use]
     pub fn beside(self, beside: Option<&'a Session>) -> Self {
-        Self { beside, ..self }
+        Self {
+            beside: beside.or(self.session.before()),
+            ..self
+        }
     }
 
     /// The scene of the other branch.
@@ -172,6 +179,7 @@ impl<'a> Scene<'a> {
         Some(Self {
             branch: self.branch.map(Branch::other),
             beside: Some(self.session),
+            is_other: !self.is_other,
             producer: self.producer,
             ..Self::new(self.model, beside)
         })
@@ -191,9 +199,43 @@ impl<'a> Scene<'a> {
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
-    /// Whether lanes are paired with those of another run.
-    pub(crate) const fn is_comparison(&self) -> bool {
-        self.beside.is_some()
+    /// Whether lanes are paired with those of another run, now or later in a demo.
+    pub(crate) fn is_comparison(&self) -> bool {
+        self.beside.is_some() || self.demo().is_some_and(Demo::has_change)
+    }
+
+    pub(crate) fn demo(&self) -> Option<&'a Demo> {
+        self.model.view().demo.as_ref()
+    }
+
+    /// The finished run that shows the state before this one's change, if it is drawn.
+    pub(crate) fn before(&self) -> Option<&'a Session> {
+        let own = if self.is_other {
+            self.beside?
+        } else {
+            self.session
+        };
+        let is_replaced = self.model.fork.is_some() || self.model.view().what_if.is_some();
+        own.before().filter(|_| !is_replaced)
+    }
+
+    /// The pane that a lesson shows twice, with the state before its change on top. Single lanes
+    /// are paired instead.
+    pub(crate) fn doubled_pane(&self) -> Option<Pane> {
+        self.before()?;
+        let lead = *self.model.settings.scenario_rows()?.first()?.first()?;
+        let is_whole = lead == Pane::Partitions || !self.shows_lanes(lead);
+        (is_whole && !self.is_expanded() && !self.demo().is_some_and(Demo::has_change))
+            .then_some(lead)
+    }
+
+    /// `before` or `after`, or the name of the branch.
+    pub(crate) fn run_name(&self) -> &'static str {
+        match self.branch {
+            Some(branch) => branch.name(),
+            None if self.is_other => "before",
+            None => "after",
+        }
     }
 
     /// The recorded history; `None` for a session that no dashboard has been given.
@@ -373,7 +415,10 @@ impl<'a> Scene<'a> {
 
     /// The time range that all charts show.
     pub fn window(&self) -> TimeWindow {
-        self.model.zoom.window(self.latest(), self.axis_end())
+        match self.demo() {
+            Some(demo) => demo.window,
+            None => self.model.zoom.window(self.latest(), self.axis_end()),
+        }
     }
 
     /// The current time, or during a what-if's replay the time that it is catching up to.
@@ -385,7 +430,10 @@ impl<'a> Scene<'a> {
     /// The end of the whole time axis. In a long run, it doubles whenever it is used up.
     pub(crate) fn axis_end(&self) -> SimTime {
         let end = self.session.end();
-        if end <= WHOLE_RUN_MAX {
+        if let Some(after) = self.before().and(self.beside).filter(|_| self.is_other) {
+            return after.end();
+        }
+        if end <= WHOLE_RUN_MAX || self.before().is_some() {
             return end;
         }
 
@@ -414,12 +462,17 @@ impl<'a> Scene<'a> {
         self.session.simulation().producer(producer)
     }
 
+    /// Whether titles say that the producer is pinned. The viewer of a demo cannot change that.
+    pub(crate) fn shows_pin(&self) -> bool {
+        self.model.is_pinned() && self.demo().is_none()
+    }
+
     /// A producer's name, with its position if there are several: `orders (2 of 5)`.
     pub fn producer_words(&self, producer: ProducerIndex) -> String {
         let name = names::producer(self.config(), producer);
         match self.config().producers.len() {
             1 => name.to_owned(),
-            count if self.model.is_pinned() => {
+            count if self.shows_pin() => {
                 format!("{name} ({} of {count}) pinned", producer.index() + 1)
             }
             count => format!("{name} ({} of {count})", producer.index() + 1),

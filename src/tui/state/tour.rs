@@ -1,7 +1,9 @@
-//! The dashboard's first-run tour: it focuses each of the four main panes, and names the main keys.
+//! The hints of a first launch, and the tour, which focuses each of the four main panes on request.
 
+use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::NAMED_INPUTS;
-use crate::tui::state::model::{Model, Notice};
+use crate::tui::state::input::InputMsg;
+use crate::tui::state::model::{Layer, Model, Notice};
 use crate::tui::state::msg::{Life, Msg};
 use crate::tui::state::pace::{Motion, Pace};
 use crate::tui::state::pane::Pane;
@@ -21,6 +23,29 @@ const CAPTIONS: [&str; 5] = [
     "{pause} pauses, the arrows seek and {next-caption} skips ahead. When a lesson ends, a card \
      offers fixes, and {help} lists the main keys.",
 ];
+
+/// Each is shown for a third of the run. It fits 80 columns, beside the keys for help and quitting.
+const HINTS: [&str; 3] = [
+    "{pause} pauses, and the arrows move through time.",
+    "{why} explains what is wrong, and {controls} tunes a setting.",
+    "{actions} injects a fault of your own, and {undo} undoes it.",
+];
+
+/// The hint of a first launch at this time of the run, with its progress label.
+pub(crate) fn hint(model: &Model, now: SimTime) -> Option<(String, String)> {
+    let is_idle = model.layer == Layer::None
+        && model.notice.is_none()
+        && model.dialog().is_none()
+        && model.tour.is_none();
+    if !model.view().shows_hints || !is_idle || model.life == Life::Over {
+        return None;
+    }
+
+    let share = now.as_seconds() / model.run.as_seconds();
+    let index = ((share * HINTS.len() as f64) as usize).min(HINTS.len() - 1);
+    let label = format!("Hint {}/{}", index + 1, HINTS.len());
+    Some((label, with_keys(model, HINTS[index])))
+}
 
 /// Shows the first caption. For a person, time stands still until the tour ends.
 pub(super) fn begin(model: &mut Model) {
@@ -67,16 +92,17 @@ pub(super) fn end(model: &mut Model) {
 pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
     let index = model.tour?;
     let text = CAPTIONS.get(index)?;
-    let keymap = &model.settings.keymap;
-    let text = NAMED_INPUTS
-        .iter()
-        .fold((*text).to_owned(), |text, (name, action)| {
-            text.replace(
-                &format!("{{{name}}}"),
-                &format!("`{}`", keymap.label_of(action.clone())),
-            )
-        });
-    Some((format!("Tour {}/{}", index + 1, CAPTIONS.len()), text))
+    let label = format!("Tour {}/{}", index + 1, CAPTIONS.len());
+    Some((label, with_keys(model, text)))
+}
+
+/// Replaces each name in braces by its key, in backticks.
+fn with_keys(model: &Model, text: &str) -> String {
+    let replace = |text: String, (name, action): &(&str, InputMsg)| {
+        let key = model.settings.keymap.label_of(action.clone());
+        text.replace(&format!("{{{name}}}"), &format!("`{key}`"))
+    };
+    NAMED_INPUTS.iter().fold(text.to_owned(), replace)
 }
 
 fn show(model: &mut Model, index: usize) {

@@ -19,6 +19,7 @@ use crate::sim::config::Peer;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::console::Console;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::end_card::CardState;
 use crate::tui::state::pacing::Pacing;
@@ -87,6 +88,10 @@ pub(crate) struct ViewState {
     /// Whether the open sheet shows a command that is repeated.
     pub(crate) is_watching: bool,
     pub(crate) hides_captions: bool,
+    /// Whether the footer has hints for a first launch.
+    pub(crate) shows_hints: bool,
+    /// Set in an automatic recording.
+    pub(crate) demo: Option<Demo>,
     pub(crate) help: Help,
     /// The controls or the action menu; hidden while a layer is open.
     pub(crate) dialog: Option<Dialog>,

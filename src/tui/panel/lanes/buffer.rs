@@ -46,7 +46,7 @@ pub(super) fn percent(share: f64) -> String {
     }
 }
 
-fn bar_style(theme: &Theme, impact: Impact) -> Style {
+pub(super) fn bar_style(theme: &Theme, impact: Impact) -> Style {
     match impact {
         Impact::None => theme.styles.buffer.ready,
         _ => appearance(theme, impact).1,

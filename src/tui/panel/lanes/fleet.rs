@@ -1,14 +1,14 @@
-//! The expanded pane 1 of a fleet: a lane of buffer fill for each producer, or for each service if
-//! the producers do not fit.
+//! The `buffers` view of pane 1, which a fleet has when the pane is expanded: a lane of buffer fill
+//! for each producer, or for each service if the producers do not fit.
 
 use std::cmp::Reverse;
 
 use ratatui::text::{Line, Span};
 
-use super::buffer::percent;
-use super::{Lane, Lanes, Plot, Space, equal_height, equalize};
+use super::buffer::{bar_style, percent};
+use super::{Lane, Lanes, Plot, Space, equal_height, equalize, gauge};
 use crate::compact::Sort;
-use crate::insight::history::{History, Impact, ProducerHistory};
+use crate::insight::history::{History, Impact, Periods, ProducerHistory};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::{list, producers};
 use crate::tui::render::scene::Scene;
@@ -20,6 +20,8 @@ use crate::tui::widget::lane::{Bars, Scale, appearance};
 
 /// The cells after a name: the fill, and the number of affected instances.
 const VALUE_CELLS: u16 = 20;
+/// The cells after the name of a single producer: the fill, and a short gauge.
+const SINGLE_VALUE_CELLS: u16 = 14;
 
 /// The producers of one lane.
 struct Unit<'a> {
@@ -57,7 +59,13 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let shown = &units[first..first + page];
 
     let cells = text::widest(shown.iter().map(|it| it.name));
-    let cells = cells.min(space.text_cells.saturating_sub(VALUE_CELLS));
+    let is_single = units.iter().all(|it| it.members.len() == 1);
+    let value_cells = if is_single {
+        SINGLE_VALUE_CELLS
+    } else {
+        VALUE_CELLS
+    };
+    let cells = cells.min(space.text_cells.saturating_sub(value_cells));
     let lane = |unit| lane(scene, history, unit, space, cells);
     let mut lanes: Vec<_> = shown.iter().map(lane).collect();
     equalize(&mut lanes, equal_height(scene, page, space.rows));
@@ -84,14 +92,24 @@ fn lane(scene: &Scene<'_>, history: &History, unit: &Unit<'_>, space: Space, cel
             *most = [*most, own].into_iter().flatten().reduce(f64::max);
         }
     }
-    let periods = members().flat_map(|it| it.periods.all());
+    // A fleet is searched for victims, and a scenario's own panes compare buffers.
+    let periods = || {
+        members().map(|it| {
+            if scene.is_expanded() {
+                &it.periods
+            } else {
+                &it.fill.periods
+            }
+        })
+    };
     let bars = Bars {
-        impacts: space.columns.impacts(periods),
+        impacts: space.columns.impacts(periods().flat_map(Periods::all)),
         ..Bars::new(theme, values, Scale::Linear(1.0))
     };
 
-    let impacts = || members().map(|it| history.current(&it.periods));
-    let (glyph, style) = appearance(theme, impacts().max().unwrap_or_default());
+    let impacts = || periods().map(|it| history.current(it));
+    let impact = impacts().max().unwrap_or_default();
+    let (glyph, style) = appearance(theme, impact);
     let fill = members().map(|it| it.fill.last.value).fold(0.0, f64::max);
     let name = text::visible(unit.name);
     let name = text::fit(&name, cells, theme.glyphs.ellipsis);
@@ -103,7 +121,12 @@ fn lane(scene: &Scene<'_>, history: &History, unit: &Unit<'_>, space: Space, cel
         unit.members.len(),
         impacts().filter(|it| *it != Impact::None).count(),
     ) {
-        (1, _) => {}
+        (1, _) => {
+            line.push_span(" ");
+            let cells = space.text_cells.saturating_sub(line.width() as u16);
+            let shown = if fill < 0.01 { 0.0 } else { fill };
+            line.extend(gauge(theme, shown, cells, bar_style(theme, impact)));
+        }
         (all, 0) => line.push_span(theme.dim(format!(" {}{all}", theme.glyphs.times))),
         (all, now) => line.push_span(Span::styled(format!(" {now} of {all} hit"), style)),
     }

@@ -1,24 +1,81 @@
-//! Shows a lane of a what-if or fork together with the same lane of the other run.
+//! Shows a lane together with the same lane of another run: a what-if, a fork, or the state before
+//! a lesson's or a demo's change.
 
 use std::cmp::Reverse;
 
+use ratatui::layout::Rect;
 use ratatui::text::Span;
 
-use super::{Lane, Plot, Space, push_right};
+use super::{Lane, Plot, Read, Space, of_pane, push_right, share_rows, summary};
 use crate::command::screen::Branch;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
+use crate::insight::history::Impact;
 use crate::tui::render::scene::Scene;
+use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
+use crate::tui::widget::lane::{Bars, Columns};
 
-/// Pairs the lanes that differ most, as far as there are rows. The earlier run is on top.
-pub(super) fn paired(
-    scene: &Scene<'_>,
-    mut lanes: Vec<Lane>,
-    others: Vec<Lane>,
-    space: Space,
-) -> Vec<Lane> {
-    let mut differing = Vec::new();
-    for mut other in others {
+/// Two runs are compared in a pane of this size, whatever the size of the screen.
+const COMPARED_AREA: Rect = Rect::new(0, 0, 120, 32);
+
+/// A lane of the other run.
+struct Pair {
+    /// The index of this run's lane.
+    index: usize,
+    /// How much there is to compare; 0 is nothing.
+    worth: usize,
+    other: Lane,
+}
+
+/// Pairs the lanes that differ most, as far as there are rows, and shares out the rest. Until a
+/// demo plays its second run, each lane has the rows of its later pair.
+pub(super) fn arrange(scene: &Scene<'_>, lanes: &mut Vec<Lane>, read: &Read<'_>, space: Space) {
+    let other = scene.other();
+    let mut pairs = match &other {
+        Some(other) => pairs(other, lanes, read, space),
+        None if scene.is_comparison() => placeholders(lanes),
+        None => return share_rows(lanes, space.rows),
+    };
+    for pair in &mut pairs {
+        pair.worth = worth(scene, pair);
+    }
+
+    let needed = lanes.iter().map(|it| it.height).sum();
+    pairs.retain(|it| it.worth > 0);
+    pairs.stable_sort_by_key(|it| Reverse((it.other.is_outcome, it.worth)));
+    pairs.truncate(space.rows.saturating_sub(needed).into());
+    pairs.stable_sort_by_key(|it| Reverse(it.index));
+
+    // The earlier run is on top.
+    for mut pair in pairs {
+        if let Some(other) = &other {
+            name(scene, &mut lanes[pair.index], space);
+            name(other, &mut pair.other, space);
+        }
+        pair.other.key = None;
+        let is_below = scene.branch == Some(Branch::A) || other.is_none();
+        lanes.insert(pair.index + usize::from(is_below), pair.other);
+    }
+    share_rows(lanes, space.rows);
+
+    if other.is_none() {
+        lanes.dedup_by(|placeholder, lane| {
+            let is_pair = placeholder.label == lane.label;
+            lane.height += if is_pair { placeholder.height } else { 0 };
+            is_pair
+        });
+    }
+}
+
+/// The other run's lane for each of `lanes` that has bars. Both get the larger of their scales.
+fn pairs(other: &Scene<'_>, lanes: &mut [Lane], read: &Read<'_>, space: Space) -> Vec<Pair> {
+    let columns = Columns {
+        now: other.now(),
+        ..space.columns
+    };
+
+    let mut pairs = Vec::new();
+    for mut other in read(other, Space { columns, ..space }).all {
         if let Some(index) = lanes.iter().position(|it| it.label == other.label)
             && let Plot::Bars(own) = &mut lanes[index].plot
             && let Plot::Bars(theirs) = &mut other.plot
@@ -27,31 +84,72 @@ pub(super) fn paired(
                 own.scale = theirs.scale;
             }
             theirs.scale = own.scale;
-            differing.push((own.difference(theirs), index, other));
+            let worth = own.difference(theirs);
+            pairs.push(Pair {
+                index,
+                worth,
+                other,
+            });
         }
     }
+    pairs
+}
 
-    let needed = lanes.iter().map(|it| it.height).sum();
-    differing.retain(|(difference, ..)| *difference > 0);
-    differing.stable_sort_by_key(|(difference, ..)| Reverse(*difference));
-    differing.truncate(space.rows.saturating_sub(needed).into());
-    differing.stable_sort_by_key(|(_, index, _)| Reverse(*index));
-
-    let (own_name, other_name) = match scene.branch {
-        Some(branch) => (branch.name(), branch.other().name()),
-        None => ("after", "before"),
+/// An empty lane in place of each that has bars.
+fn placeholders(lanes: &[Lane]) -> Vec<Pair> {
+    let placeholder = |(index, lane): (usize, &Lane)| Pair {
+        index,
+        worth: 0,
+        other: Lane {
+            is_outcome: lane.is_outcome,
+            weight: lane.weight,
+            height: lane.height,
+            ..Lane::new(&lane.label, Vec::new(), Plot::Text(Vec::new()))
+        },
     };
-    for (_, index, mut other) in differing {
-        name(scene, &mut lanes[index], own_name, space);
-        name(scene, &mut other, other_name, space);
-        other.key = None;
-        lanes.insert(index + usize::from(scene.branch == Some(Branch::A)), other);
+    let all = lanes.iter().enumerate();
+    let with_bars = all.filter(|(_, it)| matches!(it.plot, Plot::Bars(_)));
+    with_bars.map(placeholder).collect()
+}
+
+/// Beside a finished run, the choice of lanes must not depend on how far this run has come.
+fn worth(scene: &Scene<'_>, pair: &Pair) -> usize {
+    let differences = scene.demo().and_then(|it| it.differences.as_ref());
+    match (differences, &pair.other.plot) {
+        (Some(known), _) => known.get(&pair.other.label).copied().unwrap_or(0),
+        (None, Plot::Bars(before)) if scene.before().is_some() => affected_columns(before),
+        (None, _) => pair.worth,
     }
-    lanes
+}
+
+/// The columns with an impact. A metric has no impacts, and was chosen to be compared.
+fn affected_columns(bars: &Bars) -> usize {
+    let affected = bars.impacts.iter().filter(|it| **it != Impact::None);
+    affected.count() + usize::from(bars.impacts.is_empty())
+}
+
+/// For the label of each lane, the number of columns in which it differs from the other run's.
+pub(crate) fn differences(scene: &Scene<'_>) -> SortedMap<String, usize> {
+    let space = Space::of(scene, COMPARED_AREA);
+    let mut differences = SortedMap::new();
+    let mut compare = |read: &Read<'_>| {
+        let mut lanes = read(scene, space).all;
+        let pairs = scene.other().map(|it| pairs(&it, &mut lanes, read, space));
+        for pair in pairs.into_iter().flatten() {
+            differences.insert(pair.other.label, pair.worth);
+        }
+    };
+
+    compare(&summary::read);
+    for pane in Pane::MAIN.into_iter().filter(|it| scene.shows_lanes(*it)) {
+        compare(&|scene, space| of_pane(scene, pane, space));
+    }
+    differences
 }
 
 /// Replaces a lane's text by its result and the name of its run.
-fn name(scene: &Scene<'_>, lane: &mut Lane, name: &'static str, space: Space) {
+fn name(scene: &Scene<'_>, lane: &mut Lane, space: Space) {
+    let name = scene.run_name();
     let theme = scene.theme();
     lane.text.truncate(1);
     let result = lane.result.take().or_else(|| lane.text.pop());

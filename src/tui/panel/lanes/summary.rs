@@ -47,6 +47,7 @@ struct Row {
     worst: Impact,
     bars: Bars,
     weight: u16,
+    is_outcome: bool,
 }
 
 impl Row {
@@ -60,6 +61,7 @@ impl Row {
             worst: track.periods.worst(),
             bars,
             weight: 1,
+            is_outcome: false,
         }
     }
 
@@ -118,6 +120,7 @@ impl Row {
             brief,
             result,
             weight: self.weight,
+            is_outcome: self.is_outcome,
             ..Lane::new(self.label, text, Plot::Bars(self.bars))
         }
     }
@@ -167,7 +170,7 @@ pub(crate) fn lanes(scene: &Scene<'_>) -> u16 {
     1 + (rows(scene).len() + board::lanes::totals(scene).len()) as u16
 }
 
-fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let rows = rows(scene);
     let spare = space.rows.saturating_sub(1 + rows.len() as u16);
     let pairs = 2 * u16::from(scene.is_comparison());
@@ -206,7 +209,7 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     draw_axis(scene, axis(outline), buffer);
 
     let area = inside(outline);
-    LanePane::read(scene, area, &read).draw(area, buffer);
+    LanePane::read(scene, area, &read, false).draw(area, buffer);
 }
 
 /// The values of the summary that have no lane, each with its column on a border. As many as fit

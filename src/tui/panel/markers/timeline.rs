@@ -10,6 +10,7 @@
 //! ```
 
 mod blocker;
+mod coordinator;
 pub(in crate::tui::panel) mod lanes;
 mod row;
 mod scale;
@@ -108,6 +109,9 @@ impl<'a> Timeline<'a> {
             footer.clear();
         }
         take(footer.len() as u16);
+        let mut routes = coordinator::notes(scene, &transactions, area.width);
+        routes.truncate(take(routes.len() as u16).into());
+        footer.extend(routes);
         if take(is_full.into()) > 0 {
             let note = format!("limited to {LANES_MAX} lanes of each kind");
             footer.push(Line::styled(note, scene.theme().styles.text.dim));

@@ -288,6 +288,7 @@ impl<'a> Picture<'a> {
         for replica in upper {
             self.replica(replica, Some(replica.broker) == fullest);
         }
+        self.sequences();
         self.producers();
         self.outcomes();
         self.push_labels(Need::Evidence, verdict::record_labels(log, &self.axis));
@@ -354,11 +355,15 @@ impl<'a> Picture<'a> {
         self.push(Need::Evidence, name, strip);
     }
 
+    /// Whether a retry touched any of the offsets that are shown.
+    fn is_retried(&self) -> bool {
+        self.log.sites.iter().any(|site| {
+            site.kind != SiteKind::Unacknowledged && overlap(&site.offsets, &self.axis.offsets)
+        })
+    }
+
     /// The entries of one producer in the order in which it sent them, if a retry touched any.
     fn sent(&mut self) {
-        let is_retried = self.log.sites.iter().any(|site| {
-            site.kind != SiteKind::Unacknowledged && overlap(&site.offsets, &self.axis.offsets)
-        });
         let sent = self
             .entries()
             .filter_map(|entry| Some((entry.identity()?, entry)));
@@ -366,7 +371,7 @@ impl<'a> Picture<'a> {
         sent.stable_sort_by_key(|(identity, _)| *identity);
         sent.dedup_by_key(|(identity, _)| *identity);
         let mut producers = sent.iter().map(|((producer, _), _)| producer);
-        if !is_retried
+        if !self.is_retried()
             || producers
                 .next()
                 .is_none_or(|first| producers.any(|other| other != first))

@@ -130,10 +130,9 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         };
         lanes.push(reader.others(&units, parts, page == 0));
     }
-    // Such a load has no steady rate that could set the scale.
-    if reader.shows_totals {
-        share_scale(&mut lanes, |highest| highest.max(1.0));
-    }
+    // A short load has no steady rate that could set the scale.
+    let top = scale::history_top(scene, reader.peak(), reader.top);
+    share_scale(&mut lanes, |highest| top.unwrap_or(highest.max(1.0)));
 
     // Rows for partitions that the timeline has yet to add stay free.
     let planned = lanes.len().max(count(scene).into());
@@ -193,15 +192,19 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads the scale, and what the shown partitions of each topic share.
-    fn prepare(&mut self, shown: &[Unit<'_>], all: &[PartitionView]) {
-        let largest = shown.iter().map(|it| self.value(it)).fold(0.0, f64::max);
-        let select: fn(Peak) -> f64 = if self.by_topic {
+    /// The part of a peak load that one lane has.
+    fn peak(&self) -> fn(Peak) -> f64 {
+        if self.by_topic {
             |it| it.topic
         } else {
             |it| it.partition
-        };
-        self.top = nice_top(scale::top(self.scene, select, largest));
+        }
+    }
+
+    /// Reads the scale, and what the shown partitions of each topic share.
+    fn prepare(&mut self, shown: &[Unit<'_>], all: &[PartitionView]) {
+        let largest = shown.iter().map(|it| self.value(it)).fold(0.0, f64::max);
+        self.top = nice_top(scale::top(self.scene, self.peak(), largest));
 
         for unit in shown.iter().filter(|_| !self.by_topic) {
             let index = unit[0].topic;

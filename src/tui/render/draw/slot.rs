@@ -77,6 +77,9 @@ pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
         }
     }
 
+    if scene.demo().is_some() {
+        line = Line::default();
+    }
     let x = border.width.saturating_sub(line.width() as u16);
     let keys = (line.spans.len() > 1).then_some((x, line));
     for (x, line) in summary::brief(scene, x).into_iter().chain(keys) {
@@ -135,6 +138,10 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel, rows: &[RowKey])
         arrangement(scene, pane, panel),
         scene.theme().styles.text.accent,
     ));
+    if scene.doubled_pane() == Some(pane) {
+        let run = format!("  {}", scene.run_name());
+        name.push_span(Span::styled(run, scene.theme().styles.text.subject));
+    }
     name.extend(row_count(scene, pane, rows, panel.extent(inside)));
     let mut width = value_width(slot.outline, &name);
     let labels = producer_labels(scene, pane);
@@ -221,7 +228,7 @@ fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
         Span::styled(format!("{} ", pane.digit()), styles.text.accent),
         Span::styled(scene.pane_name(pane), style),
     ];
-    if scene.model.is_focused(pane) && extent.scroll_max() > 0 {
+    if scene.model.is_focused(pane) && extent.scroll_max() > 0 && scene.demo().is_none() {
         spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
     }
     Line::from(spans)
@@ -254,11 +261,7 @@ fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
         return Vec::new();
     };
     let name = names::producer(scene.config(), producer);
-    let pinned = if scene.model.is_pinned() {
-        " pinned"
-    } else {
-        ""
-    };
+    let pinned = if scene.shows_pin() { " pinned" } else { "" };
     [
         &scene.producer_words(producer),
         &format!("{name}{pinned}"),

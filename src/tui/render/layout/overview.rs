@@ -37,6 +37,10 @@ pub(crate) struct Usage {
     pub(crate) focus: Pane,
     /// The pane that was last chosen for the shared slot.
     pub(crate) shared: Pane,
+    /// The pane that is drawn for two runs, one above the other.
+    pub(crate) doubled: Option<Pane>,
+    /// Whether a demo compares two runs, which the summary does.
+    pub(crate) needs_summary: bool,
     /// What the overview has to show.
     pub(crate) content: Content,
     /// Those of the four main panes that are drawn as lanes.
@@ -55,6 +59,8 @@ impl Usage {
         Self {
             focus,
             shared: Warnings,
+            doubled: None,
+            needs_summary: false,
             content: Content {
                 has_playbook: wants.playbook > 0,
                 ..Content::default()
@@ -211,8 +217,9 @@ impl Demand {
     fn summary_claim(self) -> Claim {
         let content = self.usage.content;
         let is_led_by_lanes = self.lead.is_some_and(|it| self.usage.lanes(it).is_some());
+        let is_read = self.usage.needs_summary || (is_led_by_lanes && self.usage.doubled.is_none());
         Claim {
-            weight: if is_led_by_lanes { 20 } else { 1 },
+            weight: if is_read { 20 } else { 1 },
             lines: content.summary + content.overlaps + 2 * u16::from(content.is_comparison),
             stretch: 2 * u16::from(content.summary > 1),
         }
@@ -231,6 +238,18 @@ impl Demand {
     }
 
     fn claim(self, pane: Pane, width: u16) -> Claim {
+        let claim = self.single_claim(pane, width);
+        if self.usage.doubled != Some(pane) {
+            return claim;
+        }
+        Claim {
+            weight: 2 * claim.weight,
+            lines: claim.lines.saturating_mul(2).saturating_add(1),
+            ..claim
+        }
+    }
+
+    fn single_claim(self, pane: Pane, width: u16) -> Claim {
         let wants = self.wants;
         let usage = self.usage;
         if let Some(rows) = usage.lanes(pane) {

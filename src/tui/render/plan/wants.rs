@@ -9,6 +9,7 @@ use crate::tui::render::layout::Wants;
 use crate::tui::render::layout::lanes::Content;
 use crate::tui::render::layout::overview::{LaneRows, Usage};
 use crate::tui::render::scene::Scene;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
@@ -46,6 +47,8 @@ impl Scene<'_> {
         Usage {
             focus: self.model.focus,
             shared: self.model.shared,
+            doubled: self.doubled_pane(),
+            needs_summary: self.demo().is_some_and(Demo::has_change),
             content,
             lanes: Pane::MAIN.map(|it| self.lane_rows(it, content)),
             log_lines: if self.is_log_asked_for() {
@@ -62,12 +65,14 @@ impl Scene<'_> {
     }
 
     fn lane_rows(&self, pane: Pane, content: Content) -> Option<LaneRows> {
+        let runs = 1 + u16::from(self.is_comparison());
         let (least, factor_max) = match (pane, self.pane_view(pane)) {
             _ if !self.shows_lanes(pane) => return None,
-            (_, View::Chart) => (cells(self.model.view().charted.len()), 6),
+            (_, View::Chart) => (runs * cells(self.model.view().charted.len()), 6),
+            (_, View::Producers) => (runs * cells(self.initial_config().producers.len()), 4),
             (_, View::Latency) => (3, 2),
             (Pane::Fill, _) => (4, 1),
-            (Pane::Wait, _) => (2, 2),
+            (Pane::Wait, _) => (1 + runs, 2),
             (Pane::Partitions, _) => (content.partitions, 3),
             _ => (content.markers.unwrap_or(0), 1),
         };

@@ -6,7 +6,7 @@ use crate::command::prompt::Mode;
 use crate::sim::ids::TopicIndex;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
+use crate::tui::state::view::{View, named};
 
 /// Several topics with more partitions than this are rolled up.
 const PARTITIONS_LISTED_MAX: usize = 24;
@@ -34,6 +34,7 @@ impl Scene<'_> {
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart, Latency],
             Pane::Wait if !self.is_real_producer() => &[Standard, Latency],
             Pane::Fill if self.has_fleet_lanes() => &[Producers, View::Flow, Standard],
+            Pane::Fill if self.lists_buffers() => &[View::Flow, Standard, Producers],
             Pane::Fill => &[View::Flow, Standard],
             Pane::Warnings if self.is_overview() => &[View::Activity, Standard],
             Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard, Keys],
@@ -98,6 +99,12 @@ impl Scene<'_> {
         self.is_expanded()
             && self.model.has_direct_controls()
             && FLEET_MIN <= self.config().producers.len()
+    }
+
+    /// Whether the scenario's own panes have a lane for each producer's buffer.
+    fn lists_buffers(&self) -> bool {
+        let mut names = self.session.view().panes.iter().flatten();
+        names.any(|it| named::resolve(it) == Some((Pane::Fill, Some(View::Producers))))
     }
 
     /// Whether transactions come from a load or a real client, and not only from scripts.

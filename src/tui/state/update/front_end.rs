@@ -2,6 +2,7 @@
 
 use crate::command::prompt::Mode;
 use crate::secrets::Secrets;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::pacing::Pacing;
@@ -41,6 +42,9 @@ pub(crate) enum FrontEndMsg {
     WallClock,
     /// Begin the tour, and keep the notice.
     Tour,
+    /// Show hints on the main keys while the run plays.
+    Hints,
+    Demo(Box<Demo>),
     /// Do not pause at marks, because a script has its own pauses or nobody could resume.
     StopPresenting,
     /// Use the words of plain mode, ASCII, and tables instead of the flow and activity views.
@@ -69,6 +73,8 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Play(speed) => model.pace = Pace::new(Motion::Running, speed),
         FrontEndMsg::WallClock => model.view_mut().time = TimeSource::WallClock,
         FrontEndMsg::Tour => tour::begin(model),
+        FrontEndMsg::Hints => model.view_mut().shows_hints = true,
+        FrontEndMsg::Demo(demo) => model.view_mut().demo = Some(*demo),
         FrontEndMsg::StopPresenting => model.settings.presenter = Switch::Off,
         FrontEndMsg::Plain => {
             model.view_mut().front_end = Some(Mode::Plain);

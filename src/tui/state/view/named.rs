@@ -7,6 +7,7 @@ use crate::tui::state::settings::meant;
 /// The pane that a name stands for, and the view if the name implies one.
 pub(crate) fn resolve(name: &str) -> Option<(Pane, Option<View>)> {
     let (pane, view) = match name {
+        "buffers" => (Pane::Fill, View::Producers),
         "chart" => (Pane::Wait, View::Chart),
         "latency" => (Pane::Wait, View::Latency),
         "keys" => (Pane::Partitions, View::Keys),

@@ -92,6 +92,7 @@ impl Reader<'_> {
         let scale = Scale::Nominal(self.nominal_rate());
         let mut row = self.row("harmed", &self.history.harmed, false, scale);
         row.weight = 2;
+        row.is_outcome = true;
 
         let (total, mut impact) = self.total_account();
         let late = self.history.producers.values().map(|it| it.late).sum();

@@ -12,6 +12,29 @@ use crate::tui::style::theme::Theme;
 const RUNS_PER_CELL_MAX: usize = 8;
 
 impl Picture<'_> {
+    /// The sequence number of each entry's first record, by which a broker checks a retry.
+    pub(super) fn sequences(&mut self) {
+        if !self.is_retried() || !self.is_close_up() {
+            return;
+        }
+
+        let strip = self.words(|entry| {
+            entry.identity()?;
+            let batch = self
+                .log
+                .partition
+                .batches_from(entry.offsets.start)
+                .next()?;
+            let position = entry.offsets.start.checked_sub(batch.base_offset)?;
+            let text = match u64::try_from(batch.stamp.base_sequence) {
+                Ok(base) if entry.stamp.is_some() => (base + position).to_string(),
+                _ => self.theme.glyphs.none.to_owned(),
+            };
+            Some((text, self.theme.styles.text.plain))
+        });
+        self.push(Need::Evidence, "sequence number", strip);
+    }
+
     /// Who wrote the entries, if several producers did or the log has transactions.
     pub(super) fn producers(&mut self) {
         let config = self.log.scene.config();

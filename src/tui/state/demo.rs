@@ -1,0 +1,27 @@
+//! What the dashboard knows in advance about an automatic recording, so that its layout never
+//! changes.
+
+use crate::compact::SortedMap;
+use crate::session::effects::MeasuredChange;
+use crate::tui::state::zoom::TimeWindow;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Demo {
+    /// The time axis of every frame.
+    pub(crate) window: TimeWindow,
+    /// The lines below the panes, which take the place of the footer too.
+    pub(crate) caption_lines: u16,
+    /// Set if the run is played again with a change: for the label of each lane, the number of
+    /// columns in which the two runs differ.
+    pub(crate) differences: Option<SortedMap<String, usize>>,
+    /// What the header calls the second run.
+    pub(crate) second_run: &'static str,
+    /// The change's effects, once both runs have been shown.
+    pub(crate) effects: Vec<MeasuredChange>,
+}
+
+impl Demo {
+    pub(crate) const fn has_change(&self) -> bool {
+        self.differences.is_some()
+    }
+}
