@@ -142,7 +142,7 @@ pub struct Session {
     is_finished: bool,
     /// For a changed lesson, the finished run of the unchanged one, once it has been played.
     unchanged: Option<Box<Self>>,
-    /// A finished run that the dashboard draws with this one, as the state before a change.
+    /// A run that the dashboard draws with this one, as the state before a change.
     before: Option<Box<Self>>,
     /// The debrief's comparison runs, if they have already been played in this mode.
     trials: Option<Trials>,

@@ -10,7 +10,6 @@ mod auto;
 mod cast;
 mod compat;
 mod director;
-mod findings;
 pub(crate) mod fix;
 mod header;
 mod journal;
@@ -18,6 +17,8 @@ mod request;
 pub(crate) mod saved;
 mod screen;
 mod script;
+mod story;
+mod storyboard;
 mod transcribe;
 
 use crate::app::rehearse::ClusterOptions;
@@ -85,7 +86,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         None => Director::new(session, journal, request, &interrupted),
     };
     if options.is_auto {
-        director.automate(request.fps, options.fix.as_ref())?;
+        director.automate(request, options.fix.as_ref())?;
     }
     director.badge.shows_keys = options.shows_keys;
     let bytes = render(&mut director, request, options)?;
@@ -188,8 +189,13 @@ fn render(
             cast.marker(at_micros, marker);
         }
         if take.is_last {
-            // Restores the player's cursor, in place of the footer.
-            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+            // Restores the player's cursor, in place of the footer. A demo has its caption there.
+            let (columns, rows) = request.size;
+            let leave = if options.is_auto {
+                format!("\x1b[{rows};{columns}H\x1b[?25h")
+            } else {
+                format!("\x1b[{rows};1H\x1b[K\x1b[?25h")
+            };
             cast.output(at_micros + TAIL_MICROS, &leave);
         }
     })?;

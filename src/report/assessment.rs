@@ -5,13 +5,9 @@ use super::Report;
 use super::answer::{Answer, Section};
 use super::details::Details;
 use crate::compact::Sort;
-use crate::insight::triage::ProblemHarm;
 use crate::session::Session;
-use crate::session::faults::Fault;
 use crate::session::fix::Fix;
-use crate::session::replay::causes::Conclusion;
 use crate::session::replay::fixes::FixVerdict;
-use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 
 /// All texts are escaped.
@@ -19,8 +15,6 @@ pub(crate) struct Assessment {
     pub(crate) result: String,
     /// The cause of the main problem; empty without a problem.
     pub(crate) cause: String,
-    /// The harm that describes each problem, with the faults that cause it only together.
-    pub(crate) problems: Vec<(ProblemHarm, Vec<Fault>)>,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
     /// What the report advises for the main problem, apart from its fixes.
@@ -33,7 +27,6 @@ pub(crate) struct Proposal {
     pub(crate) fix: Fix,
     /// Its advice, and its effects if it was tested.
     pub(crate) evidence: String,
-    pub(crate) verdict: FixVerdict,
 }
 
 impl Assessment {
@@ -61,26 +54,15 @@ impl Assessment {
             if fixes.iter().all(|it| it.fix != trial.fix) {
                 fixes.push(Proposal {
                     fix: trial.fix.clone(),
-                    verdict: trial.verdict,
+
                     evidence,
                 });
             }
         }
         let main = details.findings.problems.first();
-        let problems = details.findings.problems.iter();
-        let joint_faults = |problem: &TestedProblem| match &problem.causes.conclusion {
-            Conclusion::Together(all) => all
-                .iter()
-                .map(|&it| details.findings.faults[it].clone())
-                .collect(),
-            _ => Vec::new(),
-        };
         Self {
             result: super::result::with_counts(&report, &details, false),
             cause: answer.cause().unwrap_or_default(),
-            problems: problems
-                .map(|it| (it.lead().clone(), joint_faults(it)))
-                .collect(),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {
                 Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),

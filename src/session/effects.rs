@@ -46,7 +46,10 @@ pub(crate) struct MeasuredChange {
     pub(crate) measure: Option<Measure>,
     /// The only producer, topic or group that it is about, escaped.
     pub(crate) subject: Option<String>,
+    /// Whether the change costs this.
     pub(crate) is_worse: bool,
+    /// Whether its value has moved the wrong way, if only because more records got through.
+    pub(crate) is_adverse: bool,
     pub(crate) role: Role,
 }
 
@@ -94,6 +97,7 @@ impl MeasuredChange {
             measure,
             subject: change.subject.as_deref().map(escaped),
             is_worse: change.is_worse(),
+            is_adverse: change.is_worse(),
             role: match measure {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
                 Some(BufferFull | Pending | Consumed | Commits) => Role::Detail,
@@ -121,6 +125,7 @@ impl MeasuredChange {
             measure: None,
             subject: None,
             is_worse: false,
+            is_adverse: false,
             role: Role::Aim,
         }
     }
@@ -332,6 +337,7 @@ fn of_lesson(
     // If several have these values, there is no telling which is the same measure.
     if let (Some(index), None) = (same.next(), same.next()) {
         effect.is_worse = changes.remove(index).is_worse();
+        effect.is_adverse = effect.is_worse;
     }
     Some(effect)
 }

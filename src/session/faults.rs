@@ -2,6 +2,7 @@
 
 pub(crate) mod changes;
 mod pairing;
+pub(crate) mod triggers;
 
 use std::sync::Arc;
 

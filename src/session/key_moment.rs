@@ -1,5 +1,5 @@
-//! The key moment of a run: when its first problem is plain to see. Screenshots, recordings and the
-//! end card all go there.
+//! The key moment of a run: when its first problem is plain to see. Screenshots go there, and
+//! demos stop there.
 
 use super::Session;
 use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};

@@ -121,9 +121,13 @@ impl Session {
         self.lesson_changed_since().and(self.unchanged.as_deref())
     }
 
-    /// The finished run that shows the state before a lesson's or a demo's change.
+    /// The run that shows the state before a lesson's or a demo's change.
     pub(crate) fn before(&self) -> Option<&Self> {
         self.before.as_deref()
+    }
+
+    pub(crate) fn before_mut(&mut self) -> Option<&mut Self> {
+        self.before.as_deref_mut()
     }
 
     pub(crate) fn set_before(&mut self, before: Option<Self>) {

@@ -118,6 +118,15 @@ pub fn span(span: SimSpan) -> String {
     }
 }
 
+/// `1,500 records/s`, for a sentence.
+pub(crate) fn records_per_second(rate: f64) -> String {
+    match rate {
+        1.0 => "1 record/s".to_owned(),
+        _ if rate < 10.0 => format!("{} records/s", (rate * 100.0).round() / 100.0),
+        _ => format!("{} records/s", signed_count(rate)),
+    }
+}
+
 /// An estimate or a timeout, rounded and never in minutes: `5 ms`, `3.2 s`, `300 s`.
 pub(crate) fn seconds(seconds: f64) -> String {
     if seconds >= 10.0 {

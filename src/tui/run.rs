@@ -2,13 +2,13 @@
 //! their effects on the session and draws frames, without a terminal, so the event loop and the
 //! tests drive the same code.
 
+mod before;
 mod chart;
 mod compat;
 mod complete;
 mod console;
 mod controls;
 mod end_card;
-mod fix;
 mod fork;
 mod learning;
 mod live;
@@ -483,6 +483,7 @@ fn move_session(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced 
     let restores_snapshot = run.session.is_sample_stale();
     movement(&mut run.session);
     fork::follow(run);
+    run.follow_before();
     if restores_snapshot {
         chart::backfill(run, chart::REPLAY_TIME_SEEKING);
     }

@@ -35,7 +35,6 @@ use crate::tui::state::model::{Layer, Origin, Sheet};
 use crate::tui::state::msg::{Effect, Life, Msg};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::{Patience, Run};
 
 /// How long viewers get to read a presenter's pause or a tool's output.
@@ -94,6 +93,8 @@ pub(super) struct Director {
     pub(super) scenario: Loaded,
     /// What the next restarts load instead.
     loads: RefCell<VecDeque<Result<Loaded, String>>>,
+    /// The run with a demo's change, at time zero.
+    second_run: Option<Box<Session>>,
     area: Rect,
     shown: Shown,
     pub(super) badge: Badge,
@@ -173,6 +174,7 @@ impl Director {
             scenario: run.session.loaded().clone(),
             run,
             loads: RefCell::default(),
+            second_run: None,
             badge: Badge::default(),
             caption: None,
             eventful_micros: 0,
@@ -202,11 +204,12 @@ impl Director {
     }
 
     /// Replaces the script with one that is paced by a dry run.
-    pub(super) fn automate(&mut self, fps: u32, fix: Option<&Wanted>) -> Result<(), Exit> {
-        let from = self.run.session.now();
+    pub(super) fn automate(&mut self, request: &Request, fix: Option<&Wanted>) -> Result<(), Exit> {
         self.run.horizon = self.to;
-        self.run.go_to_data();
-        self.script.actions = auto::script(&self.run, from, fps, fix)?.into();
+        let plan = auto::plan(&mut self.run, request, fix)?;
+        self.script.actions = plan.actions.into();
+        self.second_run = plan.second_run.map(Box::new);
+        self.to = plan.end;
         self.style = Style::Auto;
         // The script has its own pauses.
         self.run.send(FrontEndMsg::StopPresenting);
@@ -402,9 +405,12 @@ impl Director {
             Action::Digest(saved) if saved != self.run.session.digest() => {
                 self.flaw = Some("the recorded run differs from that of the session");
             }
-            Action::Show(key) => self.run.send(PanesMsg::Problem(key)),
-            Action::Try(choice, at, problems) => self.run.try_choice(&choice, at, problems),
-            Action::Compare(choice) => self.run.compare_choice(choice),
+            Action::PlayAgain(at) => {
+                if let Some(session) = self.second_run.take() {
+                    self.run.play_again(*session, at);
+                }
+            }
+            Action::Compare(effects) => self.run.send(FrontEndMsg::Effects(effects)),
             Action::At(_) | Action::Wait(_) | Action::Read | Action::Digest(_) => {}
         }
     }

@@ -1,13 +1,19 @@
-//! Chooses the change of `kdrill record --fix`.
+//! Chooses the change that a demo's second run has, and words its captions.
 
-use super::findings::DryRun;
+use super::story::outcome;
 use crate::session::Session;
+use crate::session::effects::{MeasuredChange, Role};
 use crate::session::fix::Fix;
+use crate::session::replay::findings::Findings;
 use crate::session::replay::fixes::FixVerdict;
-use crate::sim::time::SimTime;
+use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
+use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
-use crate::tui::state::end_card::{Choice, Step};
+use crate::tui::state::model::Model;
+
+/// A caption has advice only up to this length.
+const CAPTION_CHARS_MAX: usize = 200;
 
 /// The values of `--fix`.
 #[derive(Clone, Debug)]
@@ -22,11 +28,20 @@ pub(crate) enum Wanted {
 
 /// A change with which the scenario loads.
 pub(super) struct Change {
-    pub(super) choice: Choice,
+    /// The changed run, at time zero.
+    pub(super) session: Session,
     /// It announces the change.
     pub(super) caption: String,
-    /// The end of the changed run.
-    pub(super) end: SimTime,
+    /// What the header calls the changed run.
+    pub(super) second_run: &'static str,
+    /// The index of the lesson's measure that a suggestion promises to change.
+    pub(super) promised: Option<usize>,
+    /// Its settings, with their old and new values.
+    transitions: String,
+    /// What to do, if its settings are the simulation's and not Kafka's; otherwise empty.
+    advice: String,
+    /// What a lesson calls it.
+    suggestion: Option<String>,
 }
 
 impl Wanted {
@@ -72,78 +87,124 @@ impl Wanted {
                 }
                 Self::Settings(changes) => {
                     let fix = Fix::of_changes(changes.clone(), session.loaded());
-                    return Change::of(fix, "The same run with a change", session).map(Some);
+                    return Change::of(&fix, Kind::Change, run).map(Some);
                 }
             };
         suggestion
             .map(|it| {
-                let heading = if it.helps { "The fix" } else { "The change" };
-                let title = format!("{heading}: {}", it.say.trim_end_matches('.'));
-                Change::of(Fix::suggested(it, session.loaded()), &title, session)
+                let kind = if it.helps { Kind::Fix } else { Kind::Change };
+                Change::of(&Fix::suggested(it, session.loaded()), kind, run)
             })
             .transpose()
     }
 }
 
-/// The first fix that helped in a replay, or else one that the replay budget left untested.
-/// Without either, it is the run without its fault.
-pub(super) fn tested(dry: &DryRun) -> Result<Change, String> {
-    let fixes = dry
-        .assessment()
-        .fixes
-        .iter()
-        .filter(|it| it.fix.suggestion.is_none() && it.fix.can_be_replayed());
-    let first = |verdict| fixes.clone().find(|it| it.verdict == verdict);
-    let Some(proposal) = first(FixVerdict::Helps).or_else(|| first(FixVerdict::Untested)) else {
-        return match dry.assessment().counterfactual.clone() {
-            Some(it) => Change::of(
-                it,
-                "No setting is known to help, so the run is played again",
-                &dry.session,
-            ),
-            None => Err(error(
-                "no suggestion or tested fix improves this run",
-                &dry.session,
-            )),
-        };
-    };
-    let fix = &proposal.fix;
-    let heading = if proposal.verdict == FixVerdict::Helps {
-        "The fix"
-    } else {
-        "A possible fix"
-    };
-    let mut change = Change::of(fix.clone(), heading, &dry.session)?;
-    let run = if fix.omitted.is_empty() {
-        ""
-    } else {
-        "the same run "
-    };
-    change.caption = format!("{heading}: {run}{}.", fix.label());
-    change.choice.title = change.caption.clone();
-    change.choice.detail.clear();
-    Ok(change)
+#[derive(Clone, Copy)]
+enum Kind {
+    /// It is known to help.
+    Fix,
+    Change,
+}
+
+/// The first fix of a problem that helped in a replay, or else one that the replay budget left
+/// untested. Leaving out a fault is no fix.
+fn fix_of(problem: &TestedProblem) -> Option<(&Fix, FixVerdict)> {
+    let trials = problem.trials.iter().filter(|it| {
+        it.fix.suggestion.is_none() && it.fix.omitted.is_empty() && it.fix.can_be_replayed()
+    });
+    let first = |verdict| trials.clone().find(|it| it.verdict == verdict);
+    let trial = first(FixVerdict::Helps).or_else(|| first(FixVerdict::Untested))?;
+    Some((&trial.fix, trial.verdict))
 }
 
 impl Change {
-    fn of(fix: Fix, title: &str, session: &Session) -> Result<Self, String> {
-        let changed = session.what_if_fixed(&fix).map_err(|problem| {
+    /// The fixes of the problems together. An untested one is tried only alone.
+    pub(super) fn tested(findings: &Findings, run: &Run) -> Option<Self> {
+        let fixes: Vec<_> = findings.problems.iter().filter_map(fix_of).collect();
+        let mut helpful = fixes.iter().filter(|it| it.1 == FixVerdict::Helps);
+        let Some(&(first, _)) = helpful.next() else {
+            return Self::of(fixes.first()?.0, Kind::Change, run).ok();
+        };
+
+        // A later fix must not undo the value that an earlier one has found.
+        let join = |joint: Fix, (next, _): &(&Fix, _)| {
+            let mut paths = next.changes.iter().map(|(path, _)| path);
+            let is_new = paths.all(|path| joint.changes.iter().all(|it| it.0 != *path));
+            joint.with(next).filter(|_| is_new).unwrap_or(joint)
+        };
+        let joint = helpful.fold(first.clone(), join);
+        let of = |fix| Self::of(fix, Kind::Fix, run).ok();
+        of(&joint).or_else(|| of(first))
+    }
+
+    /// [`Self::tested`] for a finished run with its own captions. The error is ready to print.
+    pub(super) fn tested_or_refused(finished: &Session, run: &Run) -> Result<Self, String> {
+        Self::tested(&finished.tested_findings(), run)
+            .ok_or_else(|| error("no suggestion or tested fix improves this run", finished))
+    }
+
+    fn of(fix: &Fix, kind: Kind, run: &Run) -> Result<Self, String> {
+        let session = run.session.what_if_fixed(fix).map_err(|problem| {
             let hint = problem
                 .hint
                 .map_or_else(String::new, |hint| format!("\n\n{}", escaped(&hint)));
             format!("error: --fix: {}{hint}", escaped(&problem.message))
         })?;
+
+        let second_run = match kind {
+            Kind::Fix => "with the fix",
+            Kind::Change => "with the change",
+        };
+        let transitions = fix.transitions(&run.session, run.model.theme.glyphs.arrow);
+        let suggestion = fix.suggestion.as_ref();
+
+        let advice = suggestion.map_or_else(
+            || fix.advice(),
+            |it| format!("{}.", it.say.trim_end_matches('.')),
+        );
+        let caption = format!("The same run now plays again, with {transitions}.");
+
         Ok(Self {
-            caption: format!("{title} ({}).", fix.title()),
-            end: changed.end(),
-            choice: Choice {
-                title: title.to_owned(),
-                detail: fix.settings(),
-                evidence: None,
-                step: Step::Try(Box::new(fix)),
+            session,
+            caption: with_advice(&advice, caption),
+            advice: if fix.has_real_values() {
+                String::new()
+            } else {
+                advice
             },
+            second_run,
+            promised: suggestion.map(|it| it.promise.measure),
+            transitions,
+            suggestion: suggestion.map(|it| it.say.trim_end_matches('.').to_owned()),
         })
     }
+
+    /// The last caption: the change, and what remains with it.
+    pub(super) fn closing(
+        &self,
+        model: &Model,
+        runs: [&Session; 2],
+        effects: &[MeasuredChange],
+    ) -> String {
+        let transitions = &self.transitions;
+        if let Some(suggestion) = &self.suggestion {
+            return format!("{suggestion} ({transitions}).");
+        }
+
+        let is_gain = effects
+            .iter()
+            .any(|it| it.role == Role::Aim && !it.is_adverse);
+        let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
+        with_advice(&self.advice, format!("With {transitions}, {result}."))
+    }
+}
+
+/// A caption after the advice, if there is room for both.
+fn with_advice(advice: &str, caption: String) -> String {
+    if advice.is_empty() || CAPTION_CHARS_MAX < advice.len() + caption.len() {
+        return caption;
+    }
+    format!("{advice} {caption}")
 }
 
 /// An error that lists the other ways to name a change.

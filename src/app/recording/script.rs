@@ -21,14 +21,12 @@ use crossterm::event::KeyEvent;
 use super::header::Header;
 use crate::command::screen::Moment;
 use crate::command::units;
-use crate::insight::triage::Symptom;
 use crate::os::input::{self, FileKind};
 use crate::secrets::{Secrets, Syntax};
-use crate::session::key_moment::KeyMoment;
+use crate::session::effects::MeasuredChange;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::keys::key::Key;
-use crate::tui::state::end_card::Choice;
 use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Speed;
 use crate::tui::state::seek::Target;
@@ -64,12 +62,10 @@ pub(super) enum Action {
     Interrupt(SimSpan),
     /// Compare the run's digest with that of the saved session.
     Digest(u64),
-    /// Show the victim and the pane of a problem.
-    Show(KeyMoment),
-    /// Begin a what-if, paused at this time, that addresses one of these problems.
-    Try(Choice, SimTime, Vec<Symptom>),
-    /// Show the end card of that what-if.
-    Compare(Choice),
+    /// Replace the run by a demo's second run, at this time.
+    PlayAgain(SimTime),
+    /// Show the effects of a demo's change below its caption.
+    Compare(Vec<MeasuredChange>),
 }
 
 /// A parsed key script.

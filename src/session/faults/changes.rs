@@ -9,12 +9,14 @@ use crate::secrets::masked;
 use crate::session::Session;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
-use crate::sim::config::{Config, Peer, RATE_MAX, Rate};
+use crate::sim::config::{Config, LoadConfig, Peer, ProducerConfig, RATE_MAX, Rate, RateStep};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 
 /// A rate schedule with more steps than this is a pattern, and none of them is marked.
 const RATE_STEPS_MAX: usize = 4;
+/// A producer that starts earlier is part of the run's start-up.
+const LATE_START: SimTime = SimTime::from_seconds(3);
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Change {
@@ -47,7 +49,7 @@ impl Session {
     pub(crate) fn all_changes(&self) -> Vec<Change> {
         let faults = self.faults_until(SimTime::NEVER);
         let mut changes: Vec<_> = faults.iter().map(|it| self.change_of(it)).collect();
-        changes.extend(self.rate_steps());
+        changes.extend(self.load_steps().iter().map(LoadStep::change));
         changes.stable_sort_by_key(|it| it.from);
         changes
     }
@@ -70,7 +72,7 @@ impl Session {
             .collect()
     }
 
-    fn change_of(&self, fault: &Fault) -> Change {
+    pub(super) fn change_of(&self, fault: &Fault) -> Change {
         let config = self.simulation.config();
         let labels = match fault.steps() {
             [step] => labels(step, config),
@@ -102,33 +104,81 @@ impl Session {
         }
     }
 
-    fn rate_steps(&self) -> Vec<Change> {
+    /// The scheduled changes of each service's loads, and the late starts of services.
+    pub(super) fn load_steps(&self) -> Vec<LoadStep<'_>> {
         let simulation = &self.simulation;
-        let mut changes = Vec::new();
-        let mut service = None;
-        for producer in simulation.exact_producers() {
-            let name = names::service_of(simulation, producer);
-            if service.replace(name) == Some(name) {
+        let mut found = Vec::new();
+        let mut previous = None;
+
+        for index in simulation.exact_producers() {
+            let service = names::service_of(simulation, index);
+            if previous.replace(service) == Some(service) {
                 continue;
             }
-            for load in &simulation.config().producers[producer.index()].loads {
-                let steps = match &load.rate {
-                    Rate::Steps(steps) if steps.len() <= RATE_STEPS_MAX => steps,
-                    _ => continue,
-                };
-                let later = steps.iter().filter(|it| it.from > SimTime::ZERO);
-                changes.extend(later.map(|it| {
-                    let rate = rate(it.micro_records_per_second);
-                    let kind = if it.ramp == SimSpan::ZERO {
-                        "load"
-                    } else {
-                        "ramp to"
-                    };
-                    Change::instant(it.from, vec![format!("{kind} {rate}"), rate])
-                }));
+            let producer = &simulation.config().producers[index.index()];
+            let step = |at, load, rates| LoadStep {
+                at,
+                service,
+                producer,
+                load,
+                rates,
+            };
+
+            // A producer that a command starts has that command's mark.
+            let is_planned = index.index() < self.scenario().config.first_producers().len();
+            if is_planned && LATE_START <= producer.start {
+                found.extend(
+                    producer
+                        .loads
+                        .first()
+                        .map(|it| step(producer.start, it, None)),
+                );
+            }
+            for load in &producer.loads {
+                if let Rate::Steps(steps) = &load.rate
+                    && steps.len() <= RATE_STEPS_MAX
+                {
+                    let pairs = steps.windows(2).map(|it| [it[0], it[1]]);
+                    found.extend(pairs.map(|it| step(it[1].from, load, Some(it))));
+                }
             }
         }
-        changes
+        found
+    }
+}
+
+/// A load that starts late, or changes its rate by its schedule.
+pub(super) struct LoadStep<'a> {
+    pub(super) at: SimTime,
+    pub(super) service: &'a str,
+    pub(super) producer: &'a ProducerConfig,
+    pub(super) load: &'a LoadConfig,
+    /// The previous step and the new one; `None` for the start of the producer.
+    pub(super) rates: Option<[RateStep; 2]>,
+}
+
+impl LoadStep<'_> {
+    /// The key of a load that has only one.
+    pub(super) fn key(&self) -> Option<&[u8]> {
+        match &self.load.keys.keys[..] {
+            [key] => Some(key),
+            _ => None,
+        }
+    }
+
+    fn change(&self) -> Change {
+        let Some([_, step]) = self.rates else {
+            let labels = vec![format!("{} starts", self.service), "start".to_owned()];
+            return Change::instant(self.at, labels);
+        };
+
+        let rate = rate(step.micro_records_per_second);
+        let kind = match self.key() {
+            Some(key) => String::from_utf8_lossy(key),
+            None if step.ramp == SimSpan::ZERO => "load".into(),
+            None => "ramp to".into(),
+        };
+        Change::instant(self.at, vec![format!("{kind} {rate}"), rate])
     }
 }
 

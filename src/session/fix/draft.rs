@@ -281,11 +281,19 @@ impl<'a> Draft<'a> {
             path,
             unit,
             configured,
+            value: configured as u64,
             step: FIRST_STEP,
             producers: owner.map_or(0..0, |it| it.first.index()..it.first.index() + it.instances),
         };
+        if self
+            .fix
+            .capacities
+            .iter()
+            .all(|it| it.path != capacity.path)
+        {
+            self.fix.capacities.push(capacity.clone());
+        }
         self.fix.resize(&capacity, capacity.at(FIRST_STEP));
-        push_new(&mut self.fix.capacities, capacity);
     }
 
     /// Adds a table to a numbered list, such as `quota`.

@@ -4,13 +4,19 @@ use super::Fix;
 use super::size::Unit;
 use super::target::{self, Group, Kind, Target};
 use crate::compact::push_new;
+use crate::insight::names;
+use crate::kafka::config::{self, catalog::Component};
+use crate::session::Session;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
+use crate::sim::config::ProducerConfig;
+use crate::text::strings::listed;
 
 /// A label gives the settings of this many targets of one kind.
 const GROUPS_MAX: usize = 2;
 
 /// A smaller number of bytes needs no unit to be read.
 const SIZE_MIN: u64 = 10_000;
+const OTHERS: &str = "with similar values elsewhere";
 
 /// One change as the user would make it.
 #[derive(Clone, Debug)]
@@ -112,6 +118,63 @@ impl Fix {
         parts.join(", ")
     }
 
+    /// Each change from its value in `run` to the new one, with units and with its target:
+    /// `` `buffer.memory` 8 MiB → 20 MiB on producer `shop` ``.
+    pub(crate) fn transitions(&self, run: &Session, arrow: &str) -> String {
+        let mut parts = Vec::new();
+        let mut keys = Vec::new();
+        for Group { target, settings } in self.targets() {
+            let mut texts = Vec::new();
+            for text in &settings {
+                let key = text.split('=').next().unwrap_or_default().to_owned();
+                let mut all = self.shown.iter();
+                if let Some(shown) = all
+                    .find(|it| it.text == *text)
+                    .filter(|_| !keys.contains(&key))
+                {
+                    texts.push(self.transition(shown, run, arrow));
+                    keys.push(key);
+                }
+            }
+
+            let texts: Vec<_> = texts.iter().map(String::as_str).collect();
+            if !texts.is_empty() {
+                let is_obvious =
+                    target.kind == Kind::Producer && run.scenario().config.producers.len() == 1;
+                let phrase = if is_obvious {
+                    String::new()
+                } else {
+                    target.phrase()
+                };
+                parts.push(listed(&texts, "and") + &phrase);
+            } else if !parts.iter().any(|it| it == OTHERS) {
+                parts.push(OTHERS.to_owned());
+            }
+        }
+        parts.join(", ")
+    }
+
+    fn transition(&self, shown: &Shown, run: &Session, arrow: &str) -> String {
+        let setting = shown.text.split_once('=');
+        let Some((key, new)) = setting.filter(|it| !it.0.contains(' ') && !it.1.contains('='))
+        else {
+            return code(&shown.text);
+        };
+
+        let capacity = self.capacities.iter().find(|it| it.path == shown.path);
+        let [old, new] = if let Some(it) = capacity.filter(|it| it.configured > 0.0) {
+            [it.configured as u64, it.value].map(|value| Some(it.unit.rounded(value)))
+        } else {
+            let old = configured(run, &shown.target, key);
+            [old.as_deref(), Some(new)].map(|it| Some(with_unit(key, it?)))
+        };
+
+        // A default can be overruled by another setting.
+        let old = old.filter(|it| Some(it) != new.as_ref());
+        let parts = [Some(code(key)), old, Some(arrow.to_owned()), new];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
     /// The notes on some of its changes in parentheses, with a leading space; empty without any.
     fn notes(&self, settings: &[String]) -> String {
         let mut notes = Vec::new();
@@ -178,6 +241,47 @@ impl Fix {
         parts.extend((!texts.is_empty()).then(|| quote(&texts.join(", ")) + more));
         parts.join(", with ")
     }
+}
+
+/// The value of a setting that the target's first producer or broker has, unless it may be a secret.
+fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
+    let simulation = run.simulation();
+    let config = &run.scenario().config;
+    let (component, version, given) = match target.kind {
+        Kind::Producer => {
+            let service = target.names.first()?;
+            let mut producers = simulation.exact_producers();
+            let producer = producers.find(|&it| names::service_of(simulation, it) == service)?;
+            let ProducerConfig { client, given, .. } = config.producers.get(producer.index())?;
+            let version = client.java().map_or(config.kafka, |it| it.version);
+            (client.component(), version, given)
+        }
+        Kind::Brokers | Kind::Controllers if target.names.is_empty() => (
+            Component::Broker,
+            config.kafka,
+            &config.brokers.first()?.given,
+        ),
+        _ => return None,
+    };
+
+    let value = component.number_or_text(version, given, component.find(key)?.name);
+    let value = value.map_or_else(|text| text, |number| number.to_string());
+    (config::shown(key, &value) == value && !value.is_empty()).then_some(value)
+}
+
+/// A size or a time with its unit, and any other value as it is.
+fn with_unit(key: &str, value: &str) -> String {
+    let value = value.trim_matches('"');
+    let millis = value
+        .parse::<u32>()
+        .ok()
+        .filter(|_| key.rsplit(['.', '_']).next() == Some("ms"));
+    let time = millis.map(|it| match it % 1_000 {
+        0 if it > 0 => format!("{} s", it / 1_000),
+        _ => format!("{it} ms"),
+    });
+    time.or_else(|| size_note(key, value))
+        .unwrap_or_else(|| value.to_owned())
 }
 
 fn code(text: &str) -> String {

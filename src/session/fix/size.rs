@@ -37,6 +37,8 @@ pub(super) struct Capacity {
     pub(super) unit: Unit,
     /// The scenario's own value.
     pub(super) configured: f64,
+    /// Its value in the fix.
+    pub(super) value: u64,
     /// For any but a buffer, the step of its value in the fix.
     pub(super) step: u32,
     /// For a buffer, the indexes of the producers that have it.
@@ -81,6 +83,16 @@ impl Unit {
         let prefix = prefixes.into_iter().find(|&(_, factor)| factor <= value);
         let (prefix, factor) = prefix.unwrap_or(("", 1));
         format!("{}{prefix}{unit}", value as f64 / factor as f64)
+    }
+
+    /// [`Self::text`] for a value that nobody has to copy.
+    pub(super) fn rounded(self, value: u64) -> String {
+        match self {
+            Self::BytesPerSecond => number::byte_rate(value as f64),
+            Self::DiskBytes => number::size(value),
+            Self::Messages => number::count(value),
+            _ => self.text(value),
+        }
     }
 
     /// A value as a sentence gives it.
@@ -135,6 +147,13 @@ impl Fix {
             } else {
                 written.clone()
             });
+        }
+        for own in self
+            .capacities
+            .iter_mut()
+            .filter(|it| it.path == capacity.path)
+        {
+            own.value = value;
         }
         for change in self.changes.iter_mut().filter(|it| it.0 == capacity.path) {
             change.1.clone_from(&written);
@@ -237,6 +256,7 @@ mod tests {
             path: String::new(),
             unit,
             configured: configured as f64,
+            value: configured,
             step: 0,
             producers: 0..0,
         }

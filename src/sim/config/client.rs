@@ -6,6 +6,7 @@ use super::FIRST_CLIENT_ID;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
+use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::settings::{Acks, JavaProducerSettings, RdkafkaProducerSettings, RequiredAcks};
 use crate::sim::time::SimSpan;
 
@@ -19,6 +20,17 @@ pub enum ClientConfig {
 }
 
 impl ClientConfig {
+    /// The partition of every record with this key; `None` if the key alone does not decide.
+    pub(crate) fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
+        match self {
+            Self::Java(settings) => settings.partitioner.partition_of(key, partitions),
+            Self::Rdkafka(settings) => match settings.partitioner.choice(Some(key), partitions) {
+                Choice::Partition(number) => Some(number),
+                Choice::Free => None,
+            },
+        }
+    }
+
     /// `batch.size`, in bytes.
     pub(crate) fn batch_size(&self) -> u32 {
         match self {

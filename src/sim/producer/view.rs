@@ -2,8 +2,7 @@
 //! and metrics.
 
 use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopicMetric};
-use crate::kafka::rdkafka_partitioner::Choice;
-use crate::sim::config::{ClientConfig, Pacing};
+use crate::sim::config::Pacing;
 use crate::sim::fact::Node;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::Producer;
@@ -163,15 +162,7 @@ impl Producer {
 
     /// The partition of every record with this key; `None` if the key alone does not decide.
     pub fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
-        match &self.settings {
-            ClientConfig::Java(settings) => settings.partitioner.partition_of(key, partitions),
-            ClientConfig::Rdkafka(settings) => {
-                match settings.partitioner.choice(Some(key), partitions) {
-                    Choice::Partition(number) => Some(number),
-                    Choice::Free => None,
-                }
-            }
-        }
+        self.settings.partition_of_key(key, partitions)
     }
 
     /// A metric as the client would report it now.

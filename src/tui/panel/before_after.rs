@@ -12,6 +12,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
 
 pub(super) const ROWS_MAX: usize = 3;
+const GAP: &str = "    ";
 const BAR_CELLS_MAX: u16 = 24;
 /// Narrower bars are left out.
 const BAR_CELLS_MIN: u16 = 4;
@@ -24,6 +25,34 @@ pub(super) fn other_harm(theme: &Theme, effects: &[MeasuredChange], rows: usize)
     let harms = effects.iter().skip(rows).filter(|it| it.role == Role::Harm);
     let harms: Vec<_> = harms.map(|it| it.text(theme.glyphs.arrow)).collect();
     (!harms.is_empty()).then(|| format!("also {}", harms.join(", ")))
+}
+
+/// As many effects as fit into one line. Whatever is worse is amber, and is the last to be left out.
+pub(super) fn inline(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Line<'static> {
+    let cells = |it: &&MeasuredChange| text::width(&it.text(theme.glyphs.arrow)) + text::width(GAP);
+    let mut shown: Vec<_> = effects.iter().collect();
+    while shown.len() > 1 && shown.iter().map(cells).sum::<u16>() > width + text::width(GAP) {
+        let gain = shown[1..].iter().rposition(|it| !it.is_adverse);
+        shown.remove(gain.map_or(shown.len() - 1, |it| it + 1));
+    }
+
+    let spans = |effect: &&MeasuredChange| {
+        let [before, after] = &effect.shown;
+        let style = if effect.is_adverse {
+            theme.styles.tone.warn
+        } else {
+            theme.styles.text.accent
+        };
+        [
+            theme.plain(format!("{} {before} {} ", effect.label, theme.glyphs.arrow)),
+            Span::styled(format!("{after}{GAP}"), style),
+        ]
+    };
+    let mut line: Line<'_> = shown.iter().flat_map(spans).collect();
+    if let Some(last) = line.spans.last_mut() {
+        last.content = last.content.trim_end().to_owned().into();
+    }
+    line
 }
 
 /// One aligned line for each effect. Its two bars have one scale.
@@ -48,7 +77,7 @@ pub(super) fn lines(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Ve
                 .saturating_sub(text::width(&label) + text::width(before))
                 .into(),
         );
-        let style = if effect.is_worse {
+        let style = if effect.is_adverse {
             theme.styles.tone.warn
         } else {
             theme.styles.text.strong
@@ -61,7 +90,7 @@ pub(super) fn lines(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Ve
             let bars = bars(
                 theme,
                 [old, new],
-                effect.is_worse,
+                effect.is_adverse,
                 bar_cells.min(BAR_CELLS_MAX),
             );
             for (name, bar) in names.into_iter().zip(bars) {

@@ -6,12 +6,15 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::before_after;
 use crate::insight::events::log::Marker;
 use crate::rehearsal::clock::Clock;
 use crate::session::Session;
+use crate::session::effects::MeasuredChange;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::render::cue::{self, Cue, What};
+use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pace::Motion;
@@ -42,19 +45,14 @@ pub fn lines(model: &Model, width: u16) -> u16 {
 /// [`lines`] with narration shown. It does not depend on the current caption, so the panes do not
 /// move.
 pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
-    let text_width = width.saturating_sub(MARGINS).max(1);
-    let captions = session.narration().iter();
-    let rows = captions.map(|it| text::wrap(&text::visible(&it.say), text_width).len());
-    let rows = rows.max().unwrap_or(0).min(ROWS_MAX) as u16;
-    let outcome = outcome(model, session).map(|it| text::wrap(&it, text_width).len());
-    let rows = outcome.map_or(rows, |lines| rows.max(lines.min(ROWS_MAX) as u16));
-    let scripted = model
-        .caption
-        .as_ref()
-        .map_or(0, |it| text::wrap(it, text_width).len());
-    lines(model, width)
-        .max(rows)
-        .max(scripted.min(ROWS_MAX) as u16)
+    let narrated = session.narration().iter().map(|it| it.say.as_str());
+    let outcome = outcome(model, session);
+    let captions = narrated
+        .chain(outcome.as_deref())
+        .chain(model.caption.as_deref());
+    captions
+        .map(|it| lines_of(it, width))
+        .fold(lines(model, width), u16::max)
 }
 
 const fn tour_rows(model: &Model) -> u16 {
@@ -91,6 +89,11 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
             (text, theme.styles.text.plain),
         );
     }
+    let area = match scene.demo().filter(|it| !it.effects.is_empty()) {
+        Some(demo) => draw_effects(scene, &demo.effects, area, buffer),
+        None => area,
+    };
+
     let lead = match scene.model.settings.presenter {
         Switch::On => clock(scene),
         Switch::Off => vec![theme.glyphs.selected.to_owned()],
@@ -107,6 +110,28 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
         Text::Question(text) => (text, styles.dim),
     };
     draw_text(scene, area, buffer, &lead, text);
+}
+
+/// Draws a demo's effects in the last line of an area, and returns the other lines.
+fn draw_effects(
+    scene: &Scene<'_>,
+    effects: &[MeasuredChange],
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Rect {
+    let height = area.height.saturating_sub(1).max(1);
+    let inside = right_of(area, MARGINS - 1);
+    let line = before_after::inline(scene.theme(), effects, inside.width);
+    text::put_line_cut(buffer, inside, height, &line, scene.theme().glyphs.ellipsis);
+    Rect { height, ..area }
+}
+
+/// The lines that a caption takes on a screen of this width.
+pub(crate) fn lines_of(caption: &str, width: u16) -> u16 {
+    let text_width = width.saturating_sub(MARGINS).max(1);
+    text::wrap(&text::visible(caption), text_width)
+        .len()
+        .min(ROWS_MAX) as u16
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.
@@ -131,7 +156,8 @@ fn draw_text(
     // Put the overflow into the last line, where it is cut with an ellipsis.
     let rest = lines.split_off(lines.len().min(usize::from(area.height)) - 1);
     lines.push(rest.join(" "));
-    let top = (area.height - lines.len() as u16) / 2;
+    let spare = area.height - lines.len() as u16;
+    let top = if scene.demo().is_some() { 0 } else { spare / 2 };
     let mut styles = [style, theme.styles.text.selected];
     for (row, text) in (top..).zip(&lines) {
         // Highlight text between backticks.

@@ -114,7 +114,11 @@ impl Panel for Consumers<'_> {
         let styles = self.theme.styles;
         match self.idle {
             0 => Span::styled(
-                format!("lag {} records", number::short(self.lag as f64)),
+                format!(
+                    "lag {} {}",
+                    number::short(self.lag as f64),
+                    number::plural(self.lag, "record", "records")
+                ),
                 styles.frame.value,
             )
             .into(),

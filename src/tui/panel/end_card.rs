@@ -79,25 +79,18 @@ fn truncate(lines: &mut Vec<Line<'static>>, most: usize, theme: &Theme) {
 
 fn title<'a>(scene: &Scene<'a>, card: &EndCard, width: u16) -> Title<'a> {
     let theme = scene.theme();
-    let (name, value) = match &card.comparison {
-        _ if card.is_trying => (card.choices[card.selected].title.as_str(), String::new()),
-        Some(comparison) if scene.session.is_over() => (comparison.label.as_str(), String::new()),
-        Some(comparison) => (
-            comparison.label.as_str(),
-            format!("whole run; panes at {:.1} s", scene.now().as_seconds()),
-        ),
-        None => (card.headline.as_str(), String::new()),
+    let name = match &card.comparison {
+        _ if card.is_trying => &card.choices[card.selected].title,
+        Some(comparison) => &comparison.label,
+        None => &card.headline,
     };
+
     let name = text::visible(name);
-    let name = text::fit(
-        &name,
-        width.saturating_sub(text::width(&value) + 4),
-        theme.glyphs.ellipsis,
-    );
+    let name = text::fit(&name, width.saturating_sub(4), theme.glyphs.ellipsis);
     Title {
         theme,
         name: Span::styled(name.into_owned(), theme.styles.frame.title_focused).into(),
-        value: theme.dim(value).into(),
+        value: Line::default(),
     }
 }
 
@@ -164,13 +157,9 @@ fn evidence(theme: &Theme, card: &EndCard, choice: usize, width: u16) -> Vec<Lin
         .is_some_and(|it| it.choice == Some(choice))
         && let Step::Try(fix) = &card.choices[choice].step
     {
-        // A recording's card has no other place for the advice.
-        let is_recorded = card.choices[choice].evidence.is_none() && fix.suggestion.is_none();
-        let advice = is_recorded.then(|| fix.advice());
-        return advice
-            .into_iter()
-            .chain(fix.prices().map(str::to_owned))
-            .flat_map(|it| wrapped(&it, theme.styles.text.dim, width))
+        let prices = fix.prices();
+        return prices
+            .flat_map(|it| wrapped(it, theme.styles.text.dim, width))
             .collect();
     }
     let evidence = card.choices[choice].evidence.iter();

@@ -141,7 +141,7 @@ fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
 }
 
 /// A producer's pipeline with the obstacles to show. It is empty without a client.
-pub(super) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pipeline {
+pub(crate) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pipeline {
     let mut pipeline = Pipeline::of(producer, scene.session.simulation());
     if fill::absence(Some(&pipeline.view)).is_some() {
         pipeline.routes.clear();

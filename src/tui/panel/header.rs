@@ -25,8 +25,9 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::timeline::{Mark, Timeline};
 
-/// In a narrower header, an alarm displaces the actual speed and the seed.
+/// In a narrower header, an alarm or a lesson's result displaces the actual speed and the seed.
 const WIDE_CELLS_MIN: u16 = 100;
+const STATE_CELLS_USUAL: usize = 36;
 /// A part of an alarm is left out, rather than cut to fewer cells than this.
 const ALARM_PART_CELLS_MIN: usize = 16;
 /// So is the title.
@@ -338,7 +339,8 @@ impl Header<'_> {
             ..area
         };
         let styles = self.theme.styles;
-        let is_wide = self.alarm.is_none() || area.width >= WIDE_CELLS_MIN;
+        let is_crowded = self.alarm.is_some() || self.state.width() > STATE_CELLS_USUAL;
+        let is_wide = !is_crowded || area.width >= WIDE_CELLS_MIN;
         let mut right = self.state.clone();
         if self.speed.width() > 0 {
             right.push_span(Span::raw("   "));

@@ -5,7 +5,7 @@
 //! - A column of cells is the same period in every lane.
 //! - A frame depends only on the run's time. Nothing is held over from earlier frames.
 
-mod buffer;
+pub(crate) mod buffer;
 mod faults;
 mod fleet;
 mod latency;
@@ -41,6 +41,8 @@ pub(crate) use pairs::differences;
 
 /// The cells of a lane's label, with the blank after it.
 pub(super) const LABEL_CELLS: usize = 9;
+/// The cells of a paired lane that name its run.
+const RUN_NAME_CELLS: u16 = " before".len() as u16;
 /// The index into `Glyphs::joints` of a vertical line.
 const JOINT_VERTICAL: usize = 0b0101;
 
@@ -104,6 +106,8 @@ pub(super) struct Space {
     pub(super) columns: Columns,
     pub(super) text_cells: u16,
     pub(super) rows: u16,
+    /// Whether its lanes can be paired with those of another run.
+    pub(super) is_paired: bool,
 }
 
 impl Space {
@@ -118,6 +122,7 @@ impl Space {
             },
             text_cells: text.width,
             rows: area.height,
+            is_paired: scene.is_comparison(),
         }
     }
 
@@ -163,12 +168,13 @@ impl<'a> LanePane<'a> {
     /// `is_doubled`, and gives each its rows.
     fn read(scene: &'a Scene<'a>, area: Rect, read: &Read<'_>, is_doubled: bool) -> Self {
         let area = below(area, axis_rows(scene, area));
-        let space = Space::of(scene, area);
+        let mut space = Space::of(scene, area);
+        space.is_paired &= !is_doubled;
         let mut content = read(scene, space);
-        if is_doubled {
-            share_rows(&mut content.all, area.height);
-        } else {
+        if space.is_paired {
             pairs::arrange(scene, &mut content.all, read, space);
+        } else {
+            share_rows(&mut content.all, area.height);
         }
 
         for lane in &mut content.all {
@@ -285,9 +291,9 @@ pub(super) fn share_scale(lanes: &mut [Lane], top: impl FnOnce(f64) -> f64) -> f
 }
 
 /// The height of each of `count` equal lanes. Beside another run, half of the rows stay free.
-pub(super) fn equal_height(scene: &Scene<'_>, count: usize, rows: u16) -> u16 {
-    let runs = 1 + usize::from(scene.is_comparison() && scene.doubled_pane().is_none());
-    (usize::from(rows) / (runs * count).max(1)).max(1) as u16
+pub(super) fn equal_height(space: Space, count: usize) -> u16 {
+    let runs = 1 + usize::from(space.is_paired);
+    (usize::from(space.rows) / (runs * count).max(1)).max(1) as u16
 }
 
 /// Gives each lane this height, so that their bars can be compared.

@@ -208,7 +208,7 @@ impl<'a> Scene<'a> {
         self.model.view().demo.as_ref()
     }
 
-    /// The finished run that shows the state before this one's change, if it is drawn.
+    /// The run that shows the state before this one's change, if it is drawn.
     pub(crate) fn before(&self) -> Option<&'a Session> {
         let own = if self.is_other {
             self.beside?

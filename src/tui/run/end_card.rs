@@ -18,7 +18,6 @@ use crate::tui::state::msg::{Life, Msg, Scroll};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::end_card::CardMsg;
 use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::Relation;
 use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
@@ -85,18 +84,13 @@ pub(super) fn open(run: &mut Run) {
     run.send(CardMsg::Compared(comparison));
 }
 
-pub(super) fn card(
-    headline: String,
-    text: Vec<String>,
-    choices: Vec<Choice>,
-    session: &Session,
-) -> EndCard {
+fn card(headline: String, text: Vec<String>, choices: Vec<Choice>) -> EndCard {
     EndCard {
         headline,
         text,
         choices,
         selected: 0,
-        key_moment: session.key_moment(),
+
         is_trying: false,
         comparison: None,
     }
@@ -112,7 +106,6 @@ fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
         format!("{}: {}", gauge.label(), gauge.shown()),
         Vec::from_iter(closing.or_else(|| lesson_outcome(session, theme))),
         choices.collect(),
-        session,
     ))
 }
 
@@ -137,12 +130,7 @@ fn of_diagnosis(session: &Session) -> EndCard {
         evidence: Some(evidence),
         step: Step::Try(Box::new(fix)),
     });
-    card(
-        "result".to_owned(),
-        text,
-        choices.chain(replay).collect(),
-        session,
-    )
+    card("result".to_owned(), text, choices.chain(replay).collect())
 }
 
 fn leaving(next: Option<&str>) -> Choice {
@@ -266,8 +254,7 @@ pub(super) fn try_selected(run: &mut Run) -> Option<Msg> {
     })
 }
 
-/// Once a seek has ended, opens the card that waits for it, or reports the suggestion's effects
-/// and shows its key moment.
+/// Once a seek has ended, opens the card that waits for it, or reports the suggestion's effects.
 pub(super) fn settle(run: &mut Run) {
     if matches!(run.model.pace.motion, Motion::Seeking(_)) {
         return;
@@ -277,12 +264,6 @@ pub(super) fn settle(run: &mut Run) {
         CardState::Wanted if is_over => open(run),
         CardState::Open(card) if card.is_trying && is_over => {
             let comparison = compare(run, &card.choices);
-            let key_moment = card.key_moment;
-            if let Some(key) = key_moment {
-                let seek = seek_to(run, key.at.min(run.session.end()));
-                run.send(seek);
-                run.send(PanesMsg::Problem(key));
-            }
             run.send(CardMsg::Compared(comparison));
         }
         CardState::Open(card) if !card.is_trying => {}

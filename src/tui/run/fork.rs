@@ -96,6 +96,11 @@ pub fn follow(run: &mut Run) {
         }
         _ => {}
     }
+    move_to(other, at);
+}
+
+/// Moves a run that the dashboard draws beside its own.
+pub(super) fn move_to(other: &mut Session, at: SimTime) {
     let partitions = other.simulation().partition_count();
     other.approach(at);
     let _reached = other.advance_to(at, u64::MAX);

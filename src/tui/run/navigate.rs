@@ -7,11 +7,9 @@ use crate::insight::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
 use crate::insight::why::row::{About, explain};
 use crate::insight::why::{Chain, Link, Question};
 use crate::insight::{names, triage};
-use crate::session::{Memory, Session};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::partitions::key_map;
 use crate::tui::panel::{events, producers, wait};
-use crate::tui::render::scene::ask_for_series;
 use crate::tui::state::model::Sheet;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::cycle;
@@ -30,26 +28,8 @@ impl Run {
             let _opened = chart::command(self, &paths);
         }
         if self.session.before().is_none() && self.model.is_plain_run() {
-            self.play_before();
+            self.open_before();
         }
-    }
-
-    /// Plays the run that a lesson is compared with. An interruption leaves it out.
-    fn play_before(&mut self) {
-        let Some(loaded) = self.session.loaded().lesson_before() else {
-            return;
-        };
-        let mut before = Session::open(loaded, Memory::ForwardsOnly);
-        ask_for_series(&mut before);
-        if before.loaded().has_hosts_of(self.session.loaded()) {
-            for metric in &self.model.view().charted {
-                // This run samples them within the same limit.
-                let _tracked = before.track(*metric);
-            }
-        }
-
-        let outcome = before.run_to("playing the run before the change", self.session.end());
-        self.session.set_before(outcome.is_ok().then_some(before));
     }
 
     /// Brings the model up to date with the session, and samples the followed producer.

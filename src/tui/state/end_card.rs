@@ -5,7 +5,6 @@ use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 use crate::session::effects::MeasuredChange;
 use crate::session::fix::Fix;
-use crate::session::key_moment::KeyMoment;
 
 /// Whether the card shows.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -26,8 +25,6 @@ pub(crate) struct EndCard {
     /// At least one.
     pub(crate) choices: Vec<Choice>,
     pub(crate) selected: usize,
-    /// What the panes show once a what-if has been measured.
-    pub(crate) key_moment: Option<KeyMoment>,
     /// Whether a what-if is replaying to the end.
     pub(crate) is_trying: bool,
     pub(crate) comparison: Option<Comparison>,

@@ -117,7 +117,7 @@ pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
 }
 
 /// The size of the buffer, or the limit that librdkafka's queue is closest to.
-fn limit(view: &ProducerView) -> String {
+pub(crate) fn limit(view: &ProducerView) -> String {
     let Some(queue) = view.queue else {
         return number::size(view.buffer.total_bytes);
     };
@@ -304,7 +304,14 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     }
     let total = total.map(|it| format!("{call} blocked for {it} so far   {scale}"));
     let mut all = vec![first, second];
-    equalize(&mut all, equal_height(scene, 2, space.rows));
+    // In a demo, a lane of both runs matters more than both lanes of one.
+    if let Some(known) = scene.demo().and_then(|it| it.differences.as_ref())
+        && space.rows <= 2
+        && let Some(index) = all.iter().position(|it| known.contains_key(&it.label))
+    {
+        all = vec![all.swap_remove(index)];
+    }
+    equalize(&mut all, equal_height(space, 2));
     Lanes {
         all,
         values: total

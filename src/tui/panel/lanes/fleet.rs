@@ -68,7 +68,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let cells = cells.min(space.text_cells.saturating_sub(value_cells));
     let lane = |unit| lane(scene, history, unit, space, cells);
     let mut lanes: Vec<_> = shown.iter().map(lane).collect();
-    equalize(&mut lanes, equal_height(scene, page, space.rows));
+    equalize(&mut lanes, equal_height(space, page));
 
     let count = format!("{page} of {}   0 to 100%", units.len());
     Lanes {

@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Lane, Lanes, Plot, Space, equal_height, equalize, push_right};
+use super::{Lane, Lanes, Plot, RUN_NAME_CELLS, Space, equal_height, equalize, push_right};
 use crate::tui::render::scene::Scene;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -57,7 +57,15 @@ pub(in crate::tui::panel) fn lanes(
     has_title: bool,
 ) -> Lanes {
     let theme = scene.theme();
-    let height = equal_height(scene, all.len(), space.rows);
+    // A paired lane has one line, which ends with the name of its run.
+    let is_paired = has_title && space.is_paired;
+    let space = Space {
+        text_cells: space
+            .text_cells
+            .saturating_sub(RUN_NAME_CELLS * u16::from(is_paired)),
+        ..space
+    };
+    let height = equal_height(space, all.len());
     let widths = all.iter().map(|it| text::width(&(it.format)(it.top)));
     let value_cells = widths.fold(VALUE_CELLS_MIN, |most, it| most.max(it + VALUE_SLACK));
     let cells = space.text_cells.saturating_sub(value_cells);
@@ -67,7 +75,7 @@ pub(in crate::tui::panel) fn lanes(
     let shared = shared.map(|it| format!("{}   {}", it.name, it.scale()));
 
     let is_long = |it: &Plotted| text::width(&it.full_name()) > cells;
-    let is_split = shared.is_none() && height > 1 && all.iter().any(is_long);
+    let is_split = shared.is_none() && !is_paired && height > 1 && all.iter().any(is_long);
     let label = |it: &Plotted| {
         let is_subject = (shared.is_some() || is_split) && !it.subject.is_empty();
         let label = if is_subject {

@@ -9,14 +9,16 @@ use ratatui::text::Span;
 use super::{Lane, Plot, Read, Space, of_pane, push_right, share_rows, summary};
 use crate::command::screen::Branch;
 use crate::compact::{Sort, SortedMap};
-use crate::insight::history::Impact;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
-use crate::tui::widget::lane::{Bars, Columns};
+use crate::tui::widget::lane::Columns;
 
 /// Two runs are compared in a pane of this size, whatever the size of the screen.
 const COMPARED_AREA: Rect = Rect::new(0, 0, 120, 32);
+
+/// Fewer differing columns than this are a matter of timing.
+const DIFFERING_MIN: usize = 3;
 
 /// A lane of the other run.
 struct Pair {
@@ -33,8 +35,7 @@ pub(super) fn arrange(scene: &Scene<'_>, lanes: &mut Vec<Lane>, read: &Read<'_>,
     let other = scene.other();
     let mut pairs = match &other {
         Some(other) => pairs(other, lanes, read, space),
-        None if scene.is_comparison() => placeholders(lanes),
-        None => return share_rows(lanes, space.rows),
+        None => placeholders(lanes),
     };
     for pair in &mut pairs {
         pair.worth = worth(scene, pair);
@@ -112,20 +113,13 @@ fn placeholders(lanes: &[Lane]) -> Vec<Pair> {
     with_bars.map(placeholder).collect()
 }
 
-/// Beside a finished run, the choice of lanes must not depend on how far this run has come.
+/// A demo and a lesson pair the same lanes throughout: those that will differ, or the tallest.
 fn worth(scene: &Scene<'_>, pair: &Pair) -> usize {
-    let differences = scene.demo().and_then(|it| it.differences.as_ref());
-    match (differences, &pair.other.plot) {
-        (Some(known), _) => known.get(&pair.other.label).copied().unwrap_or(0),
-        (None, Plot::Bars(before)) if scene.before().is_some() => affected_columns(before),
-        (None, _) => pair.worth,
+    match scene.demo().and_then(|it| it.differences.as_ref()) {
+        Some(known) => known.get(&pair.other.label).copied().unwrap_or(0),
+        None if scene.before().is_some() => 1 + usize::from(pair.other.weight),
+        None => pair.worth,
     }
-}
-
-/// The columns with an impact. A metric has no impacts, and was chosen to be compared.
-fn affected_columns(bars: &Bars) -> usize {
-    let affected = bars.impacts.iter().filter(|it| **it != Impact::None);
-    affected.count() + usize::from(bars.impacts.is_empty())
 }
 
 /// For the label of each lane, the number of columns in which it differs from the other run's.
@@ -136,7 +130,9 @@ pub(crate) fn differences(scene: &Scene<'_>) -> SortedMap<String, usize> {
         let mut lanes = read(scene, space).all;
         let pairs = scene.other().map(|it| pairs(&it, &mut lanes, read, space));
         for pair in pairs.into_iter().flatten() {
-            differences.insert(pair.other.label, pair.worth);
+            if pair.other.is_outcome || DIFFERING_MIN <= pair.worth {
+                differences.insert(pair.other.label, pair.worth);
+            }
         }
     };
 
@@ -156,6 +152,10 @@ fn name(scene: &Scene<'_>, lane: &mut Lane, space: Space) {
     let mut line = result.unwrap_or_default();
 
     let cells = space.text_cells.saturating_sub(text::width(name) + 1);
+    // A total names its own outcome.
+    if lane.is_outcome && line.width() > cells.into() {
+        line.spans.remove(0);
+    }
     while line.width() > cells.into()
         && let Some(last) = line.spans.pop()
     {

@@ -3,6 +3,7 @@
 //! Harmed records are totals. Every other value describes the displayed instant, and has a note on
 //! its worst value once that is in the past.
 
+pub(crate) mod harms;
 mod rows;
 
 use std::cmp::Reverse;
@@ -13,7 +14,8 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::{
-    LABEL_CELLS, Lane, LanePane, Lanes, Plot, Space, draw_axis, faults, marked, moment, push_right,
+    LABEL_CELLS, Lane, LanePane, Lanes, Plot, RUN_NAME_CELLS, Space, draw_axis, faults, marked,
+    moment, push_right,
 };
 use crate::compact::Sort;
 use crate::insight::history::{History, Impact, Track};
@@ -109,7 +111,7 @@ impl Row {
         };
 
         // A run's name follows its result.
-        let cells = cells.saturating_sub(" before".len() as u16);
+        let cells = cells.saturating_sub(RUN_NAME_CELLS);
         let is_total = self.notes.is_empty() || self.impact.unwrap_or_default() >= self.worst;
         let result = if is_total {
             fitting(self.impact, self.summaries(), cells)

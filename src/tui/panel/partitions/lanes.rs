@@ -136,7 +136,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 
     // Rows for partitions that the timeline has yet to add stay free.
     let planned = lanes.len().max(count(scene).into());
-    equalize(&mut lanes, equal_height(scene, planned, space.rows));
+    equalize(&mut lanes, equal_height(space, planned));
     Lanes {
         all: lanes,
         values: reader.values(),

@@ -43,7 +43,7 @@ fn trend(scene: &Scene<'_>, metric: MetricId) -> Trend {
     let name = metric.definition().name;
     let subject = path.strip_suffix(name).and_then(|it| it.strip_suffix('.'));
     let (subject, name) = subject.map_or(("", path.as_str()), |it| (it, name));
-    let mut kinds = ["producer.", "topic.", "consumer.", "txn."].into_iter();
+    let mut kinds = ["producer.", "topic.", "consumer.", "txn.", "ledger."].into_iter();
     let subject = kinds
         .find_map(|it| subject.strip_prefix(it))
         .unwrap_or(subject);

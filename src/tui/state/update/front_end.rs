@@ -2,6 +2,7 @@
 
 use crate::command::prompt::Mode;
 use crate::secrets::Secrets;
+use crate::session::effects::MeasuredChange;
 use crate::tui::state::demo::Demo;
 use crate::tui::state::model::{Model, Notice};
 use crate::tui::state::pace::{Motion, Pace, Speed};
@@ -45,6 +46,8 @@ pub(crate) enum FrontEndMsg {
     /// Show hints on the main keys while the run plays.
     Hints,
     Demo(Box<Demo>),
+    /// Show the effects of a demo's change.
+    Effects(Vec<MeasuredChange>),
     /// Do not pause at marks, because a script has its own pauses or nobody could resume.
     StopPresenting,
     /// Use the words of plain mode, ASCII, and tables instead of the flow and activity views.
@@ -75,6 +78,11 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Tour => tour::begin(model),
         FrontEndMsg::Hints => model.view_mut().shows_hints = true,
         FrontEndMsg::Demo(demo) => model.view_mut().demo = Some(*demo),
+        FrontEndMsg::Effects(effects) => {
+            if let Some(demo) = &mut model.view_mut().demo {
+                demo.effects = effects;
+            }
+        }
         FrontEndMsg::StopPresenting => model.settings.presenter = Switch::Off,
         FrontEndMsg::Plain => {
             model.view_mut().front_end = Some(Mode::Plain);

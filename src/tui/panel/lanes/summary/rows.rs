@@ -1,12 +1,9 @@
 //! Reads each row of the summary from the run's history.
 
-use std::cmp::Reverse;
-
+use super::harms::Harms;
 use super::{Reader, Row};
-use crate::compact::Sort;
 use crate::insight::accounts::thresholds::{STALL, WAIT_COST};
-use crate::insight::accounts::{Health, ProducerAccount, simulated};
-use crate::insight::comparison::Measure;
+use crate::insight::accounts::{Health, simulated};
 use crate::insight::history::{Impact, Point, Track};
 use crate::insight::load_scale::scheduled_rate;
 use crate::insight::metrics::series::Bucket;
@@ -88,53 +85,19 @@ impl Reader<'_> {
     /// The totals by outcome, the lost records first and then the most frequent.
     pub(super) fn harmed(&self) -> Row {
         let session = self.scene.session;
-        let simulation = session.simulation();
         let scale = Scale::Nominal(self.nominal_rate());
         let mut row = self.row("harmed", &self.history.harmed, false, scale);
         row.weight = 2;
         row.is_outcome = true;
 
-        let (total, mut impact) = self.total_account();
-        let late = self.history.producers.values().map(|it| it.late).sum();
-        let deleted = simulation.records_deleted();
-        // Until the run ends, a pending record is only late.
-        let stuck = if session.is_over() {
-            total.unsettled
-        } else {
-            0
-        };
-        let is_gone = deleted + self.history.skipped + stuck > 0;
-        impact = impact.max(Impact::of(is_gone, late > 0));
+        let harms = Harms::read(self.scene, self.history);
+        let impact = harms.impact;
         row.impact = Some(impact);
-
-        let mut counts = [
-            (Measure::Lost, total.lost),
-            (Measure::Failed, total.failed),
-            (Measure::NeverSent, total.never_sent),
-            (Measure::Refused, total.refusals),
-            (Measure::Abandoned, total.abandoned),
-            (Measure::Duplicated, total.duplicated),
-            (Measure::Reordered, total.reordered),
-            (Measure::Deleted, deleted),
-            (Measure::Aborted, total.aborted),
-            (Measure::AtRisk, total.at_risk),
-        ];
-        counts.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
-        let counts = counts.map(|(measure, count)| (measure.label().to_string(), count));
-        let others = [
-            ("skipped", self.history.skipped),
-            ("pending", stuck),
-            ("late", late),
-        ];
-        let others = others.map(|(label, count)| (label.to_owned(), count));
-        let clauses = counts.into_iter().chain(others).filter(|it| it.1 > 0);
-        let clauses: Vec<_> = clauses
-            .map(|(label, count)| format!("{} {label}", number::count(count)))
-            .collect();
+        let clauses = harms.clauses();
 
         let Some((first, rest)) = clauses.split_first() else {
             // What a real client never sent, or gave up on, does not reach a broker.
-            let is_observed = total.sent > 0 && !session.is_live();
+            let is_observed = harms.total.sent > 0 && !session.is_live();
             row.impact = is_observed.then_some(Impact::None);
             let text = if is_observed { "none" } else { "none seen" };
             row.values = vec![text.to_owned()];
@@ -150,28 +113,10 @@ impl Reader<'_> {
         }
 
         row.values = vec![all];
-        let share = total.delivery().share().filter(|it| *it < 1.0);
+        let share = harms.total.delivery().share().filter(|it| *it < 1.0);
         row.notes
             .extend(share.map(|it| format!("{} delivered", number::share(it))));
         row
-    }
-
-    /// The sum of all producers' accounts, and the worst impact of one. A fleet has those of the
-    /// last sample until it ends.
-    fn total_account(&self) -> (ProducerAccount, Impact) {
-        let session = self.scene.session;
-        if self.scene.is_fleet() && !session.is_over() {
-            return (self.history.account, self.history.account_impact);
-        }
-
-        let mut total = ProducerAccount::default();
-        let mut impact = Impact::None;
-        for producer in session.simulation().exact_producers() {
-            let account = session.accounts().producer(producer);
-            impact = impact.max(account.impact());
-            total += account;
-        }
-        (total, impact)
     }
 
     /// Whether a long latency is only that of delivery reports, which are never late.

@@ -1,0 +1,108 @@
+//! The harmed records so far, by outcome, for the summary's lane and the captions of a demo.
+
+use std::cmp::Reverse;
+
+use crate::compact::Sort;
+use crate::insight::accounts::ProducerAccount;
+use crate::insight::comparison::Measure;
+use crate::insight::history::{History, Impact};
+use crate::text::number;
+use crate::tui::render::scene::Scene;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Measured(Measure),
+    /// A consumer group has passed over them.
+    Skipped,
+    /// The run has ended without their result.
+    Pending,
+    Late,
+}
+
+impl Outcome {
+    pub(crate) fn label(self) -> String {
+        match self {
+            Self::Measured(measure) => measure.label().to_string(),
+            Self::Skipped => "skipped".to_owned(),
+            Self::Pending => "pending".to_owned(),
+            Self::Late => "late".to_owned(),
+        }
+    }
+}
+
+pub(crate) struct Harms {
+    /// The lost records first, and then the most frequent. No count is zero.
+    pub(crate) counts: Vec<(Outcome, u64)>,
+    pub(crate) impact: Impact,
+    /// The sum of all producers' accounts.
+    pub(super) total: ProducerAccount,
+}
+
+impl Harms {
+    pub(crate) fn read(scene: &Scene<'_>, history: &History) -> Self {
+        let session = scene.session;
+        let (total, impact) = total_account(scene, history);
+        let late = history.producers.values().map(|it| it.late).sum();
+        let deleted = session.simulation().records_deleted();
+        // Until the run ends, a pending record is only late.
+        let pending = if session.is_over() {
+            total.unsettled
+        } else {
+            0
+        };
+        let is_gone = deleted + history.skipped + pending > 0;
+
+        let mut measured = [
+            (Measure::Lost, total.lost),
+            (Measure::Failed, total.failed),
+            (Measure::NeverSent, total.never_sent),
+            (Measure::Refused, total.refusals),
+            (Measure::Abandoned, total.abandoned),
+            (Measure::Duplicated, total.duplicated),
+            (Measure::Reordered, total.reordered),
+            (Measure::Deleted, deleted),
+            (Measure::Aborted, total.aborted),
+            (Measure::AtRisk, total.at_risk),
+        ];
+        measured.stable_sort_by_key(|&(measure, count)| (measure != Measure::Lost, Reverse(count)));
+        let measured = measured.map(|(measure, count)| (Outcome::Measured(measure), count));
+        let others = [
+            (Outcome::Skipped, history.skipped),
+            (Outcome::Pending, pending),
+            (Outcome::Late, late),
+        ];
+
+        let counts = measured.into_iter().chain(others);
+        Self {
+            counts: counts.filter(|&(_, count)| count > 0).collect(),
+            impact: impact.max(Impact::of(is_gone, late > 0)),
+            total,
+        }
+    }
+
+    /// Such as `9 lost`.
+    pub(super) fn clauses(&self) -> Vec<String> {
+        let clause = |&(outcome, count): &(Outcome, u64)| {
+            format!("{} {}", number::count(count), outcome.label())
+        };
+        self.counts.iter().map(clause).collect()
+    }
+}
+
+/// The sum of all producers' accounts, and the worst impact of one. A fleet has those of the last
+/// sample until it ends.
+fn total_account(scene: &Scene<'_>, history: &History) -> (ProducerAccount, Impact) {
+    let session = scene.session;
+    if scene.is_fleet() && !session.is_over() {
+        return (history.account, history.account_impact);
+    }
+
+    let mut total = ProducerAccount::default();
+    let mut impact = Impact::None;
+    for producer in session.simulation().exact_producers() {
+        let account = session.accounts().producer(producer);
+        impact = impact.max(account.impact());
+        total += account;
+    }
+    (total, impact)
+}
