@@ -79,13 +79,14 @@ pub(super) struct Record {
     monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Make a short demo: pause at captions and speed through quiet stretches.
+    /// Make a short demo that tells the incident in captions. Without captions of its own, a
+    /// scenario is then played again with a tested fix, if there is one.
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,
-    /// After the problem, play its key moment again with a fix, and compare the runs; implies
-    /// --auto. CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first
-    /// that helps.
+    /// Play the run again with a change, below the first on the same time axis; implies --auto.
+    /// CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first that
+    /// helps.
     #[arg(long, value_name = "CHANGE", num_args = 0..=1, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter", "script", "to"])]
     fix: Option<Vec<String>>,

@@ -272,7 +272,7 @@ fn add_problem<'a>(
     let harms = problem.problem.harms.iter();
     let harms = harms.filter(|it| matches!(it.symptom, Symptom::Records(_) | Symptom::Unsent));
     for harm in harms.take(HARMS_MAX) {
-        let part = harm.main();
+        let part = harm.whole();
         let at = steps::within(part.first..=part.last, SETTLED.times(2));
         beats.push(beat(
             at,

@@ -90,7 +90,6 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>) -> EndCard {
         text,
         choices,
         selected: 0,
-
         is_trying: false,
         comparison: None,
     }
@@ -167,15 +166,22 @@ fn compare(run: &Run, choices: &[Choice]) -> Option<Comparison> {
         };
         let is_tried =
             overrides(&fix.changes) == added? && fix.omitted.iter().all(|it| after.omits(it));
-        is_tried.then_some((index, fix.suggestion.as_ref().map(|it| it.promise)))
+        is_tried.then_some((index, fix))
     });
-    let promise = tried.and_then(|(_, promise)| promise);
+    let promise = tried.and_then(|(_, fix)| Some(fix.suggestion.as_ref()?.promise));
+    let label = match tried.filter(|(_, fix)| fix.omitted.is_empty()) {
+        Some((_, fix)) => {
+            let transitions = fix.transitions(before, run.model.theme.glyphs.arrow);
+            format!("what if {}", transitions.replace('`', ""))
+        }
+        None => after.what_if_label(Some(before))?,
+    };
     let aim = Aim {
         promised: promise.map(|it| it.measure),
         problems: &before.problems(),
     };
     Some(Comparison {
-        label: after.what_if_label(Some(before))?,
+        label,
         choice: tried.map(|(index, _)| index),
         effects: effects::at_end([before, after], aim),
         warning: uncertainty(after)

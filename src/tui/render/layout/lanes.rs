@@ -146,7 +146,7 @@ impl Content {
 
         // What a small screen needs to tell an incident.
         self.grow_views(&mut rows, 0);
-        rows.grow(Summary, self.summary);
+        rows.grow(Summary, self.summary + pairs / 2);
         rows.grow(Fill, 2);
         rows.grow(Wait, 2);
         rows.grow(Load, partitions.min(2));
