@@ -2,12 +2,13 @@
 //! steps, expanding racks and roles and applying `--for`.
 
 use crate::kafka::acl;
+use crate::sim::command::deploy::Target;
 use crate::sim::command::operation::{
     Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
 };
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{DURATION_MAX, Peer};
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 
 use super::grammar::access::{
@@ -72,6 +73,21 @@ impl Resolver<'_> {
 
     pub(super) fn lasting(&self, command: Command, lasting: Lasting) -> Resolved {
         self.operation(vec![Step::Command(command)], lasting)
+    }
+
+    /// Gives a command to a producer, or to each instance of one with a `count`.
+    pub(super) fn on_producers(
+        &self,
+        name: &str,
+        lasting: Lasting,
+        command: impl Fn(ProducerIndex) -> Command,
+    ) -> Resolved {
+        let producers = match super::deploy::target(name, self.names) {
+            Some(Target::Producers(instances)) => instances,
+            _ => vec![self.producer(name)?],
+        };
+        let steps = producers.into_iter().map(|it| Step::Command(command(it)));
+        self.operation(steps.collect(), lasting)
     }
 
     fn on_brokers(

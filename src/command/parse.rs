@@ -411,11 +411,11 @@ impl Resolver<'_> {
                 rate,
                 duration,
             } => {
-                let command = Command::SetRate {
-                    producer: self.producer(&producer)?,
+                let command = |producer| Command::SetRate {
+                    producer,
                     micro_records_per_second: rate,
                 };
-                return self.lasting(command, super::grammar::Lasting { duration });
+                return self.on_producers(&producer, super::grammar::Lasting { duration }, command);
             }
         };
         Ok(command.into())
@@ -458,7 +458,7 @@ impl Resolver<'_> {
             ProducerVerb::Restart(it) => (it, ProducerFault::Restart, PERMANENT),
             ProducerVerb::Clone(it) => return Ok(self.producer_clone(&it.producer)?.into()),
         };
-        self.lasting(Command::Producer(self.producer(&producer)?, fault), lasting)
+        self.on_producers(&producer, lasting, |it| Command::Producer(it, fault))
     }
 
     fn producer_clone(&self, name: &str) -> Result<Command, Problem> {
@@ -529,7 +529,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn producer(&self, name: &str) -> Result<ProducerIndex, Problem> {
+    pub(super) fn producer(&self, name: &str) -> Result<ProducerIndex, Problem> {
         self.names
             .producer(name)
             .ok_or_else(|| self.unknown("producer", name, self.names.producers()))

@@ -8,10 +8,9 @@ use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::monitor::and_more;
-use crate::insight::triage::{Symptom, SymptomPart};
+use crate::insight::triage::Symptom;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::problem::TestedProblem;
-use crate::sim::time::SimTime;
 use crate::text::number::{self, plural};
 use crate::text::strings::escaped;
 
@@ -26,7 +25,7 @@ pub(super) fn text(
     main: Option<&TestedProblem>,
 ) -> String {
     let mut harms = main.iter().flat_map(|it| &it.problem.harms);
-    let error = harms.find_map(|it| error_of(it.symptom, &it.whole(), &details.findings));
+    let error = harms.find_map(|it| details.findings.error_of(it.symptom, &it.whole()));
 
     let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
@@ -225,31 +224,12 @@ fn main_error(findings: &Findings) -> Option<String> {
     let mut harms = findings.problems.iter().flat_map(|it| &it.problem.harms);
     let mut others = findings.symptoms.iter().map(|it| &it.finding);
     let (name, first) = harms
-        .find_map(|it| error_of(it.symptom, &it.whole(), findings))
-        .or_else(|| others.find_map(|it| error_of(it.symptom, it.main(), findings)))?;
+        .find_map(|it| findings.error_of(it.symptom, &it.whole()))
+        .or_else(|| others.find_map(|it| findings.error_of(it.symptom, it.main())))?;
     Some(format!(
         "The main error was {name}, from {:.1} s",
         first.as_seconds()
     ))
-}
-
-/// The name of the error behind a part of a symptom, and when it first occurred.
-fn error_of(
-    symptom: Symptom,
-    part: &SymptomPart,
-    findings: &Findings,
-) -> Option<(&'static str, SimTime)> {
-    let all = findings.diagnoses.iter().map(|it| &it.harm);
-    let own = all.filter(|it| {
-        Symptom::Records(it.harm.measure()) == symptom
-            && part.first <= it.last
-            && part
-                .producers()
-                .any(|victim| it.producers.contains(&victim))
-    });
-    let harm = own.clone().rev().max_by_key(|it| it.records)?.harm;
-    let first = own.filter(|it| it.harm == harm).map(|it| it.first).min()?;
-    Some((harm.error()?.name(), first))
 }
 
 fn harm_counts(details: &Details) -> Vec<String> {

@@ -43,7 +43,7 @@ impl Session {
             .then(|| Caveat::new(CaveatKind::LessonChanged, &summary, detail))
     }
 
-    fn refused_commands(&self) -> impl Iterator<Item = Caveat> {
+    pub(crate) fn refused_commands(&self) -> impl Iterator<Item = Caveat> {
         // The end of a `--for` is refused if another command has already ended the fault.
         let is_given = |at| self.has_typed_at(at) || self.timeline_times().any(|it| it == at);
         let refusals = self.insight.commands.refusals.iter();

@@ -262,6 +262,12 @@ impl Session {
         !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))
     }
 
+    /// Whether the simulation has refused its command, so that it did nothing.
+    fn has_refused(&self, fault: &Fault) -> bool {
+        let mut refusals = self.insight.commands.refusals.iter();
+        refusals.any(|it| it.at == fault.at && it.operation.steps == fault.steps())
+    }
+
     /// A command with a name such as `coordinator:GROUP` has its steps only once it is applied.
     fn resolved_steps(&self, command: &Scheduled) -> Vec<Step> {
         let is_kill = |it: &&Step| matches!(it, Step::Command(Command::KillCoordinator(_)));

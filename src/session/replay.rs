@@ -139,6 +139,8 @@ struct Replayer<'a> {
     /// The unchanged run just before each fault, taken on demand.
     snapshots: Vec<Session>,
     budget: Budget,
+    /// Whether it tries no fix that leaves out a command.
+    keeps_commands: bool,
     priority: Priority,
     /// In events: the original run's cost, the replays' total, and what is left at each priority.
     cost: u64,
@@ -151,6 +153,7 @@ impl<'a> Replayer<'a> {
     fn new(run: &'a Session, summary: &'a RunSummary, budget: Budget) -> Self {
         Self {
             run,
+            keeps_commands: false,
             triage: &summary.triage,
             faults: run.suspect_faults(),
             outcomes: vec![(

@@ -3,6 +3,7 @@
 mod changed;
 pub mod demos;
 mod docs;
+mod evidence;
 pub mod guides;
 mod learn;
 mod narration;

@@ -11,12 +11,12 @@ use super::story::{self, Story};
 use super::storyboard::{Stop, Storyboard};
 use crate::app::refuse;
 use crate::insight::comparison::Measure;
-use crate::insight::warning::Subject;
 use crate::os::interrupt::Interrupted;
 use crate::os::{Exit, interrupt, print_error};
 use crate::session::Session;
 use crate::session::effects::{self, Aim, MeasuredChange, Role};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::escaped;
 use crate::tui::panel::{caption, lanes};
 use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
@@ -62,6 +62,13 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let mut first = run.session.clone();
     first.run_to("planning", run.horizon)?;
     first.play_unchanged_lesson()?;
+    for caveat in first.refused_commands() {
+        print_error(&format!(
+            "warning: {}: {}",
+            escaped(&caveat.summary),
+            escaped(&caveat.detail)
+        ));
+    }
     let story = Story::of(&first);
     let change = match (named, &story) {
         (Some(Some(change)), _) => Some(change),
@@ -70,12 +77,8 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
         (Some(None), None) => Some(Change::tested_or_refused(&first, run).map_err(refuse)?),
         (None, _) => None,
     };
-    let key = story.as_ref().and_then(|_| first.key_moment());
-    // The summary's lanes are enough for a consumer group or a broker.
-    if let Some(key) =
-        key.filter(|it| matches!(it.victim, Subject::Producer(_) | Subject::Topic(_)))
-    {
-        run.send(PanesMsg::Problem(key));
+    for subject in story.iter().flat_map(|it| it.subjects(&first)) {
+        run.send(PanesMsg::Problem(subject));
     }
     let mut second = change.map(|it| Second::play(it, run)).transpose()?;
 
@@ -88,7 +91,9 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
         run.go_to(window.from);
         run.go_to_data();
     }
-    let aim = first.problems();
+    let aim = story
+        .as_ref()
+        .map_or_else(|| first.problems(), Story::symptoms);
     for session in std::iter::once(&mut first).chain(second.as_mut().map(|it| &mut it.played)) {
         story::seek(session, window.to)?;
     }
@@ -108,6 +113,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
         window,
         caption_lines: CAPTION_LINES_MIN,
         differences: None,
+        pairs_partition: false,
         second_run: "",
         effects: Vec::new(),
     };
@@ -124,6 +130,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
             .closing(&run.model, [&first, &second.played], &effects);
         demo.caption_lines = 1 + caption::lines_of(&closing, request.size.0);
         demo.second_run = second.change.second_run;
+        demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
         ending = second.script(&board, start, closing, effects);
 
         // The first run of a lesson about a fix takes the place of its own state before.
@@ -171,8 +178,15 @@ fn effects_of(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
     } else {
         effects::between(runs, aim)
     };
-    // No lane shows the requests.
-    all.retain(|it| it.measure != Some(Measure::Requests) || it.role == Role::Aim);
+    // No lane shows the requests, or the lag of committed offsets.
+    all.retain(|it| match it.measure {
+        Some(Measure::Requests) => it.role == Role::Aim,
+        measure => !matches!(measure, Some(Measure::Lag | Measure::PeakLag)),
+    });
+    // The most important detail would stand in for the lag.
+    if all.first().is_some_and(|it| it.role == Role::Detail) {
+        return Vec::new();
+    }
     effects::chosen(&all, EFFECTS_MAX).to_vec()
 }
 

@@ -13,7 +13,7 @@ use crate::tui::run::Run;
 use crate::tui::state::model::Model;
 
 /// A caption has advice only up to this length.
-const CAPTION_CHARS_MAX: usize = 200;
+const CAPTION_CHARS_MAX: usize = 220;
 
 /// The values of `--fix`.
 #[derive(Clone, Debug)]
@@ -139,7 +139,7 @@ impl Change {
 
     /// [`Self::tested`] for a finished run with its own captions. The error is ready to print.
     pub(super) fn tested_or_refused(finished: &Session, run: &Run) -> Result<Self, String> {
-        Self::tested(&finished.tested_findings(), run)
+        Self::tested(&Findings::keeping_commands(finished), run)
             .ok_or_else(|| error("no suggestion or tested fix improves this run", finished))
     }
 
@@ -155,11 +155,22 @@ impl Change {
             Kind::Fix => "with the fix",
             Kind::Change => "with the change",
         };
-        let transitions = fix.transitions(&run.session, run.model.theme.glyphs.arrow);
+        // The advice describes a change that has no plain value.
+        let transitions = if fix.has_table() && !fix.remedies.is_empty() {
+            "that change".to_owned()
+        } else {
+            fix.transitions(&run.session, run.model.theme.glyphs.arrow)
+        };
         let suggestion = fix.suggestion.as_ref();
 
         let advice = suggestion.map_or_else(
-            || fix.advice(),
+            || {
+                if fix.has_real_values() {
+                    fix.advice()
+                } else {
+                    fix.sentences(None).join(" ")
+                }
+            },
             |it| format!("{}.", it.say.trim_end_matches('.')),
         );
         let caption = format!("The same run now plays again, with {transitions}.");
@@ -167,10 +178,10 @@ impl Change {
         Ok(Self {
             session,
             caption: with_advice(&advice, caption),
-            advice: if fix.has_real_values() {
+            advice: if fix.has_real_values() && !fix.has_table() {
                 String::new()
             } else {
-                advice
+                fix.advice()
             },
             second_run,
             promised: suggestion.map(|it| it.promise.measure),
@@ -195,7 +206,7 @@ impl Change {
             .iter()
             .any(|it| it.role == Role::Aim && !it.is_adverse);
         let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
-        with_advice(&self.advice, format!("With {transitions}, {result}."))
+        with_advice(&self.advice, format!("With {transitions}, {result}"))
     }
 }
 

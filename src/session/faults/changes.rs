@@ -47,7 +47,8 @@ impl Change {
 impl Session {
     /// The past and future faults, commands and steps of a load's rate, in time order.
     pub(crate) fn all_changes(&self) -> Vec<Change> {
-        let faults = self.faults_until(SimTime::NEVER);
+        let mut faults = self.faults_until(SimTime::NEVER);
+        faults.retain(|it| !self.has_refused(it));
         let mut changes: Vec<_> = faults.iter().map(|it| self.change_of(it)).collect();
         changes.extend(self.load_steps().iter().map(LoadStep::change));
         changes.stable_sort_by_key(|it| it.from);
@@ -74,7 +75,7 @@ impl Session {
 
     pub(super) fn change_of(&self, fault: &Fault) -> Change {
         let config = self.simulation.config();
-        let labels = match fault.steps() {
+        let labels = match &self.resolved_steps(&fault.commands[0])[..] {
             [step] => labels(step, config),
             _ => None,
         };

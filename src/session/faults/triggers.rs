@@ -1,23 +1,21 @@
 //! What can start an incident, in the sentences of a demo's captions: a fault, a command, a burst,
 //! a hot key or a service that starts late.
 
+mod clause;
+
 use super::Fault;
 use super::changes::LoadStep;
-use crate::compact::{Sort, push_new};
+use crate::compact::Sort;
 use crate::insight::load_scale::scheduled_rate;
 use crate::insight::names;
 use crate::session::Session;
+use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
-use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
-use crate::sim::config::{Config, Peer, RATE_MAX};
+use crate::sim::config::{Config, RATE_MAX};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
-use crate::text::strings::listed;
 
-/// The most subjects that a sentence names.
-const SUBJECTS_MAX: usize = 3;
-/// A longer command is named by its first words.
-const LINE_CHARS_MAX: usize = 80;
+/// The longest clause that two triggers share.
 const JOINT_CHARS_MAX: usize = 120;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -33,8 +31,10 @@ pub(crate) struct Trigger {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Fault,
-    /// A command that breaks nothing, or more load.
+    /// A command that breaks nothing.
     Change,
+    /// More load, or a command that sets it.
+    Load,
     /// Less load.
     Relief,
 }
@@ -43,18 +43,9 @@ impl Session {
     /// The triggers so far, in time order.
     pub(crate) fn triggers(&self) -> Vec<Trigger> {
         let config = self.simulation.config();
-        let of_fault = |fault: &Fault| Trigger {
-            at: fault.at,
-            end: fault.end,
-            clause: clause(fault, config),
-            kind: if self.change_of(fault).is_fault {
-                Kind::Fault
-            } else {
-                Kind::Change
-            },
-        };
-
-        let mut triggers: Vec<_> = self.applied_faults().iter().map(of_fault).collect();
+        let faults = self.applied_faults();
+        let applied = faults.iter().filter(|it| !self.has_refused(it));
+        let mut triggers: Vec<_> = applied.map(|it| self.trigger_of(it)).collect();
         let steps = self.load_steps();
         let past = steps.iter().filter(|it| it.at <= self.now());
         triggers.extend(past.map(|it| of_load(it, config)));
@@ -70,6 +61,21 @@ impl Session {
             is_joint
         });
         triggers
+    }
+
+    fn trigger_of(&self, fault: &Fault) -> Trigger {
+        let steps = self.resolved_steps(&fault.commands[0]);
+        let kind = match steps[..] {
+            _ if self.change_of(fault).is_fault => Kind::Fault,
+            [Step::Command(Command::SetRate { .. }), ..] => Kind::Load,
+            _ => Kind::Change,
+        };
+        Trigger {
+            at: fault.at,
+            end: fault.end,
+            clause: clause::of(fault, &steps, &self.simulation),
+            kind,
+        }
     }
 }
 
@@ -99,7 +105,7 @@ fn of_load(step: &LoadStep<'_>, config: &Config) -> Trigger {
             .map_or_else(|| rate(u64::MAX), number::records_per_second);
         let topic = names::topic(config, topic);
         return trigger(
-            Kind::Change,
+            Kind::Load,
             format!("{service} starts, and sends {rate} to `{topic}`"),
         );
     };
@@ -108,8 +114,9 @@ fn of_load(step: &LoadStep<'_>, config: &Config) -> Trigger {
     let kind = if after < before {
         Kind::Relief
     } else {
-        Kind::Change
+        Kind::Load
     };
+    let is_alone = step.producer.loads.len() == 1;
     let clause = match step.key() {
         Some(key) if after == 0 => format!("the traffic of key `{}` stops", names::key(key)),
         Some(key) => {
@@ -121,8 +128,10 @@ fn of_load(step: &LoadStep<'_>, config: &Config) -> Trigger {
             let target = target.unwrap_or_default();
             format!("key `{}` now gets {}{target}", names::key(key), rate(after))
         }
-        None if after == 0 => format!("this load of {service} stops"),
-        None if before == 0 => format!("{service} gets a new load of {}", rate(after)),
+        None if after == 0 && is_alone => format!("{service} stops sending"),
+        None if after == 0 => format!("the extra load of {service} stops"),
+        None if before == 0 && is_alone => format!("{service} starts to send {}", rate(after)),
+        None if before == 0 => format!("{service} gets an extra load of {}", rate(after)),
         None => {
             let verb = match (kind, new.ramp == SimSpan::ZERO) {
                 (Kind::Relief, _) => "falls",
@@ -137,137 +146,4 @@ fn of_load(step: &LoadStep<'_>, config: &Config) -> Trigger {
         }
     };
     trigger(kind, clause)
-}
-
-/// The subjects of a fault's steps, if they all do the same, and otherwise its command.
-fn clause(fault: &Fault, config: &Config) -> String {
-    if fault.is_roll() {
-        return "a rolling restart of the brokers begins".to_owned();
-    }
-    let parts: Option<Vec<_>> = fault.steps().iter().map(|it| parts(it, config)).collect();
-    let parts = parts.unwrap_or_default();
-
-    let mut subjects = Vec::new();
-    for (subject, _) in &parts {
-        push_new(&mut subjects, subject.as_str());
-    }
-    match (&parts[..], subjects.len()) {
-        ([(_, state), rest @ ..], count) if rest.iter().all(|it| it.1 == *state) => match count {
-            1 => format!("{} is {state}", subjects[0]),
-            2..=SUBJECTS_MAX => format!("{} are {state}", listed(&subjects, "and")),
-            _ => format!("{} and {} more are {state}", subjects[0], count - 1),
-        },
-        _ if fault.is_deploy() => format!("a deploy goes out: {}", command(fault)),
-        _ if fault.is_setting() => format!("a setting is changed: {}", command(fault)),
-        _ => format!("the next event is {}", command(fault)),
-    }
-}
-
-fn command(fault: &Fault) -> String {
-    fault.name(|line| {
-        let words = if line.len() > LINE_CHARS_MAX {
-            3
-        } else {
-            usize::MAX
-        };
-        let words: Vec<_> = line.split(' ').take(words).collect();
-        format!("`{}`", words.join(" "))
-    })
-}
-
-/// A subject and what is done to it, such as `broker 2` and `killed`.
-fn parts(step: &Step, config: &Config) -> Option<(String, String)> {
-    let broker = |index| format!("broker {}", names::broker(config, index));
-    let producer = |index| format!("`{}`", names::producer(config, index));
-
-    Some(match *step {
-        Step::Restart(index) | Step::Roll(index) => (broker(index), "restarted".to_owned()),
-        Step::Command(Command::Broker(index, fault)) => of_broker(broker(index), fault)?,
-        Step::Command(Command::Link(a, b, fault)) => (link(a, b, config), link_state(fault)?),
-        Step::Command(Command::Producer(index, fault)) => {
-            let state = match fault {
-                ProducerFault::Pause => "paused",
-                ProducerFault::Crash => "killed",
-                ProducerFault::Resume => "resumed",
-                ProducerFault::Restart => "restarted",
-            };
-            (format!("producer {}", producer(index)), state.to_owned())
-        }
-        Step::Command(Command::Group(index, fault)) => {
-            let group = format!("consumer group `{}`", names::group(config, index));
-            (group, consumer_state(fault))
-        }
-        Step::Command(Command::Consumer(index, fault)) => {
-            let consumer = format!("consumer `{}`", names::consumer(config, index));
-            (consumer, consumer_state(fault))
-        }
-        Step::Command(Command::SetRate {
-            producer: index,
-            micro_records_per_second,
-        }) => (
-            format!("the load of {}", producer(index)),
-            format!("now {}", rate(micro_records_per_second)),
-        ),
-        Step::Command(Command::AddPartitions { topic, partitions }) => (
-            format!("topic `{}`", names::topic(config, topic)),
-            format!("grown to {partitions} partitions"),
-        ),
-        _ => return None,
-    })
-}
-
-fn of_broker(broker: String, fault: BrokerFault) -> Option<(String, String)> {
-    let disk = format!("the disk of {broker}");
-    Some(match fault {
-        BrokerFault::Kill { .. } => (broker, "killed".to_owned()),
-        BrokerFault::Stop => (broker, "shut down".to_owned()),
-        BrokerFault::Pause => (broker, "frozen, as in a long GC pause".to_owned()),
-        BrokerFault::Fence => (broker, "fenced".to_owned()),
-        BrokerFault::Slow(span) => (
-            broker,
-            format!("slowed by {} a request", number::span(span)),
-        ),
-        BrokerFault::DiskFull => (disk, "full".to_owned()),
-        BrokerFault::DiskRate(Some(rate)) => (
-            disk,
-            format!("slowed to {}", number::byte_rate(rate as f64)),
-        ),
-        _ => return None,
-    })
-}
-
-fn link(a: Peer, b: Peer, config: &Config) -> String {
-    let name = |peer| match peer {
-        Peer::Any => None,
-        Peer::Producer(index) => Some(format!("`{}`", names::producer(config, index))),
-        other => Some(names::peer(config, other)),
-    };
-    match (name(a), name(b)) {
-        (Some(a), Some(b)) => format!("the link between {a} and {b}"),
-        (Some(one), None) | (None, Some(one)) => format!("every link of {one}"),
-        (None, None) => "every link".to_owned(),
-    }
-}
-
-fn link_state(fault: LinkFault) -> Option<String> {
-    Some(match fault {
-        LinkFault::Cut => "cut".to_owned(),
-        LinkFault::Refuse => "refusing connections".to_owned(),
-        LinkFault::Reset => "reset".to_owned(),
-        LinkFault::Loss(_) => "losing packets".to_owned(),
-        LinkFault::Delay(span) => format!("delayed by {}", number::span(span)),
-        LinkFault::Limit(Some(bytes)) => format!("limited to {}", number::byte_rate(bytes as f64)),
-        LinkFault::Limit(None) | LinkFault::Heal => return None,
-    })
-}
-
-fn consumer_state(fault: ConsumerFault) -> String {
-    let state = match fault {
-        ConsumerFault::Pause => "paused",
-        ConsumerFault::Resume => "resumed",
-        ConsumerFault::Crash => "killed",
-        ConsumerFault::Restart => "restarted",
-        ConsumerFault::Close => "closed",
-    };
-    state.to_owned()
 }

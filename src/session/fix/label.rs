@@ -16,7 +16,7 @@ const GROUPS_MAX: usize = 2;
 
 /// A smaller number of bytes needs no unit to be read.
 const SIZE_MIN: u64 = 10_000;
-const OTHERS: &str = "with similar values elsewhere";
+const OTHERS: &str = "similar values elsewhere";
 
 /// One change as the user would make it.
 #[derive(Clone, Debug)]
@@ -139,8 +139,16 @@ impl Fix {
 
             let texts: Vec<_> = texts.iter().map(String::as_str).collect();
             if !texts.is_empty() {
-                let is_obvious =
-                    target.kind == Kind::Producer && run.scenario().config.producers.len() == 1;
+                let document = &run.loaded().document;
+                let is_obvious = match target.kind {
+                    Kind::Producer => document.count("producer") == 1,
+                    Kind::Consumer => document.count("consumer") == 1,
+                    Kind::Application => {
+                        document.count("producer") == 1 && document.count("consumer") <= 1
+                    }
+                    Kind::Cluster | Kind::Quota => true,
+                    _ => false,
+                };
                 let phrase = if is_obvious {
                     String::new()
                 } else {
@@ -151,7 +159,7 @@ impl Fix {
                 parts.push(OTHERS.to_owned());
             }
         }
-        parts.join(", ")
+        parts.join(", and ")
     }
 
     fn transition(&self, shown: &Shown, run: &Session, arrow: &str) -> String {
@@ -165,14 +173,20 @@ impl Fix {
         let [old, new] = if let Some(it) = capacity.filter(|it| it.configured > 0.0) {
             [it.configured as u64, it.value].map(|value| Some(it.unit.rounded(value)))
         } else {
-            let old = configured(run, &shown.target, key);
+            let old = configured(run, &shown.target, key).or_else(|| written(run, &shown.path));
             [old.as_deref(), Some(new)].map(|it| Some(with_unit(key, it?)))
         };
 
-        // A default can be overruled by another setting.
-        let old = old.filter(|it| Some(it) != new.as_ref());
-        let parts = [Some(code(key)), old, Some(arrow.to_owned()), new];
-        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+        let new = new.unwrap_or_default();
+        match old.filter(|it| *it != new) {
+            Some(old) => format!("{} {old} {arrow} {new}", code(key)),
+            None => format!("{} at {new}", code(key)),
+        }
+    }
+
+    /// Whether it has a value that is a table, which a sentence cannot quote.
+    pub(crate) fn has_table(&self) -> bool {
+        self.shown.iter().any(|it| it.text.contains('{'))
     }
 
     /// The notes on some of its changes in parentheses, with a leading space; empty without any.
@@ -243,7 +257,7 @@ impl Fix {
     }
 }
 
-/// The value of a setting that the target's first producer or broker has, unless it may be a secret.
+/// The value of a setting on the target's first host, unless it may be a secret.
 fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
     let simulation = run.simulation();
     let config = &run.scenario().config;
@@ -253,8 +267,18 @@ fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
             let mut producers = simulation.exact_producers();
             let producer = producers.find(|&it| names::service_of(simulation, it) == service)?;
             let ProducerConfig { client, given, .. } = config.producers.get(producer.index())?;
+            // That of a transactional librdkafka producer follows its transaction timeout.
+            if key == "message.timeout.ms" {
+                return Some(client.delivery_timeout()?.as_millis().to_string());
+            }
             let version = client.java().map_or(config.kafka, |it| it.version);
             (client.component(), version, given)
+        }
+        Kind::Consumer if key == "session.timeout.ms" => {
+            let group = target.names.first()?;
+            let mut consumers = config.consumers.iter();
+            let member = consumers.find(|it| names::group(config, it.group) == group)?;
+            return Some(member.settings.session_timeout_ms.to_string());
         }
         Kind::Brokers | Kind::Controllers if target.names.is_empty() => (
             Component::Broker,
@@ -267,6 +291,15 @@ fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
     let value = component.number_or_text(version, given, component.find(key)?.name);
     let value = value.map_or_else(|text| text, |number| number.to_string());
     (config::shown(key, &value) == value && !value.is_empty()).then_some(value)
+}
+
+/// The number that the scenario has at a path such as `topic.orders.partitions`.
+fn written(run: &Session, path: &str) -> Option<String> {
+    let document = &run.loaded().document;
+    let (table, rest) = path.split_once('.')?;
+    let (name, key) = document.split_name(table, rest)?;
+    let text = document.text(table, name, key)?;
+    text.parse::<u64>().is_ok().then_some(text)
 }
 
 /// A size or a time with its unit, and any other value as it is.

@@ -14,6 +14,8 @@ use crate::text::number;
 
 /// A link with this many times the bandwidth that all producers need is no suspect.
 const LINK_SPARE: f64 = 4.0;
+/// Nor are request handlers that were idle for this share of the run.
+const HANDLERS_IDLE: f64 = 0.9;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Limit {
@@ -43,6 +45,9 @@ pub(crate) const fn relaxation(mechanism: Mechanism) -> Option<(Remedy, &'static
         }
         Mechanism::Condition(Kind::ReplicationBufferBound, _) => {
             (Remedy::ReplicaBuffers, "a larger TCP window")
+        }
+        Mechanism::Condition(Kind::HandlersSaturated, _) => {
+            (Remedy::MoreHandlers, "a larger pool of request handlers")
         }
         Mechanism::Synchronous => (Remedy::Asynchronous, "sending asynchronously"),
         Mechanism::RoundTrips => (Remedy::MoveCloser, "a quarter of the round trip"),
@@ -99,6 +104,7 @@ impl Session {
             } else {
                 Mechanism::RoundTrips
             },
+            Mechanism::Condition(Kind::HandlersSaturated, Subject::Run),
         ];
 
         // A shorter round trip also relaxes a TCP window, so it is no rival of that.
@@ -243,6 +249,15 @@ impl Limit {
                     relaxation.configured_capacity()?
                 )
             }
+            Mechanism::Condition(Kind::HandlersSaturated, _) => {
+                let simulation = &run.simulation;
+                let brokers = simulation.config().broker_indices();
+                let mut idle = brokers.map(|it| simulation.handlers(it).idle_seconds);
+                if !is_named && idle.all(|it| HANDLERS_IDLE * run.now().as_seconds() < it) {
+                    return None;
+                }
+                "requests arrive faster than the brokers' request handlers complete them".to_owned()
+            }
             Mechanism::RoundTrips => {
                 let rtt = links.iter().map(|it| it.latency.times(2)).max()?;
                 format!(
@@ -270,6 +285,7 @@ impl Limit {
             Mechanism::Condition(Kind::BrokerBandwidthBound, _) => "broker-interface",
             Mechanism::Condition(Kind::DiskBound, _) => "disk",
             Mechanism::Condition(Kind::Throttled, _) => "quota",
+            Mechanism::Condition(Kind::HandlersSaturated, _) => "request-handlers",
             Mechanism::Condition(..) => "tcp-window",
             Mechanism::RoundTrips => "round-trip",
             _ => "synchronous-send",
@@ -280,6 +296,7 @@ impl Limit {
     pub(crate) const fn shared(&self) -> Option<&'static str> {
         match self.mechanism {
             Mechanism::Condition(Kind::DiskBound, _) => Some("the disks"),
+            Mechanism::Condition(Kind::HandlersSaturated, _) => Some("the request handlers"),
             Mechanism::ReplicationSaturated
             | Mechanism::Condition(Kind::BrokerBandwidthBound, _) => Some("the network"),
             _ => None,

@@ -91,6 +91,7 @@ impl Unit {
             Self::BytesPerSecond => number::byte_rate(value as f64),
             Self::DiskBytes => number::size(value),
             Self::Messages => number::count(value),
+            Self::BitsPerSecond => format!("{} Mbit/s", (value as f64 / 1e4).round() / 100.0),
             _ => self.text(value),
         }
     }

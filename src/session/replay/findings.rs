@@ -13,6 +13,7 @@ use crate::insight::triage::{Finding, Problem, ProblemHarm, Role, Symptom, Sympt
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
 use crate::session::fix::Fix;
+use crate::sim::time::SimTime;
 
 /// The most problems whose fixes are tried.
 pub(crate) const PROBLEMS_MAX: usize = 3;
@@ -93,7 +94,38 @@ impl Findings {
 
     /// [`Findings::of`], for a run whose summary is known.
     pub(crate) fn test(run: &Session, summary: &RunSummary, budget: Budget) -> Self {
-        let mut replayer = Replayer::new(run, summary, budget);
+        Self::by(Replayer::new(run, summary, budget), summary)
+    }
+
+    /// The findings with only such fixes as keep every command of the timeline.
+    pub(crate) fn keeping_commands(run: &Session) -> Self {
+        let summary = run.run_summary();
+        let mut replayer = Replayer::new(run, &summary, Budget::Automatic);
+        replayer.keeps_commands = true;
+        Self::by(replayer, &summary)
+    }
+
+    /// The name of the error behind a part of a symptom, and when it first occurred.
+    pub(crate) fn error_of(
+        &self,
+        symptom: Symptom,
+        part: &SymptomPart,
+    ) -> Option<(&'static str, SimTime)> {
+        let all = self.diagnoses.iter().map(|it| &it.harm);
+        let own = all.filter(|it| {
+            Symptom::Records(it.harm.measure()) == symptom
+                && part.first <= it.last
+                && part
+                    .producers()
+                    .any(|victim| it.producers.contains(&victim))
+        });
+        let harm = own.clone().rev().max_by_key(|it| it.records)?.harm;
+        let first = own.filter(|it| it.harm == harm).map(|it| it.first).min()?;
+        Some((harm.error()?.name(), first))
+    }
+
+    fn by(mut replayer: Replayer<'_>, summary: &RunSummary) -> Self {
+        let run = replayer.run;
         let mut examined = Vec::new();
         let mut findings = Self {
             problems: replayer.test_problems(&mut examined),

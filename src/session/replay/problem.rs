@@ -58,6 +58,11 @@ impl TestedProblem {
         (is_better && !best.remedies.contains(&advice)).then_some(advice)
     }
 
+    /// Whether its chain names a limit that no replay has confirmed.
+    pub(crate) const fn is_limit_unconfirmed(&self) -> bool {
+        matches!(self.bottleneck, Bottleneck::Unconfirmed)
+    }
+
     /// The best trial, unless its replay has refuted it.
     pub(crate) fn proposed_fix(&self) -> Option<&Trial> {
         self.trials
@@ -202,7 +207,12 @@ impl Replayer<'_> {
             });
             proposals
         };
-        let is_advice = |it: &Fix| !it.can_be_replayed() || it.is_counterfactual();
+        let keeps_commands = self.keeps_commands;
+        let is_advice = |it: &Fix| {
+            !it.can_be_replayed()
+                || it.is_counterfactual()
+                || (keeps_commands && !it.omitted.is_empty())
+        };
 
         let problem = &tested.problem;
         let (advice, proposals): (Vec<_>, Vec<_>) = proposals_for(problem.lead())

@@ -27,7 +27,7 @@ pub(super) fn other_harm(theme: &Theme, effects: &[MeasuredChange], rows: usize)
     (!harms.is_empty()).then(|| format!("also {}", harms.join(", ")))
 }
 
-/// As many effects as fit into one line. Whatever is worse is amber, and is the last to be left out.
+/// As many effects as fit into one line. What is worse is amber, and is left out last.
 pub(super) fn inline(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Line<'static> {
     let cells = |it: &&MeasuredChange| text::width(&it.text(theme.glyphs.arrow)) + text::width(GAP);
     let mut shown: Vec<_> = effects.iter().collect();
@@ -44,7 +44,11 @@ pub(super) fn inline(theme: &Theme, effects: &[MeasuredChange], width: u16) -> L
             theme.styles.text.accent
         };
         [
-            theme.plain(format!("{} {before} {} ", effect.label, theme.glyphs.arrow)),
+            theme.plain(format!(
+                "{} {before} {} ",
+                effect.label.replace('`', ""),
+                theme.glyphs.arrow
+            )),
             Span::styled(format!("{after}{GAP}"), style),
         ]
     };

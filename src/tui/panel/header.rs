@@ -206,9 +206,10 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
         && scene.model.lesson().is_none()
         && let Some(gauge) = scene.session.insight().gauges.first()
     {
-        let label = format!("{}: ", text::visible(gauge.label()));
-        let value = Span::styled(gauge.shown(), styles.text.strong);
-        return Line::from(vec![scene.theme().plain(label), value]);
+        let label = format!(", {}: ", text::visible(gauge.label()));
+        spans.push(scene.theme().plain(label));
+        spans.push(Span::styled(gauge.shown(), styles.text.strong));
+        return Line::from(spans);
     }
     // A challenge reports its goals itself.
     let shows_verdict = !scene.model.is_on_call() && scene.model.lesson().is_none();

@@ -14,6 +14,8 @@ pub(crate) struct Demo {
     /// Set if the run is played again with a change: for the label of each lane, the number of
     /// columns in which the two runs differ.
     pub(crate) differences: Option<SortedMap<String, usize>>,
+    /// Whether the change evens out the load, so that the hottest partition is drawn for both runs.
+    pub(crate) pairs_partition: bool,
     /// What the header calls the second run.
     pub(crate) second_run: &'static str,
     /// The change's effects, once both runs have been shown.

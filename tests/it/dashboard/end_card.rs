@@ -153,7 +153,7 @@ fn no_caption_sends_the_user_to_the_shell() {
 }
 
 #[test]
-fn the_card_agrees_with_headless_runs_and_shows_the_key_moment() {
+fn the_card_agrees_with_headless_runs_and_shows_both_runs_to_their_end() {
     let lost = |flags: &str| {
         let line = format!("run acks-1-loss --format json --replay-budget 0 {flags}");
         let output = Sandbox::empty().command(&line).output().unwrap();
@@ -162,20 +162,16 @@ fn the_card_agrees_with_headless_runs_and_shows_the_key_moment() {
             .as_f64()
             .unwrap()
     };
-    let stage = lesson("acks-1-loss", MEDIUM).type_in("E");
-    let key = stage
-        .run
-        .session
-        .captions()
-        .find(|(_, it)| it.is_key)
-        .unwrap()
-        .0;
-    let stage = stage.press(&[ENTER]);
+    let stage = lesson("acks-1-loss", MEDIUM).type_in("E").press(&[ENTER]);
     assert_eq!(
         shown(&stage.text(), "acknowledged records lost"),
         Some([lost(""), lost("--set producer.trips.config.acks=all")])
     );
-    assert_eq!(stage.run.session.now(), key);
+    assert!(stage.run.session.is_over());
+    let stage = stage
+        .shows("what if acks 1 → all")
+        .shows(" before │")
+        .shows(" after │");
 
     // The second suggestion replaces the first, and undoing it restores the lesson.
     let stage = stage.press(&[ENTER]);

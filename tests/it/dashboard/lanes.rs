@@ -302,10 +302,22 @@ fn a_group_that_a_broker_keeps_from_reading_is_marked() {
 }
 
 #[test]
+fn records_that_queue_in_the_application_are_not_called_never_sent() {
+    let stalled = |pacing| {
+        let load = format!("pacing = '{pacing}'");
+        after("buffer.memory = 65536", &load, "link cut app * --for 8s").at(17.0)
+    };
+    stalled("closed").shows("never sent").lacks("not yet sent");
+
+    let open = stalled("open").shows("not yet sent").lacks("never sent");
+    open.at(40.0).lacks(" sent");
+}
+
+#[test]
 fn no_record_is_slower_than_its_delivery_timeout_and_no_outcome_is_dropped_silently() {
     let timeouts = "delivery.timeout.ms = 4000, request.timeout.ms = 3000";
     let stage = after(timeouts, "", "broker kill 2 --for 18s").at(40.0);
-    let stage = stage.shows("peak 4.0 s").shows(" failed +1");
+    let stage = stage.shows("peak 4.0 s").shows(" failed, …");
     stage.resized(LARGE).shows(" late");
 }
 

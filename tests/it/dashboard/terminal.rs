@@ -439,12 +439,14 @@ fn the_list_of_scenarios_is_left_by_escape() {
 
 #[test]
 fn the_tour_holds_time_until_it_ends() {
-    let mut pty = Pty::run_at(&new_home(), "xterm", &["zombie", "--speed", "max"]);
+    let mut pty = Pty::run_at(&new_home(), "xterm", &["zombie"]);
+    assert!(pty.wait_for("Hint 1/3").contains("running"));
+    pty.press(b"T");
     assert!(pty.wait_for("Tour").contains("paused"));
     pty.press(b"\r\r\r\r");
-    assert!(!pty.wait_for("fixes,").contains("ended"));
+    assert!(!pty.wait_for("fixes,").contains("running"));
     pty.press(b"\r");
-    pty.wait_for("ended");
+    pty.wait_for("running");
     pty.signal("-TERM");
     pty.assert_given_back(143);
 }
@@ -555,10 +557,10 @@ fn a_scenario_that_cannot_run_never_takes_the_terminal() {
 }
 
 #[test]
-fn a_second_start_skips_the_tour_and_restores_history_and_saved_settings() {
+fn a_second_start_skips_the_hints_and_restores_history_and_saved_settings() {
     let home = new_home();
     let mut first = Pty::run_at(&home, "xterm", &["full-buffer"]);
-    first.wait_for("Tour");
+    first.wait_for("Hint 1/3");
     first.press(
         b":rate trips 4321\r:set producer trips ssl.key.password=hunter2 x\r\x15\rSjjjjl\rq",
     );
@@ -573,7 +575,7 @@ fn a_second_start_skips_the_tour_and_restores_history_and_saved_settings() {
     let mut second = Pty::run_at(&home, "xterm", &["full-buffer"]);
     let frame = second.wait_for("quit");
     assert!(
-        !frame.contains("Tour") && !frame.contains("Cluster"),
+        !frame.contains("Hint") && !frame.contains("Cluster"),
         "{frame}"
     );
     second.press(b":\x1b[A");

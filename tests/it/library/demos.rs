@@ -1,6 +1,7 @@
 //! Tests the demo features: a scenario's `[view]` and `[[narration]]`, the picker's learning path,
 //! and automatic recordings.
 
+mod stories;
 mod talks;
 
 use std::fs;

@@ -1,13 +1,15 @@
 //! The closing captions of a demo: what a run has done to its records, without and with a change.
 
+use super::{Story, is_start_up};
 use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
-use crate::insight::history::{Impact, Track};
+use crate::insight::history::{Impact, Point, Track};
 use crate::insight::names;
 use crate::insight::triage::{Amounts, Symptom, Triage};
 use crate::insight::warning::{Subject, WarningKind};
+use crate::remedy::Remedy;
 use crate::session::Session;
-use crate::session::replay::problem::TestedProblem;
+use crate::session::replay::fixes::FixVerdict;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
@@ -30,7 +32,7 @@ pub(super) fn sentence(clause: &str) -> String {
 }
 
 /// A latency as its lane has it.
-pub(super) fn seconds(seconds: f64) -> String {
+fn seconds(seconds: f64) -> String {
     number::span(SimSpan::from_micros((seconds * 1e6) as u64))
 }
 
@@ -73,12 +75,16 @@ pub(super) fn problem(session: &Session, symptom: Symptom, victim: Subject) -> O
 struct Toll {
     /// Such as `9 records lost and 4 failed`.
     harmed: Option<String>,
-    /// Their number.
-    records: u64,
-    /// Such as `some waited for up to 9.2 s`.
-    delayed: Option<String>,
-    /// Whether a lane still has an impact.
-    is_ongoing: bool,
+    /// Their number by outcome.
+    counts: Vec<(Outcome, u64)>,
+    /// The longest wait of a late record, in seconds.
+    wait: Option<f64>,
+    /// The group that fell furthest behind, and by how many records.
+    unread: Option<(String, f64)>,
+    /// Whether producers are still affected at the end.
+    is_behind: bool,
+    /// A sentence on what has not recovered.
+    ongoing: Option<String>,
 }
 
 impl Toll {
@@ -90,26 +96,94 @@ impl Toll {
             0 => format!("{} {}", count(records, "record"), outcome.label()),
             _ => format!("{} {}", number::count(records), outcome.label()),
         };
-        let records = harms.clone().map(|it| it.1).sum();
+        let counts = harms.clone().copied().collect();
         let clauses: Vec<_> = harms.take(HARMS_MAX).enumerate().map(clause).collect();
         let clauses: Vec<_> = clauses.iter().map(String::as_str).collect();
 
-        let latency = history.latency.peak;
-        let latency = latency.map(|it| format!("some waited for up to {}", seconds(it.value)));
-        let unread = history.unread.peak.map(|it| {
-            let group = names::group(scene.config(), GroupIndex(it.subject as u16));
-            format!(
-                "`{group}` fell up to {} records behind",
-                number::signed_count(it.value)
-            )
-        });
-        let has_impact = |it: &&Track| history.current(&it.periods) != Impact::None;
+        let group = |point: Point| names::group(scene.config(), GroupIndex(point.subject as u16));
+        let is_delayed = !history.latency.periods.all().iter().all(is_start_up);
+        let has_impact = |it: &Track| history.current(&it.periods) != Impact::None;
+        let [producing @ .., unread] = super::tracks(history).map(has_impact);
+        let ongoing = if producing.contains(&true) {
+            Some("The run ends without a recovery.".to_owned())
+        } else {
+            let group = group(history.unread.last);
+            unread.then(|| format!("`{group}` has not caught up by the end."))
+        };
+
         Some(Self {
             harmed: (!clauses.is_empty()).then(|| listed(&clauses, "and")),
-            records,
-            delayed: latency.or(unread),
-            is_ongoing: super::tracks(history).iter().any(has_impact),
+            counts,
+            is_behind: producing.contains(&true),
+            wait: history
+                .latency
+                .peak
+                .filter(|_| is_delayed)
+                .map(|it| it.value),
+            unread: history
+                .unread
+                .peak
+                .map(|it| (group(it).to_owned(), it.value)),
+            ongoing,
         })
+    }
+
+    fn records(&self) -> f64 {
+        self.counts.iter().map(|it| it.1 as f64).sum()
+    }
+
+    /// Such as `` `billing` fell up to 900 records behind``.
+    fn fell_behind(&self) -> Option<String> {
+        let (group, records) = self.unread.as_ref()?;
+        let records = number::signed_count(*records);
+        Some(format!("`{group}` fell up to {records} records behind"))
+    }
+
+    /// Such as `some waited for up to 9.2 s`.
+    fn delayed(&self) -> Option<String> {
+        let wait = self.wait.map(seconds);
+        wait.map(|it| format!("some waited for up to {it}"))
+            .or_else(|| self.fell_behind())
+    }
+
+    /// An outcome of an earlier run that is gone, if the others are no rarer.
+    fn cured(&self, before: &Self) -> Option<Outcome> {
+        let now = |outcome| self.counts.iter().find(|it| it.0 == outcome).map(|it| it.1);
+        let (gone, others): (Vec<_>, Vec<_>) =
+            before.counts.iter().partition(|it| now(it.0).is_none());
+        let is_kept = |it: &&(Outcome, u64)| SMALLER * it.1 as f64 <= now(it.0).unwrap_or(0) as f64;
+        let is_clear = others.len() == self.counts.len() && others.iter().all(is_kept);
+        gone.first().filter(|_| is_clear).map(|it| it.0)
+    }
+
+    /// How a delay has shrunk against an earlier run, as a clause.
+    fn shorter_delay(&self, before: &Self) -> Option<String> {
+        let of_readers = before.unread.as_ref().and_then(|(group, old)| {
+            let new = self.unread.as_ref().map(|it| it.1);
+            let earlier = number::signed_count(*old);
+            match new.map(|it| (it < SMALLER * old, number::signed_count(it))) {
+                None => Some(format!(
+                    "`{group}` keeps up, instead of falling {earlier} records behind"
+                )),
+                Some((true, new)) => Some(format!(
+                    "`{group}` falls {new} records behind, instead of {earlier}"
+                )),
+                Some((false, _)) => None,
+            }
+        });
+        let of_producers = before.wait.and_then(|old| {
+            let earlier = seconds(old);
+            match self.wait.map(|it| (it < SMALLER * old, seconds(it))) {
+                None => Some(format!(
+                    "no record is late, where some had waited for {earlier}"
+                )),
+                Some((true, new)) => {
+                    Some(format!("the longest wait is {new}, instead of {earlier}"))
+                }
+                Some((false, _)) => None,
+            }
+        });
+        of_producers.or(of_readers)
     }
 }
 
@@ -120,58 +194,113 @@ fn unseen_problem(session: &Session) -> Option<String> {
     problem(session, lead.symptom, session.moment_of(lead).victim)
 }
 
+/// A sentence on the brokers that are still down.
+fn brokers_down(scene: &Scene<'_>) -> Option<String> {
+    let config = scene.config();
+    let simulation = scene.session.simulation();
+    let mut down = config
+        .broker_indices()
+        .filter(|&it| simulation.is_broker_down(it));
+    let first = names::broker(config, down.next()?);
+    Some(match down.count() {
+        0 => format!("Broker {first} is still down."),
+        others => format!("{} brokers are still down.", others + 1),
+    })
+}
+
+pub(super) fn joined(sentences: impl IntoIterator<Item = Option<String>>) -> String {
+    let sentences: Vec<_> = sentences.into_iter().flatten().collect();
+    sentences.join(" ")
+}
+
+/// What to do about a problem that no second run fixes.
+fn conclusion(story: &Story) -> String {
+    let Some(problem) = story.findings.problems.first() else {
+        let refused = story.refusal.as_ref();
+        let refused = refused.map(|it| format!("But {it}, so it had no effect."));
+        return refused.unwrap_or_else(|| "No change is needed.".to_owned());
+    };
+
+    let mut trials = problem.trials.iter();
+    let has_price = trials.any(|it| it.verdict == FixVerdict::Harmful);
+    let text = match problem.advice.first() {
+        Some(Remedy::RollBack) => "The fix is to undo the change.",
+        Some(remedy) => remedy.advice(),
+        None if has_price => "No setting that was tried prevents this without other harm.",
+        None => "No setting is known to prevent this.",
+    };
+    text.to_owned()
+}
+
 /// The last caption of the first run. Without a change to follow, it says what else can be done.
-pub(super) fn result(scene: &Scene<'_>, problems: &[TestedProblem], has_change: bool) -> String {
+pub(super) fn result(scene: &Scene<'_>, story: &Story, has_change: bool) -> String {
     let Some(toll) = Toll::read(scene) else {
         return String::new();
     };
-    let result = match (toll.harmed, toll.delayed) {
-        (Some(harmed), _) => format!("The result: {harmed}."),
-        (None, Some(delayed)) => format!("No record was lost, but {delayed}."),
-        (None, None) => match unseen_problem(scene.session) {
-            Some(problem) => format!("No record was lost, but {problem}."),
-            None => "Every record was delivered in time.".to_owned(),
-        },
-    };
-    let recovery = toll
-        .is_ongoing
-        .then_some("The run ends without a recovery.".to_owned());
-
-    let advice = match problems.first() {
-        _ if has_change => None,
-        None => Some("No change is needed.".to_owned()),
-        Some(problem) => {
-            let rollback = problem.proposed_fix().map(|it| it.fix.advice());
-            let remedy = || problem.advice.first().map(|it| it.advice().to_owned());
-            let advice = rollback.or_else(remedy);
-            Some(advice.unwrap_or_else(|| "No setting is known to prevent this.".to_owned()))
+    // The main problem can be a delay, beside a little harm to records.
+    let lead = story.findings.problems.first().map(|it| it.lead().symptom);
+    let main_delay = match lead {
+        Some(lead) if is_of_readers(lead) => toll.fell_behind(),
+        Some(Symptom::Late | Symptom::Backlogged) => {
+            let wait = toll.wait.map(seconds);
+            wait.map(|it| format!("records waited for up to {it}"))
         }
+        _ => None,
     };
-    let sentences = [recovery, Some(result), advice].into_iter().flatten();
-    sentences.collect::<Vec<_>>().join(" ")
+
+    let remainder = || toll.delayed().or_else(|| unseen_problem(scene.session));
+    let result = match (&toll.harmed, main_delay) {
+        (Some(harmed), Some(delay)) => format!("The result: {delay}. Other harm: {harmed}."),
+        (Some(harmed), None) => format!("The result: {harmed}."),
+        (None, _) => remainder().map_or_else(
+            || "Every record was delivered in time.".to_owned(),
+            |it| format!("No record was lost, but {it}."),
+        ),
+    };
+    let conclusion = (!has_change).then(|| conclusion(story));
+    joined([Some(result), toll.ongoing, conclusion])
 }
 
-/// What remains in the second of two runs, as a clause. `is_gain` is whether its aim improved.
+/// What a change gains, as the end of a sentence, and then what remains. `is_gain` is whether its
+/// aim improved.
 pub(in crate::app::recording) fn with_change(
-    [before, scene]: &[Scene<'_>; 2],
+    [earlier, scene]: &[Scene<'_>; 2],
     is_gain: bool,
 ) -> String {
-    let (Some(before), Some(toll)) = (Toll::read(before), Toll::read(scene)) else {
+    let (Some(before), Some(toll)) = (Toll::read(earlier), Toll::read(scene)) else {
         return String::new();
     };
-    let is_smaller = (toll.records as f64) < SMALLER * before.records as f64;
-    let remainder = toll.delayed.or_else(|| unseen_problem(scene.session));
+    let [old, new] = [before.records(), toll.records()];
+    let has_unseen = |it: &Scene<'_>| unseen_problem(it.session).is_some();
+    let other_gain = || match toll.shorter_delay(&before) {
+        Some(gain) => Some(gain),
+        None if has_unseen(earlier) && !has_unseen(scene) => Some("the problem is gone".to_owned()),
+        None => is_gain.then(|| "the problem is eased".to_owned()),
+    };
 
-    match (toll.harmed, remainder) {
-        (Some(harmed), _) if is_smaller => format!("the harm is smaller: {harmed}"),
-        (Some(harmed), _) if is_gain => {
-            format!("the problem is eased, but the result is still {harmed}")
+    let result = match (&toll.harmed, toll.delayed()) {
+        (Some(harmed), _) if new < SMALLER * old => match toll.cured(&before) {
+            Some(cured) => format!(
+                "the count of {} records falls to 0. The other harm remains: {harmed}.",
+                cured.label()
+            ),
+            None => format!("the harm is smaller: {harmed}."),
+        },
+        (Some(harmed), _) if old < SMALLER * new => format!("the harm is greater: {harmed}."),
+        (Some(harmed), _) => match other_gain() {
+            Some(gain) => format!("{gain}. The other harm remains: {harmed}."),
+            None => format!("the result is much the same: {harmed}."),
+        },
+        (None, Some(delayed)) if old > 0.0 && toll.is_behind => {
+            format!("no record has been given up yet, but {delayed}.")
         }
-        (Some(harmed), _) => format!("the result is {harmed}"),
-        (None, Some(remainder)) if toll.is_ongoing => {
-            format!("there is still a backlog, and {remainder}")
-        }
-        (None, Some(remainder)) => format!("every record got through, but {remainder}"),
-        (None, None) => "every record got through in time".to_owned(),
-    }
+        (None, Some(delayed)) if old > 0.0 => format!("every record got through, but {delayed}."),
+        (None, None) if old > 0.0 => "every record got through in time.".to_owned(),
+        (None, delayed) => match (other_gain(), delayed) {
+            (Some(gain), _) => format!("{gain}."),
+            (None, Some(delayed)) => format!("no record is lost, but {delayed}."),
+            (None, None) => "every record gets through in time, as before.".to_owned(),
+        },
+    };
+    joined([Some(result), toll.ongoing.or_else(|| brokers_down(scene))])
 }

@@ -2,23 +2,21 @@
 
 use std::ops::RangeInclusive;
 
+use super::cause::{self, Cause};
 use super::outcome::{self, sentence};
-use super::{GAP, SETTLED, history};
+use super::{GAP, MARGIN, SERVICES_MAX, SETTLED, history, opening};
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::history::{History, Impact, Period, Periods};
-use crate::insight::load_scale::scheduled_rate;
 use crate::insight::names;
 use crate::insight::obstacle::Obstacle;
 use crate::insight::triage::{Class, Symptom};
 use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::why::{Explanation, Link, Mechanism};
+use crate::insight::why::Explanation;
 use crate::session::Session;
 use crate::session::faults::triggers::{Kind, Trigger};
 use crate::session::key_moment::KeyMoment;
-use crate::sim::command::operation::Step as Operation;
-use crate::sim::command::{Command, LinkFault};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -29,10 +27,8 @@ use crate::tui::panel::flow;
 use crate::tui::panel::lanes::buffer;
 use crate::tui::render::scene::Scene;
 
-/// The most services that the opening names.
-const SERVICES_MAX: usize = 3;
-/// A cause has further links only while it has fewer characters than this.
-const CAUSE_CHARS_MAX: usize = 140;
+/// Consumers have caught up once less than this share of their largest backlog remains.
+const CAUGHT_UP: f64 = 0.05;
 
 pub(super) enum Step<'a> {
     Opening {
@@ -40,32 +36,57 @@ pub(super) enum Step<'a> {
         limit: Option<&'a Trigger>,
         is_healthy: bool,
     },
-    Trigger(&'a Trigger),
+    Trigger {
+        trigger: &'a Trigger,
+        /// Whether it affects no record, in a run in which something else does.
+        is_harmless: bool,
+    },
     /// A trigger has not delayed or harmed any record.
     Unharmed,
-    /// Acknowledgements stop, or come late. The others are the producers that stay unaffected.
-    Delay {
-        others: usize,
-    },
-    /// Why a problem with this symptom arises.
-    Cause(&'a Explanation, Symptom),
+    /// Acknowledgements stop, or come late.
+    Delay,
+    Cause(Cause<'a>),
     /// This producer's buffer is full.
     Full(ProducerIndex),
-    /// Records of this subject are harmed.
-    Harm(Symptom, Subject),
+    Harm(Harm<'a>),
+    /// Something that Kafka does by itself, as a clause.
+    Event(String),
     Unread,
     /// A problem that no lane has.
     Problem(KeyMoment),
     /// The last fault is over, and its effects are not.
     Aftermath,
-    /// The reason for it, if one is known, as a clause.
-    Recovery(Option<&'static str>),
+    Recovery {
+        /// A clause, if the reason is known.
+        reason: Option<&'static str>,
+        /// Whether only consumers were affected.
+        is_of_readers: bool,
+    },
+}
+
+/// Records of one subject are harmed.
+pub(super) struct Harm<'a> {
+    pub(super) symptom: Symptom,
+    pub(super) victim: Subject,
+    /// The name of the error that the application gets.
+    pub(super) error: Option<&'static str>,
+    /// `None` if a caption with the whole chain follows.
+    pub(super) cause: Option<&'a Explanation>,
 }
 
 /// The first period within an episode that has at least this impact.
 fn first_in(periods: &Periods, episode: Period, impact: Impact) -> Option<Period> {
     let mut all = periods.all().iter().copied();
     all.find(|it| (episode.from..=episode.to).contains(&it.from) && impact <= it.impact)
+}
+
+/// The first buffer that is full within an episode.
+pub(super) fn first_full(history: &History, episode: Period) -> Option<(Period, ProducerIndex)> {
+    let full = history.producers.iter().filter_map(|(&producer, it)| {
+        let period = first_in(&it.fill.periods, episode, Impact::Problem)?;
+        Some((period, producer))
+    });
+    full.min_by_key(|(period, _)| period.from)
 }
 
 /// A time up to `most` into a period, whose end can be the recovery already.
@@ -88,19 +109,9 @@ pub(super) fn of_episode<'a>(
 
     let delay = first_in(&history.latency.periods, episode, Impact::Cost);
     let delay = delay.map(|it| episode.to.min(it.from + SETTLED));
-    let producers = history.producers.values();
-    let others = producers
-        .filter(|it| first_in(&it.periods, episode, Impact::Cost).is_none())
-        .count();
-    steps.extend(delay.map(|at| (at, Step::Delay { others }, 3)));
+    steps.extend(delay.map(|at| (at, Step::Delay, 3)));
 
-    let full = history.producers.iter().filter_map(|(&producer, it)| {
-        Some((
-            first_in(&it.fill.periods, episode, Impact::Problem)?,
-            producer,
-        ))
-    });
-    let full = full.min_by_key(|(period, _)| period.from);
+    let full = first_full(history, episode);
     steps.extend(full.map(|(it, producer)| (within(it, SETTLED), Step::Full(producer), 3)));
 
     // Records that have not arrived cannot be read either.
@@ -121,7 +132,14 @@ pub(super) fn of_episode<'a>(
 
     if SETTLED <= episode.to.since(episode.from) {
         let reason = recovery_reason(played, episode, triggers).filter(|_| repaired.is_none());
-        steps.push((episode.to + SETTLED, Step::Recovery(reason), 2));
+        let mut producers = history.producers.values();
+        let is_of_readers = unread.is_some()
+            && producers.all(|it| first_in(&it.periods, episode, Impact::Cost).is_none());
+        let recovery = Step::Recovery {
+            reason,
+            is_of_readers,
+        };
+        steps.push((episode.to + SETTLED, recovery, 2));
     }
     steps
 }
@@ -133,13 +151,22 @@ fn recovery_reason(
     triggers: &[Trigger],
 ) -> Option<&'static str> {
     let during = episode.from..=episode.to + SETTLED;
+    let is_lasting = |it: &Trigger| {
+        it.kind == Kind::Fault && it.at <= episode.to && it.end.is_none_or(|end| episode.to < end)
+    };
     let of_trigger = |it: &Trigger| match it.kind {
+        Kind::Fault if triggers.iter().any(is_lasting) => {
+            Some((it.end?, "one of the faults is over"))
+        }
         Kind::Fault => Some((it.end?, "the fault is over")),
         Kind::Change => Some((it.end?, "the change is reverted")),
+        Kind::Load => Some((it.end?, "the load is back to normal")),
         Kind::Relief => Some((it.at, "the load is lower")),
     };
     let ended = triggers.iter().filter_map(of_trigger);
     let ended = ended.filter(|(at, _)| during.contains(at)).max();
+    // An end that lies far back is no news, and no reason why it is now.
+    let ended = ended.filter(|&(at, _)| episode.to < at + MARGIN);
 
     let markers = played.insight().log().markers().iter();
     let mut recent = markers.filter(|it| during.contains(&it.at) && episode.to < it.at + GAP);
@@ -162,10 +189,10 @@ impl Step<'_> {
         let is_of_readers = outcome::is_of_readers(symptom);
         match self {
             Self::Unread => is_of_readers,
-            Self::Delay { .. } => {
+            Self::Delay => {
                 !is_of_readers && matches!(symptom.class(), Class::Delivery | Class::Delay)
             }
-            Self::Harm(own, _) => *own == symptom,
+            Self::Harm(harm) => harm.symptom == symptom,
             Self::Full(_) => matches!(
                 symptom,
                 Symptom::Warning(WarningKind::BufferBound | WarningKind::QueueFull)
@@ -181,28 +208,19 @@ impl Step<'_> {
             Self::Opening { limit, is_healthy } => {
                 let limit = limit.map(|it| sentence(&it.clause));
                 let health = is_healthy.then(|| "So far, all is well.".to_owned());
-                let all = [opening(scene.session), limit, health];
-                all.into_iter()
-                    .flatten()
-                    .reduce(|a, b| format!("{a} {b}"))?
+                Some(outcome::joined([opening::of(scene.session), limit, health]))
+                    .filter(|it| !it.is_empty())?
             }
-            Self::Trigger(trigger) => {
-                let span = trigger
-                    .end
-                    .map(|it| number::seconds(it.since(trigger.at).as_seconds()));
-                let noun = if trigger.kind == Kind::Fault {
-                    "The fault"
-                } else {
-                    "This"
-                };
-                let lasts = span.map(|it| format!(" {noun} lasts {it}."));
-                sentence(&trigger.clause) + &lasts.unwrap_or_default()
-            }
+            Self::Trigger {
+                trigger,
+                is_harmless,
+            } => started(trigger, is_harmless),
             Self::Unharmed => "Records keep flowing, and none is late.".to_owned(),
-            Self::Delay { others } => delay(scene, history, others)?,
-            Self::Cause(cause, symptom) => why(scene, cause, symptom)?,
+            Self::Delay => delay(scene, history)?,
+            Self::Cause(ref cause) => cause.caption(scene)?,
+            Self::Event(ref clause) => sentence(clause),
             Self::Full(producer) => full(scene, producer),
-            Self::Harm(symptom, victim) => harm(scene, symptom, victim)?.to_owned(),
+            Self::Harm(ref it) => harm(scene, it)?,
             Self::Unread => {
                 let point = history.unread.last;
                 let group = names::group(scene.config(), GroupIndex(point.subject as u16));
@@ -212,79 +230,66 @@ impl Step<'_> {
                 sentence(&outcome::problem(scene.session, key.symptom?, key.victim)?)
             }
             Self::Aftermath => aftermath(scene, history).to_owned(),
-            Self::Recovery(Some(reason)) => {
-                sentence(&format!("{reason}, and records flow normally again"))
+            Self::Recovery {
+                reason,
+                is_of_readers,
+            } => {
+                let peak = history.unread.peak.map_or(0.0, |it| it.value);
+                let state = match history.unread.last.value {
+                    _ if !is_of_readers => "records flow normally again",
+                    left if left < CAUGHT_UP * peak => "the consumers have caught up",
+                    _ => "the consumers are catching up",
+                };
+                sentence(&reason.map_or(state.to_owned(), |it| format!("{it}, and {state}")))
             }
-            Self::Recovery(None) => "Records flow normally again.".to_owned(),
         })
     }
 }
 
-/// Who sends how much to what, at the start.
-fn opening(session: &Session) -> Option<String> {
-    let simulation = session.simulation();
-    let config = simulation.config();
-    let mut services = Vec::new();
-    let mut topics = Vec::new();
-    let mut instances = 0;
-    let mut rate = Some(0.0);
-    for index in simulation.exact_producers() {
-        let producer = &config.producers[index.index()];
-        if producer.start <= session.now() + GAP && !producer.loads.is_empty() {
-            let service = names::service_of(simulation, index);
-            let client = producer.client.java().map_or(" (librdkafka)", |_| "");
-            push_new(&mut services, format!("`{service}`{client}"));
-            instances += 1;
-            for load in &producer.loads {
-                push_new(&mut topics, load.topic);
-                rate = rate
-                    .zip(scheduled_rate(load, true))
-                    .map(|(sum, it)| sum + it);
-            }
-        }
-    }
-
-    let names: Vec<_> = services.iter().map(String::as_str).collect();
-    let subject = match names[..] {
-        [] => return None,
-        [name] if instances == 1 => format!("Producer {name} sends"),
-        [name] => format!("{instances} instances of {name} send"),
-        _ if names.len() <= SERVICES_MAX => format!("Producers {} send", listed(&names, "and")),
-        _ => format!("{} services send", names.len()),
+fn started(trigger: &Trigger, is_harmless: bool) -> String {
+    let noun = match trigger.kind {
+        Kind::Fault => "The fault",
+        _ => "This",
     };
-    let target = match topics[..] {
-        [topic] => format!("topic `{}`", names::topic(config, topic)),
-        _ => count(topics.len() as u64, "topic"),
-    };
-    let rate = rate
-        .filter(|it| *it > 0.0)
-        .map_or("records".to_owned(), number::records_per_second);
-    let brokers = count(config.brokers.len() as u64, "broker");
-    let is_transactional = config
-        .producers
-        .iter()
-        .all(|it| it.client.transactional_id().is_some());
-    let manner = if is_transactional {
-        ", in transactions"
-    } else {
-        ""
-    };
-    Some(format!(
-        "{subject} {rate} to {target} on {brokers}{manner}."
-    ))
+    let span = trigger.end.map(|it| it.since(trigger.at).as_seconds());
+    outcome::joined([
+        Some(sentence(&trigger.clause)),
+        span.map(|it| format!("{noun} lasts {}.", number::seconds(it))),
+        is_harmless.then(|| "No record is delayed by it.".to_owned()),
+    ])
 }
 
-fn delay(scene: &Scene<'_>, history: &History, others: usize) -> Option<String> {
-    let latency = Some(history.current_latency()).filter(|it| it.impact != Impact::None)?;
-    let subject = match history.producers.len() - others {
-        0 | 1 => format!(
-            "`{}`",
-            names::producer(scene.config(), ProducerIndex(latency.subject as u16))
-        ),
-        _ if others == 0 => "all producers".to_owned(),
-        affected => count(affected as u64, "producer"),
-    };
+/// The producers that are affected now, by their services if there are few.
+fn affected(scene: &Scene<'_>, history: &History) -> (String, usize) {
+    let simulation = scene.session.simulation();
+    let mut services = Vec::new();
+    let mut spared = Vec::new();
+    for (&producer, own) in &history.producers {
+        let name = format!("`{}`", names::service_of(simulation, producer));
+        if history.current(&own.periods) != Impact::None {
+            push_new(&mut services, name);
+        } else if scene.view(producer).state == ProcessState::Running {
+            push_new(&mut spared, name);
+        }
+    }
+    spared.retain(|it| !services.contains(it));
 
+    let names: Vec<_> = services.iter().map(String::as_str).collect();
+    let subject = match names.len() {
+        1..=SERVICES_MAX => listed(&names, "and"),
+        number => count(number as u64, "service"),
+    };
+    (subject, spared.len())
+}
+
+/// `None` for a process that is stopped, whose records wait for nothing else.
+fn delay(scene: &Scene<'_>, history: &History) -> Option<String> {
+    let latency = Some(history.current_latency()).filter(|it| it.impact != Impact::None)?;
+    if scene.view(ProducerIndex(latency.subject as u16)).state != ProcessState::Running {
+        return None;
+    }
+
+    let (subject, spared) = affected(scene, history);
     let effect = match history.acked.last.impact {
         Impact::Problem => {
             format!("Acknowledgements stop, and the records of {subject} have to wait.")
@@ -296,70 +301,11 @@ fn delay(scene: &Scene<'_>, history: &History, others: usize) -> Option<String> 
             format!("The records of {subject} now wait longer for their acknowledgement.")
         }
     };
-    Some(match others {
+    Some(match spared {
         0 => effect,
-        1 => format!("{effect} The other producer is not affected."),
-        _ => format!("{effect} The other {others} are not affected."),
+        1 => format!("{effect} So far, the other service is not affected."),
+        _ => format!("{effect} So far, the other services are not affected."),
     })
-}
-
-/// A link of a chain, unless another step shows it. The usual ones leave out figures, which are of
-/// another time.
-fn link_text(
-    scene: &Scene<'_>,
-    link: &Link,
-    mechanism: Mechanism,
-    symptom: Symptom,
-) -> Option<String> {
-    use WarningKind::{BufferBound, DiskBound, LagGrows, QueueFull, ReadersWaitForTransaction};
-
-    let text = match mechanism {
-        Mechanism::Condition(BufferBound | QueueFull | LagGrows, _) | Mechanism::AbsentMember => {
-            return None;
-        }
-        Mechanism::Condition(ReadersWaitForTransaction, _) => {
-            "A read_committed consumer cannot read past a transaction that is still open."
-        }
-        Mechanism::Condition(DiskBound, Subject::Broker(broker)) => {
-            let broker = names::broker(scene.config(), broker);
-            return Some(format!(
-                "Records arrive faster than broker {broker} can write them to its disk."
-            ));
-        }
-        Mechanism::Condition(kind, _) if symptom == Symptom::Warning(kind) => return None,
-        Mechanism::Failover => {
-            "A silent broker stays a leader and in the ISR until the controller fences it."
-        }
-        Mechanism::SlowFollower => "With acks=all, a leader waits for every replica in the ISR.",
-        Mechanism::LinkSaturated => "The load is more than the link to the broker can carry.",
-        _ => return Some(sentence(&link.text)),
-    };
-    Some(text.to_owned())
-}
-
-/// The links of a chain from its root on. The load at its root is no news.
-fn why(scene: &Scene<'_>, cause: &Explanation, symptom: Symptom) -> Option<String> {
-    let is_limited = matches!(
-        cause.command(),
-        Some((
-            _,
-            Operation::Command(Command::Link(.., LinkFault::Limit(_)))
-        ))
-    );
-    let links = cause
-        .notable()
-        .rev()
-        .filter_map(|(link, mechanism)| match mechanism {
-            Mechanism::Overload(_) => None,
-            Mechanism::RoundTrips if is_limited => Some((link, Mechanism::LinkSaturated)),
-            _ => Some((link, mechanism)),
-        });
-    let texts = links.filter_map(|(link, mechanism)| link_text(scene, link, mechanism, symptom));
-    let join = |all: String, next: String| match all.len() + next.len() {
-        ..CAUSE_CHARS_MAX => format!("{all} {next}"),
-        _ => all,
-    };
-    texts.reduce(join).map(|it| format!("Why? {it}"))
 }
 
 fn full(scene: &Scene<'_>, producer: ProducerIndex) -> String {
@@ -370,9 +316,9 @@ fn full(scene: &Scene<'_>, producer: ProducerIndex) -> String {
 
     let (buffer, effect) = match (view.queue, has_waited) {
         (None, true) => ("buffer", "send() blocks"),
-        (None, false) => ("buffer", "send() refuses new records"),
+        (None, false) => ("buffer", "there is no room for new records"),
         (Some(_), true) => ("queue", "produce() has to wait for room"),
-        (Some(_), false) => ("queue", "produce() fails with QUEUE_FULL"),
+        (Some(_), false) => ("queue", "there is no room for new records"),
     };
     format!("The backlog has filled the {buffer} of `{name}` ({limit}), so {effect}.")
 }
@@ -390,36 +336,47 @@ fn aftermath(scene: &Scene<'_>, history: &History) -> &'static str {
     }
 }
 
-/// What a harm means. The lane has its count.
-fn harm(scene: &Scene<'_>, symptom: Symptom, victim: Subject) -> Option<&'static str> {
-    let is_down =
-        matches!(victim, Subject::Producer(it) if scene.view(it).state != ProcessState::Running);
-    let measure = match symptom {
-        Symptom::Unsent if is_down => {
-            return Some(
-                "While its process does not run, the records that are due are never sent.",
-            );
-        }
+/// What a harm means, and its direct reason. The lane has its count.
+fn harm(scene: &Scene<'_>, harm: &Harm<'_>) -> Option<String> {
+    let simulation = scene.session.simulation();
+    let producer = match harm.victim {
+        Subject::Producer(producer) => Some(producer),
+        _ => None,
+    };
+    let name = producer.map_or("the producer".to_owned(), |it| {
+        format!("`{}`", names::service_of(simulation, it))
+    });
+    let is_down = producer.is_some_and(|it| scene.view(it).state != ProcessState::Running);
+    let is_queued = producer.is_some_and(|it| scene.session.accounts().producer(it).queued > 0);
+    let error = harm.error.unwrap_or("an error");
+
+    let measure = match harm.symptom {
         Symptom::Unsent => Measure::NeverSent,
         Symptom::Records(measure) => measure,
         _ => return None,
     };
-    Some(match measure {
-        Measure::Lost => "Records that were acknowledged are no longer in the log: they are lost.",
-        Measure::Failed => "The client gives up on records, and reports them as failed.",
-        Measure::NeverSent => "The application cannot keep its rate, so records are never sent.",
-        Measure::Refused => {
-            "The client refuses new records, and the application gets an error for each."
+    let effect = match measure {
+        Measure::NeverSent if is_queued => {
+            format!("{name} cannot keep its rate, so records queue up in the application")
         }
-        Measure::Abandoned => {
-            "The records that were still buffered are abandoned with the process."
+        Measure::NeverSent if is_down => {
+            format!("while {name} does not run, the records that are due are never sent")
         }
-        Measure::Duplicated => "Records that are sent again are stored twice.",
-        Measure::Reordered => "Records are stored out of order.",
-        Measure::Deleted => "Stored records are deleted.",
-        Measure::Aborted => {
-            "A transaction is aborted, and read_committed consumers never see its records."
-        }
+        Measure::NeverSent => format!("{name} cannot keep its rate, so records are never sent"),
+        Measure::Lost => format!("acknowledged records of {name} are lost from the log"),
+        Measure::Failed => format!("records of {name} fail with {error}"),
+        Measure::Refused => format!("new records of {name} are refused with {error}"),
+        Measure::Abandoned => format!("the records that {name} had buffered die with its process"),
+        Measure::Duplicated => format!("records of {name} are stored twice"),
+        Measure::Reordered => format!("records of {name} are stored out of order"),
+        Measure::Deleted => "stored records are deleted".to_owned(),
+        Measure::Aborted => format!("records of {name} are aborted"),
         _ => return None,
-    })
+    };
+    let reason = harm.cause.and_then(cause::direct);
+    Some(sentence(&match (measure, reason) {
+        (Measure::Abandoned, _) | (_, None) => effect,
+        (Measure::Aborted, Some(reason)) => reason.to_owned(),
+        (_, Some(reason)) => format!("{effect}: {reason}"),
+    }))
 }

@@ -35,6 +35,9 @@ pub(crate) struct ProducerAccount {
     pub(crate) unsettled: u64,
     /// Records that were due and have not reached the client. They count as offered.
     pub(crate) never_sent: u64,
+    /// The part of them that the application still holds, and may yet send. It is 0 unless it is
+    /// most of them, because a closed load also holds the record of a blocked `send()`.
+    pub(crate) queued: u64,
     /// Those that are excused instead.
     pub(crate) skipped: u64,
 }
@@ -117,6 +120,7 @@ impl std::ops::AddAssign for ProducerAccount {
         self.pending += other.pending;
         self.unsettled += other.unsettled;
         self.never_sent += other.never_sent;
+        self.queued += other.queued;
         self.skipped += other.skipped;
     }
 }
@@ -140,9 +144,11 @@ impl<'a> Accounts<'a> {
         let unsent = simulation.records_unsent(producer);
         let mut missed = self.missed(producer, unsent, totals.records_sent);
         let waiting = unsent.total() - unsent.missed();
+        let mut queued = missed.never_sent.min(unsent.postponed);
         let is_backlogged = || simulation.backlogged_records(producer).next().is_some();
         if waiting > 0 && (overdue.is_some() || unsettled.is_some() || is_backlogged()) {
             missed.never_sent += waiting;
+            queued += waiting;
         }
 
         ProducerAccount {
@@ -160,6 +166,11 @@ impl<'a> Accounts<'a> {
             pending: records.under_way,
             unsettled: unsettled.unwrap_or(0),
             never_sent: missed.never_sent,
+            queued: if missed.never_sent < 2 * queued {
+                queued
+            } else {
+                0
+            },
             skipped: missed.skipped,
         }
     }

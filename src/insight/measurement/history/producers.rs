@@ -24,6 +24,7 @@ pub(crate) struct ProducerHistory {
     usual: Option<SimSpan>,
     /// At the previous sample.
     harmed: u64,
+    queued: u64,
     waited: SimSpan,
     queue_full: u64,
 }
@@ -69,9 +70,22 @@ impl ProducerHistory {
             late: 0,
             usual: None,
             harmed: 0,
+            queued: 0,
             waited: SimSpan::ZERO,
             queue_full: 0,
         }
+    }
+
+    /// The records harmed since the last sample. Those that queue in the application are only late.
+    fn newly_harmed(&mut self, account: ProducerAccount) -> Point {
+        let harmed = account.harmed() - account.queued;
+        let added = harmed.saturating_sub(self.harmed);
+        let falls_behind = self.queued < account.queued && account.is_behind();
+        self.harmed = harmed;
+        self.queued = account.queued;
+
+        let impact = account.impact().when(added > 0);
+        Point::new(added as f64, impact.max(Impact::Cost.when(falls_behind)))
     }
 
     /// `is_disturbed` tells whether a command has been applied since the start.
@@ -83,9 +97,7 @@ impl ProducerHistory {
         is_disturbed: bool,
     ) -> ProducerSample {
         let account = accounts.producer(producer);
-        let added = account.harmed().saturating_sub(self.harmed);
-        self.harmed = account.harmed();
-        let harmed = Point::new(added as f64, account.impact().when(added > 0));
+        let harmed = self.newly_harmed(account);
 
         let (latency, delay_limit) = self.latency(producer, accounts, is_disturbed);
         self.periods.note(tick, latency.impact.max(harmed.impact));

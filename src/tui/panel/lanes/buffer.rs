@@ -306,7 +306,7 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let mut all = vec![first, second];
     // In a demo, a lane of both runs matters more than both lanes of one.
     if let Some(known) = scene.demo().and_then(|it| it.differences.as_ref())
-        && space.rows <= 2
+        && space.rows < 4
         && let Some(index) = all.iter().position(|it| known.contains_key(&it.label))
     {
         all = vec![all.swap_remove(index)];

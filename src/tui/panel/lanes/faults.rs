@@ -142,11 +142,11 @@ fn spans(
     spans
 }
 
-/// The faults in force, the latest first, or else when the last one ended.
+/// The latest faults in force, in the order of their rows, or else when the last one ended.
 fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let now = scene.now();
-    let faults = || scene.changes().iter().rev().filter(|it| it.is_fault);
+    let faults = || scene.changes().iter().filter(|it| it.is_fault);
     let active: Vec<_> = faults().filter(|it| it.is_in_force(now)).collect();
     let lead = |row| {
         theme.plain(format!(
@@ -176,7 +176,10 @@ fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
         let more = (hidden > 0 && row == 0).then(|| theme.dim(format!(" +{hidden}")));
         let cells = usize::from(space.text_cells)
             .saturating_sub(LABEL_CELLS + more.as_ref().map_or(0, Span::width));
-        let label = text::visible(&change.labels[0]);
+        // The shortest label has no subject.
+        let mut labels = change.labels[..change.labels.len() - 1].iter();
+        let fitting = labels.find(|it| usize::from(text::width(it)) <= cells);
+        let label = text::visible(fitting.unwrap_or(&change.labels[0]));
         let label = text::fit(&label, cells as u16, theme.glyphs.ellipsis).into_owned();
 
         let mut line = Line::from(vec![lead(row), Span::styled(label, style(scene, change))]);
@@ -185,7 +188,7 @@ fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
         push_right(&mut line, theme.dim(since), space.text_cells);
         line
     };
-    active.iter().enumerate().map(line).collect()
+    active[hidden..].iter().enumerate().map(line).collect()
 }
 
 /// Shades the past columns in which a fault was in force. Without a shade, its first and last

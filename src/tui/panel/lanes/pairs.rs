@@ -20,6 +20,9 @@ const COMPARED_AREA: Rect = Rect::new(0, 0, 120, 32);
 /// Fewer differing columns than this are a matter of timing.
 const DIFFERING_MIN: usize = 3;
 
+/// A part of a text is left out, rather than cut to fewer cells than this.
+const CUT_CELLS_MIN: u16 = 8;
+
 /// A lane of the other run.
 struct Pair {
     /// The index of this run's lane.
@@ -160,7 +163,7 @@ fn name(scene: &Scene<'_>, lane: &mut Lane, space: Space) {
         && let Some(last) = line.spans.pop()
     {
         let room = cells.saturating_sub(line.width() as u16);
-        if room > 1 {
+        if CUT_CELLS_MIN <= room && last.content.chars().any(char::is_alphanumeric) {
             let cut = text::fit(&last.content, room, theme.glyphs.ellipsis).into_owned();
             line.push_span(Span::styled(cut, last.style));
         }

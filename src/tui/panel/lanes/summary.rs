@@ -43,6 +43,8 @@ struct Row {
     values: Vec<String>,
     /// The run so far, likewise.
     notes: Vec<String>,
+    /// The highest level with an impact, which stands for the run beside another.
+    peaks: Vec<String>,
     /// For a single line without room for a note, if the values alone would hide something.
     summaries: Vec<String>,
     /// The worst impact so far.
@@ -59,6 +61,7 @@ impl Row {
             impact: Some(track.last.impact),
             values: Vec::new(),
             notes: Vec::new(),
+            peaks: Vec::new(),
             summaries: Vec::new(),
             worst: track.periods.worst(),
             bars,
@@ -113,7 +116,9 @@ impl Row {
         // A run's name follows its result.
         let cells = cells.saturating_sub(RUN_NAME_CELLS);
         let is_total = self.notes.is_empty() || self.impact.unwrap_or_default() >= self.worst;
-        let result = if is_total {
+        let result = if !self.peaks.is_empty() {
+            fitting(Some(self.worst), &self.peaks, cells)
+        } else if is_total {
             fitting(self.impact, self.summaries(), cells)
         } else {
             fitting(Some(self.worst), &self.notes, cells)

@@ -85,6 +85,11 @@ pub(crate) fn count(scene: &Scene<'_>) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX)
 }
 
+/// The rows that a demo keeps for a partition of its other run.
+pub(crate) fn paired(scene: &Scene<'_>) -> u16 {
+    scene.demo().is_some_and(|it| it.pairs_partition).into()
+}
+
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let by_topic = scene.pane_view(PANE) == View::Topics;
     let all = scene.partitions();
@@ -96,7 +101,12 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         .chunk_by(|one, next| by_topic && one.topic == next.topic)
         .filter(|it| scene.shows(PANE, || reader.name(it)))
         .collect();
-    let rows = usize::from(space.rows);
+    let rows = usize::from(
+        space
+            .rows
+            .saturating_sub(paired(scene))
+            .max(space.rows.min(1)),
+    );
     let page = if units.len() > rows {
         rows.saturating_sub(1)
     } else {
@@ -296,7 +306,10 @@ impl<'a> Reader<'a> {
         let worst = periods.map(|it| (it.impact, Reverse(it.from))).max();
         let hot = scene.history().map(|it| &it.partitions.hot);
         let is_in_focus = scene.session.simulation().focus().has_topic(unit[0].topic);
+        let differences = scene.demo().filter(|it| it.pairs_partition);
+        let differences = differences.and_then(|it| it.differences.as_ref());
         (
+            differences.and_then(|it| it.get(&self.name(unit)).copied()),
             self.has_lost_records(unit),
             worst,
             hot.is_some_and(|hot| unit.iter().any(|it| hot.contains(&it.index))),
@@ -483,10 +496,16 @@ impl<'a> Reader<'a> {
 
         let now = impacts.iter().filter(|it| **it != Impact::None).count();
         let earlier = units.iter().filter(|it| self.periods(it).next().is_some());
-        line.push_span(match (now, earlier.count()) {
+        let note = match (now, earlier.count()) {
             (0, 0) => theme.dim(scope),
             (0, earlier) => theme.dim(format!("{earlier} hit earlier")),
             (now, _) => Span::styled(format!("{now} affected"), appearance(theme, worst).1),
+        };
+        let fits = line.width() + note.width() <= self.space.text_cells.into();
+        line.push_span(if fits || now > 0 {
+            note
+        } else {
+            theme.dim(scope)
         });
         Lane::new("others", vec![line], self.bars(units, parts))
     }

@@ -39,7 +39,7 @@ pub(crate) struct Usage {
     pub(crate) shared: Pane,
     /// The pane that is drawn for two runs, one above the other.
     pub(crate) doubled: Option<Pane>,
-    /// Whether a demo compares two runs, which the summary does.
+    /// Whether a demo or the end card compares two runs, which the summary does.
     pub(crate) needs_summary: bool,
     /// What the overview has to show.
     pub(crate) content: Content,
@@ -310,8 +310,27 @@ impl Demand {
     }
 
     fn stack(self, area: Rect, bands: &[Band]) -> Vec<Slot> {
-        let claims: Vec<_> = bands.iter().map(|it| self.band_claim(it, area)).collect();
+        let mut claims: Vec<_> = bands.iter().map(|it| self.band_claim(it, area)).collect();
+        self.enlarge_chart(area, bands, &mut claims);
         stack(area, bands, &claims)
+    }
+
+    /// A chart of a scenario's own layout gets the spare lines that only the summary would take.
+    fn enlarge_chart(self, area: Rect, bands: &[Band], claims: &mut [Claim]) {
+        let mut all = bands.iter().zip(&*claims);
+        let has_taker = all.any(|(band, claim)| !band.is_empty() && claim.stretch > 0);
+        let index = bands.iter().position(|it| it[..] == [Wait.alone()]);
+        let (Some(index), Some(rows), false) = (index, self.usage.lanes(Wait), has_taker) else {
+            return;
+        };
+
+        let claimed = claims.iter().map(|it| it.lines.saturating_add(1));
+        let spare = area
+            .height
+            .saturating_sub(claimed.fold(1, u16::saturating_add));
+        let least = rows.least.max(1);
+        let lines = claims[index].lines + spare / least * least;
+        claims[index].lines = lines.min(least.saturating_mul(rows.factor_max));
     }
 }
 

@@ -48,7 +48,12 @@ impl Scene<'_> {
             focus: self.model.focus,
             shared: self.model.shared,
             doubled: self.doubled_pane(),
-            needs_summary: self.demo().is_some_and(Demo::has_change),
+            needs_summary: self.demo().is_some_and(Demo::has_change)
+                || (self.is_comparison()
+                    && self
+                        .model
+                        .end_card()
+                        .is_some_and(|it| it.comparison.is_some())),
             content,
             lanes: Pane::MAIN.map(|it| self.lane_rows(it, content)),
             log_lines: if self.is_log_asked_for() {
@@ -91,7 +96,8 @@ impl Scene<'_> {
         let content = Content {
             summary: lanes::summary::lanes(self),
             overlaps: lanes::overlaps(self),
-            partitions: partitions::lanes::count(self),
+            partitions: partitions::lanes::count(self)
+                .saturating_add(partitions::lanes::paired(self)),
             markers: has_markers.then(|| cells(clients + partitions)),
             has_view: Pane::MAIN.map(|it| {
                 !self.shows_lanes(it) || matches!(self.pane_view(it), View::Chart | View::Latency)

@@ -263,20 +263,16 @@ fn a_short_name_is_saved_and_an_edit_needs_a_recording() {
 }
 
 #[test]
-fn the_first_screen_has_the_four_panes_and_its_tour_can_be_saved() {
+fn the_first_run_starts_healthy_with_a_hint_and_can_be_saved() {
     let mut user = User::start("", Sandbox::empty(), new_home());
     user.pty.press(b"\r");
-    for text in [
-        "Tour 1/5",
-        " of 4 MiB",
-        "rides-1 holds 98% of the buffer",
-        "hot 2.3×",
-        "✓ commit",
-    ] {
+    user.wait_for("Hint 1/3");
+    user.wait_for("harmed   ✓ none");
+    user.press(" ");
+    user.press(":goto 46s\r");
+    for text in [" of 4 MiB", "hot 2.3×", "✓ commit"] {
         user.wait_for(text);
     }
-    user.press("\r");
-    user.press("\r\r\r\r");
     user.assert_reproduced();
 }
 

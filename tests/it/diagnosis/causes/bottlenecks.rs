@@ -145,6 +145,28 @@ fn a_sampled_run_names_its_one_binding_limit_and_no_other() {
     check(Tier::Sample);
 }
 
+#[test]
+fn request_handlers_are_named_only_if_they_are_too_few() {
+    // 30 producers send 3,000 requests/s of 2 ms, which is work for 6 handlers.
+    let sandbox = Sandbox::empty();
+    for (threads, expected) in [(2, Some("request-handlers")), (16, None)] {
+        let text = format!(
+            "scenario.duration = '30s'
+            cluster = {{ brokers = 1, request-time = '2ms', config.num.io.threads = {threads} }}
+            topic = [{{ name = 'rows' }}]
+            [[producer]]
+            name = 'app'
+            count = 30
+            config = {{ linger.ms = 0, batch.size = 0 }}
+            load = [{{ topic = 'rows', rate = 100 }}]"
+        );
+        sandbox.write("run.toml", text);
+        let report = report(&sandbox, "run.toml");
+        let found = report["problems"][0]["bottleneck"].as_str();
+        assert_eq!(found, expected, "{}", report["answer"]);
+    }
+}
+
 mod slow {
     use super::*;
 

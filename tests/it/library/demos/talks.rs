@@ -5,20 +5,18 @@ use kdrill::scenario::library;
 
 use super::{Folder, Recording};
 
-fn record(folder: &Folder, options: &str) -> Recording {
+pub(super) fn record(folder: &Folder, options: &str) -> Recording {
     let recording = Recording::play(&folder.stdout(&format!("record --fps 5 {options}")));
     for (label, screen) in &recording.markers {
-        // The end card's title may be cut.
-        let start: String = label.chars().take(60).collect();
         assert!(
-            screen.contains(&start),
+            screen.contains(label),
             "{options}: no {label:?} in {screen}"
         );
     }
     recording
 }
 
-fn labels(recording: &Recording) -> Vec<&str> {
+pub(super) fn labels(recording: &Recording) -> Vec<&str> {
     recording
         .markers
         .iter()
@@ -58,26 +56,6 @@ fn a_fix_ends_on_the_loss_that_a_separate_run_has() {
             .pop()
             .unwrap();
         assert!(last.contains(&format!("lost {lost} → 0")), "{last}");
-    }
-}
-
-#[test]
-fn a_scenario_without_captions_gets_them_from_its_findings() {
-    let recording = record(&Folder::new(), "silent.toml --auto --fix");
-    let mut labels = labels(&recording).into_iter();
-    for start in [
-        "Outage",
-        "The cause: broker 2 killed.",
-        "The problem:",
-        "The fix:",
-        "The same moment",
-        "what if ",
-    ] {
-        assert!(
-            labels.any(|it| it.starts_with(start)),
-            "{start}: {:?}",
-            self::labels(&recording)
-        );
     }
 }
 
@@ -153,41 +131,6 @@ fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     assert!(screen.contains("1 Fill 2 Wait 3 Load ╯"), "{screen}");
     let screen = folder.stdout("shot idle-drop --at key --preset overview --size 200x60");
     assert_eq!(screen.matches("a middlebox drops").count(), 1, "{screen}");
-}
-
-#[test]
-fn a_screenshot_a_recording_and_the_card_share_a_key_moment_that_its_caption_describes() {
-    let folder = Folder::new();
-    let arguments = "silent.toml --set delivery.timeout.ms=3000 --set request.timeout.ms=1000";
-    let shot = super::words(&folder.stdout(&format!("shot {arguments} --at key")));
-    let find = |pattern| {
-        regex::Regex::new(pattern)
-            .unwrap()
-            .captures(&shot)
-            .expect(&shot)[1]
-            .to_owned()
-    };
-    let clock = find(r"( now [\d.]+s of)");
-    let caption = format!(
-        "The problem: {} records failed so far.",
-        find(r"harmed ✗ [^▁-█]*?(\d+) failed")
-    );
-    let recording = record(&folder, &format!("{arguments} --fix"));
-    let marker = recording
-        .markers
-        .iter()
-        .find(|(label, _)| *label == caption);
-    assert!(
-        marker.is_some_and(|(_, screen)| screen.contains(&clock)),
-        "{caption}: {:?}",
-        labels(&recording)
-    );
-    folder.write("card.keys", "press E Enter Enter\nwait 1s");
-    let card = record(&folder, &format!("{arguments} --keys card.keys"))
-        .screens
-        .pop()
-        .unwrap();
-    assert!(card.contains(&clock) && card.contains("(shown)"), "{card}");
 }
 
 #[test]
@@ -281,39 +224,5 @@ mod slow {
                 }
             }
         }
-    }
-}
-
-#[test]
-fn a_demo_tells_each_problem_with_its_cause_before_the_fix() {
-    let folder = Folder::new();
-    folder.write(
-        "two.toml",
-        "scenario.duration = '50s'
-        cluster.brokers = 1
-        topic = [{ name = 't' }]
-        producer = [{ name = 'p', load = [{ topic = 't', rate = 50 }] }]
-        consumer = [{ group = 'g', topic = 't' }]
-        timeline = [
-            { at = '5s', do = 'deploy p max.request.size=100' },
-            { at = '10s', do = 'rollback p' },
-            { at = '20s', do = 'consumer pause g' },
-        ]",
-    );
-    let recording = record(&folder, "two.toml --auto --fix");
-
-    let mut captions = labels(&recording).into_iter();
-    for start in [
-        "The cause:",
-        "The main problem:",
-        "The cause of another problem:",
-        "Another problem: group g",
-        "The fix:",
-    ] {
-        assert!(
-            captions.any(|it| it.starts_with(start)),
-            "{start} in {:?}",
-            labels(&recording)
-        );
     }
 }

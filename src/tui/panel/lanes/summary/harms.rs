@@ -12,6 +12,8 @@ use crate::tui::render::scene::Scene;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Measured(Measure),
+    /// They wait in the application.
+    Queued,
     /// A consumer group has passed over them.
     Skipped,
     /// The run has ended without their result.
@@ -23,6 +25,7 @@ impl Outcome {
     pub(crate) fn label(self) -> String {
         match self {
             Self::Measured(measure) => measure.label().to_string(),
+            Self::Queued => "not yet sent".to_owned(),
             Self::Skipped => "skipped".to_owned(),
             Self::Pending => "pending".to_owned(),
             Self::Late => "late".to_owned(),
@@ -44,18 +47,18 @@ impl Harms {
         let (total, impact) = total_account(scene, history);
         let late = history.producers.values().map(|it| it.late).sum();
         let deleted = session.simulation().records_deleted();
-        // Until the run ends, a pending record is only late.
-        let pending = if session.is_over() {
-            total.unsettled
+        // Until the run ends, a pending record is only late, and a queued one can still be sent.
+        let (pending, queued) = if session.is_over() {
+            (total.unsettled, 0)
         } else {
-            0
+            (0, total.queued)
         };
         let is_gone = deleted + history.skipped + pending > 0;
 
         let mut measured = [
             (Measure::Lost, total.lost),
             (Measure::Failed, total.failed),
-            (Measure::NeverSent, total.never_sent),
+            (Measure::NeverSent, total.never_sent - queued),
             (Measure::Refused, total.refusals),
             (Measure::Abandoned, total.abandoned),
             (Measure::Duplicated, total.duplicated),
@@ -69,6 +72,7 @@ impl Harms {
         let others = [
             (Outcome::Skipped, history.skipped),
             (Outcome::Pending, pending),
+            (Outcome::Queued, queued),
             (Outcome::Late, late),
         ];
 

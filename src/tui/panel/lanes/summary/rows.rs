@@ -25,11 +25,11 @@ fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
     named.into_iter().chain([text]).collect()
 }
 
-/// Ever fewer of the clauses, each time with the number of those left out: `9 lost, 4 failed +1`.
-fn lists(clauses: &[String]) -> Vec<String> {
+/// Ever fewer of the clauses, with an ellipsis for those left out: `9 lost, 4 failed, …`.
+fn lists(clauses: &[String], ellipsis: &str) -> Vec<String> {
     let list = |count: usize| match clauses.len() - count {
         0 => clauses.join(", "),
-        more => format!("{} +{more}", clauses[..count].join(", ")),
+        _ => format!("{}, {ellipsis}", clauses[..count].join(", ")),
     };
     (1..=clauses.len()).rev().map(list).collect()
 }
@@ -104,11 +104,12 @@ impl Reader<'_> {
             return row;
         };
         row.worst = impact;
-        row.summaries = lists(&clauses);
+        let ellipsis = self.scene.theme().glyphs.ellipsis;
+        row.summaries = lists(&clauses, ellipsis);
         let all = row.summaries[0].clone();
         if !rest.is_empty() && self.space.text_cells < LABEL_CELLS as u16 + 2 + text::width(&all) {
             row.values = vec![first.clone()];
-            row.notes = lists(rest);
+            row.notes = lists(rest, ellipsis);
             return row;
         }
 
@@ -148,8 +149,11 @@ impl Reader<'_> {
             _ if self.waits_for_poll(current) => vec![format!("{} until poll()", seconds(current))],
             _ => with_subject(seconds(current), subject(current)),
         };
-        if let Some(peak) = track.peak.filter(|it| is_past(*it, current)) {
-            row.notes = with_subject(format!("peak {}", seconds(peak)), subject(peak));
+        if let Some(peak) = track.peak {
+            row.peaks = with_subject(format!("peak {}", seconds(peak)), subject(peak));
+            if is_past(peak, current) {
+                row.notes.clone_from(&row.peaks);
+            }
         }
         row
     }
@@ -177,9 +181,12 @@ impl Reader<'_> {
             _ => records(track.last),
         };
         row.values = with_subject(value, subject(track.last));
-        if let Some(peak) = track.peak.filter(|it| is_past(*it, track.last)) {
+        if let Some(peak) = track.peak {
             let subject = subject(peak).filter(|_| config.groups.len() > 1);
-            row.notes = with_subject(format!("peak {}", records(peak)), subject);
+            row.peaks = with_subject(format!("peak {}", records(peak)), subject);
+            if is_past(peak, track.last) {
+                row.notes.clone_from(&row.peaks);
+            }
         }
         row
     }

@@ -1,0 +1,147 @@
+//! The captions of a demo that say why: the links of a problem's chain, each once it is true.
+
+use super::outcome::sentence;
+use crate::insight::names;
+use crate::insight::triage::Symptom;
+use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::why::{Explanation, Link, Mechanism};
+use crate::session::replay::problem::TestedProblem;
+use crate::sim::command::operation::Step;
+use crate::sim::command::{Command, LinkFault};
+use crate::sim::time::SimTime;
+use crate::tui::render::scene::Scene;
+
+/// A cause has further links only while it has fewer characters than this.
+const CAUSE_CHARS_MAX: usize = 150;
+
+/// Why a problem arises.
+pub(super) struct Cause<'a> {
+    pub(super) problem: &'a TestedProblem,
+    /// Whether it comes before the harm to records, and so leaves its first link to that caption.
+    pub(super) precedes_harm: bool,
+    /// Whether an earlier caption has named a trigger.
+    pub(super) has_trigger: bool,
+}
+
+/// The first link of a harm's chain, as a clause, unless the caption of a full buffer has said it.
+pub(super) fn direct(cause: &Explanation) -> Option<&str> {
+    let (link, mechanism) = cause.notable().next()?;
+    let is_first = cause.links().first() == Some(link);
+    (is_first && !has_own_step(mechanism)).then_some(&link.text)
+}
+
+const fn has_own_step(mechanism: Mechanism) -> bool {
+    use WarningKind::{BufferBound, DiskFull, LagGrows, QueueFull};
+    matches!(
+        mechanism,
+        Mechanism::Condition(BufferBound | QueueFull | LagGrows | DiskFull, _)
+            | Mechanism::Overload(_)
+    )
+}
+
+/// The usual mechanisms, without the figures of their links, which are of another time.
+fn general(scene: &Scene<'_>, mechanism: Mechanism, problem: &TestedProblem) -> Option<String> {
+    use WarningKind::{DiskBound, ReadersWaitForTransaction, SkewedPartitions, UnderMinIsr};
+
+    let symptom = problem.lead().symptom;
+    let cause = &problem.explained.cause;
+
+    let text = match mechanism {
+        Mechanism::Condition(ReadersWaitForTransaction, _) => {
+            "a read_committed consumer cannot read past a transaction that is still open"
+        }
+        Mechanism::Condition(SkewedPartitions, _) if super::outcome::is_of_readers(symptom) => {
+            "one consumer has to read the whole hot partition, and the others cannot help it"
+        }
+        Mechanism::Condition(DiskBound, Subject::Broker(broker)) => {
+            let broker = names::broker(scene.config(), broker);
+            return Some(format!(
+                "records arrive faster than broker {broker} can write them to its disk"
+            ));
+        }
+        Mechanism::AbsentMember => {
+            "a consumer that has stopped keeps its partitions until the group removes it"
+        }
+        Mechanism::Failover => {
+            "a silent broker keeps its partitions until `broker.session.timeout.ms` has passed"
+        }
+        Mechanism::SlowFollower if cause.has(Mechanism::Failover) => {
+            "until then, acks=all waits for it"
+        }
+        Mechanism::Condition(UnderMinIsr, _) => {
+            "fewer replicas are in sync than `min.insync.replicas`, so acks=all writes are rejected"
+        }
+        Mechanism::RoundTrips if cause.is_fault() => {
+            "a connection carries only a few requests at a time, so a slower link carries fewer"
+        }
+        Mechanism::SlowFollower => "with acks=all, a leader waits for every replica in the ISR",
+        Mechanism::LinkSaturated => "the load is more than the link to the broker can carry",
+        _ => return None,
+    };
+    Some(text.to_owned())
+}
+
+impl Cause<'_> {
+    /// The links to tell, from the harm to the root.
+    fn links(&self) -> impl Iterator<Item = (&Link, Mechanism)> {
+        let cause = &self.problem.explained.cause;
+        let symptom = self.problem.lead().symptom;
+        let is_limited = matches!(
+            cause.command(),
+            Some((_, Step::Command(Command::Link(.., LinkFault::Limit(_)))))
+        );
+
+        let links = cause.notable();
+        let links = links.skip(usize::from(self.precedes_harm && direct(cause).is_some()));
+        links.filter_map(move |(link, mechanism)| match mechanism {
+            _ if has_own_step(mechanism) => None,
+            Mechanism::Condition(WarningKind::ReadersWaitForTransaction, _) => {
+                Some((link, mechanism))
+            }
+            Mechanism::Condition(kind, _) if symptom == Symptom::Warning(kind) => None,
+            // The round trip is the chain's last guess, and other links say more.
+            Mechanism::RoundTrips
+                if self.problem.is_limit_unconfirmed() || cause.has(Mechanism::Synchronous) =>
+            {
+                None
+            }
+            Mechanism::RoundTrips if is_limited => Some((link, Mechanism::LinkSaturated)),
+            _ => Some((link, mechanism)),
+        })
+    }
+
+    /// When the last of its links became true. The time of the first is only that of the diagnosis.
+    pub(super) fn since(&self) -> Option<SimTime> {
+        let first = self.problem.explained.cause.links().first();
+        let links = self.links().filter(|(link, _)| Some(*link) != first);
+        links.filter_map(|(link, _)| link.at).max()
+    }
+
+    /// Its links from the root on.
+    pub(super) fn caption(&self, scene: &Scene<'_>) -> Option<String> {
+        let mut clauses = Vec::new();
+        let mut follows_general = false;
+        for (link, mechanism) in self.links() {
+            // The trigger is the reason for a general mechanism.
+            if mechanism == Mechanism::Reason && follows_general && self.has_trigger {
+                continue;
+            }
+            let general = general(scene, mechanism, self.problem);
+            follows_general = general.is_some();
+            clauses.push(general.unwrap_or_else(|| link.text.clone()));
+        }
+
+        let root = clauses.pop()?;
+        let mut caption = if self.problem.is_limit_unconfirmed() {
+            format!("A likely cause is that {root}.")
+        } else {
+            format!("Why? {}", sentence(&root))
+        };
+        for clause in clauses.iter().rev() {
+            if caption.len() + clause.len() < CAUSE_CHARS_MAX {
+                caption = format!("{caption} {}", sentence(clause));
+            }
+        }
+        Some(caption)
+    }
+}
