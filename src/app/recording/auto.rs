@@ -11,6 +11,7 @@ use super::story::{self, Story};
 use super::storyboard::{Stop, Storyboard};
 use crate::app::refuse;
 use crate::insight::comparison::Measure;
+use crate::insight::triage::Symptom;
 use crate::os::interrupt::Interrupted;
 use crate::os::{Exit, interrupt, print_error};
 use crate::session::Session;
@@ -34,7 +35,6 @@ const WATCHING: f64 = 12.0;
 const REPLAYING: f64 = 8.0;
 /// The most effects below the last caption.
 const EFFECTS_MAX: usize = 4;
-const CAPTION_LINES_MIN: u16 = 2;
 
 pub(super) struct Plan {
     pub(super) actions: Vec<Action>,
@@ -59,16 +59,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let from = run.session.now();
     run.go_to_data();
 
-    let mut first = run.session.clone();
-    first.run_to("planning", run.horizon)?;
-    first.play_unchanged_lesson()?;
-    for caveat in first.refused_commands() {
-        print_error(&format!(
-            "warning: {}: {}",
-            escaped(&caveat.summary),
-            escaped(&caveat.detail)
-        ));
-    }
+    let mut first = dry_run(run)?;
     let story = Story::of(&first);
     let change = match (named, &story) {
         (Some(Some(change)), _) => Some(change),
@@ -87,7 +78,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
         to: first.now(),
     };
     if story.is_some() && is_whole {
-        window = story::window(&first, second.as_ref().map(|it| &it.played));
+        window = story::window::of(&first, second.as_ref().map(|it| &it.played));
         run.go_to(window.from);
         run.go_to_data();
     }
@@ -109,52 +100,54 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     }
     interrupt::check()?;
 
-    let mut demo = Demo {
-        window,
-        caption_lines: CAPTION_LINES_MIN,
-        differences: None,
-        pairs_partition: false,
-        second_run: "",
-        effects: Vec::new(),
-    };
-    let mut second_run = None;
-    let mut ending = (Vec::new(), 0.0);
-    if let Some(mut second) = second {
-        let aim = Aim {
-            promised: second.change.promised,
-            problems: &aim,
-        };
-        let effects = effects_of([&first, &second.played], aim);
-        let closing = second
-            .change
-            .closing(&run.model, [&first, &second.played], &effects);
-        demo.caption_lines = 1 + caption::lines_of(&closing, request.size.0);
-        demo.second_run = second.change.second_run;
-        demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
-        ending = second.script(&board, start, closing, effects);
+    let needs_markers = aim.iter().any(|&it| story::is_of_transactions(it));
+    let mut demo = Demo::of_one_run(window, needs_markers);
+    let (second_run, ending) = match second {
+        Some(second) => {
+            let effects = second.effects(&first, &aim);
+            let runs = [&first, &second.played];
+            let closing = second.change.closing(&run.model, runs, &effects);
+            demo.caption_lines = 1 + caption::lines_of(&closing, request.size.0);
+            demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
 
-        // The first run of a lesson about a fix takes the place of its own state before.
-        run.session.set_before(None);
-        run.send(FrontEndMsg::Demo(Box::new(demo.clone())));
-        second.played.set_before(Some(first));
-        let scene = Scene::new(&run.model, &second.played).beside(None);
-        demo.differences = Some(lanes::differences(&scene));
-        second_run = Some(second.fresh);
-    }
+            let ending = second.script(&board, start, closing, effects);
+            (Some(second.compare(first, run, &mut demo)), ending)
+        }
+        None => (None, (Vec::new(), 0.0)),
+    };
 
     let actions = script(&board, ending);
-    for action in &actions {
-        if let Action::Say(text) = action {
-            let lines = caption::lines_of(text, request.size.0);
-            demo.caption_lines = demo.caption_lines.max(lines);
-        }
-    }
+    demo.caption_lines = demo
+        .caption_lines
+        .max(longest_caption(&actions, request.size.0));
     run.send(FrontEndMsg::Demo(Box::new(demo)));
     Ok(Plan {
         actions,
         second_run,
         end: window.to,
     })
+}
+
+/// A copy of the run at its horizon. It warns of each command that did nothing.
+fn dry_run(run: &Run) -> Result<Session, Interrupted> {
+    let mut session = run.session.clone();
+    session.run_to("planning", run.horizon)?;
+    session.play_unchanged_lesson()?;
+
+    for caveat in session.refused_commands() {
+        let [summary, detail] = [&caveat.summary, &caveat.detail].map(|it| escaped(it));
+        print_error(&format!("warning: {summary}: {detail}"));
+    }
+    Ok(session)
+}
+
+/// In lines on a screen of this width.
+fn longest_caption(actions: &[Action], width: u16) -> u16 {
+    let lines = |action: &Action| match action {
+        Action::Say(text) => caption::lines_of(text, width),
+        _ => 0,
+    };
+    actions.iter().map(lines).max().unwrap_or(0)
 }
 
 /// The script of the first run, followed by an `ending` of some length.
@@ -171,25 +164,6 @@ fn script(board: &Storyboard, (ending, ending_length): (Vec<Action>, f64)) -> Ve
     actions
 }
 
-/// The main effects of a change, as the end card has them if the runs are over.
-fn effects_of(runs: [&Session; 2], aim: Aim<'_>) -> Vec<MeasuredChange> {
-    let mut all = if runs.iter().all(|it| it.is_over()) {
-        effects::at_end(runs, aim)
-    } else {
-        effects::between(runs, aim)
-    };
-    // No lane shows the requests, or the lag of committed offsets.
-    all.retain(|it| match it.measure {
-        Some(Measure::Requests) => it.role == Role::Aim,
-        measure => !matches!(measure, Some(Measure::Lag | Measure::PeakLag)),
-    });
-    // The most important detail would stand in for the lag.
-    if all.first().is_some_and(|it| it.role == Role::Detail) {
-        return Vec::new();
-    }
-    effects::chosen(&all, EFFECTS_MAX).to_vec()
-}
-
 impl Second {
     fn play(change: Change, run: &Run) -> Result<Self, Interrupted> {
         let mut fresh = change.session.clone();
@@ -201,6 +175,42 @@ impl Second {
             fresh,
             played,
         })
+    }
+
+    /// The main effects of the change, as the end card has them if the runs are over.
+    fn effects(&self, first: &Session, problems: &[Symptom]) -> Vec<MeasuredChange> {
+        let runs = [first, &self.played];
+        let aim = Aim {
+            promised: self.change.promised,
+            problems,
+        };
+        let mut all = if runs.iter().all(|it| it.is_over()) {
+            effects::at_end(runs, aim)
+        } else {
+            effects::between(runs, aim)
+        };
+
+        // No lane shows the requests, or the lag of committed offsets.
+        all.retain(|it| match it.measure {
+            Some(Measure::Requests) => it.role == Role::Aim,
+            measure => !matches!(measure, Some(Measure::Lag | Measure::PeakLag)),
+        });
+        all.retain(|it| it.role != Role::Detail);
+        all.truncate(EFFECTS_MAX);
+        all
+    }
+
+    /// Notes in `demo` which lanes differ from those of `first`, and returns the run at time zero.
+    fn compare(mut self, first: Session, run: &mut Run, demo: &mut Demo) -> Session {
+        demo.second_run = self.change.second_run;
+        // The first run of a lesson about a fix takes the place of its own state before.
+        run.session.set_before(None);
+        run.send(FrontEndMsg::Demo(Box::new(demo.clone())));
+
+        self.played.set_before(Some(first));
+        let scene = Scene::new(&run.model, &self.played).beside(None);
+        demo.differences = Some(lanes::differences(&scene));
+        self.fresh
     }
 
     /// Announces the change, plays the run again from `start`, and ends on the comparison.

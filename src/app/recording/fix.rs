@@ -1,6 +1,7 @@
 //! Chooses the change that a demo's second run has, and words its captions.
 
 use super::story::outcome;
+use crate::remedy::{Approach, Remedy};
 use crate::session::Session;
 use crate::session::effects::{MeasuredChange, Role};
 use crate::session::fix::Fix;
@@ -40,6 +41,8 @@ pub(super) struct Change {
     transitions: String,
     /// What to do, if its settings are the simulation's and not Kafka's; otherwise empty.
     advice: String,
+    /// The sentences on a guarantee that it gives up; otherwise empty.
+    risk: String,
     /// What a lesson calls it.
     suggestion: Option<String>,
 }
@@ -107,10 +110,13 @@ enum Kind {
 }
 
 /// The first fix of a problem that helped in a replay, or else one that the replay budget left
-/// untested. Leaving out a fault is no fix.
+/// untested.
 fn fix_of(problem: &TestedProblem) -> Option<(&Fix, FixVerdict)> {
+    // Undoing a change is better than making up for it with more than a setting.
+    let can_undo = problem.advice.contains(&Remedy::RollBack);
     let trials = problem.trials.iter().filter(|it| {
-        it.fix.suggestion.is_none() && it.fix.omitted.is_empty() && it.fix.can_be_replayed()
+        let is_costly = can_undo && Approach::Application <= it.fix.approach();
+        it.fix.suggestion.is_none() && it.fix.can_be_replayed() && !is_costly
     });
     let first = |verdict| trials.clone().find(|it| it.verdict == verdict);
     let trial = first(FixVerdict::Helps).or_else(|| first(FixVerdict::Untested))?;
@@ -183,6 +189,11 @@ impl Change {
             } else {
                 fix.advice()
             },
+            risk: if fix.approach() == Approach::Weaken {
+                fix.prices().collect::<Vec<_>>().join(" ")
+            } else {
+                String::new()
+            },
             second_run,
             promised: suggestion.map(|it| it.promise.measure),
             transitions,
@@ -206,7 +217,8 @@ impl Change {
             .iter()
             .any(|it| it.role == Role::Aim && !it.is_adverse);
         let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
-        with_advice(&self.advice, format!("With {transitions}, {result}"))
+        let caption = format!("With {transitions}, {result} {}", self.risk);
+        with_advice(&self.advice, caption.trim_end().to_owned())
     }
 }
 

@@ -210,11 +210,13 @@ fn rate(micro_records_per_second: u64) -> String {
     number::rate(micro_records_per_second as f64 / 1e6)
 }
 
-/// A command line, and its first three, two and one words.
+/// A command line, and its first three, two and one words. One setting does not stand for several.
 fn labels_of_line(line: &str) -> Vec<String> {
     let words: Vec<_> = line.split(' ').collect();
     let counts = [words.len(), 3, 2, 1].map(|it| it.min(words.len()));
-    counts.map(|it| words[..it].join(" ")).into()
+    let is_fair = |&count: &usize| count == words.len() || !words[count - 1].contains('=');
+    let counts = counts.into_iter().filter(is_fair);
+    counts.map(|it| words[..it].join(" ")).collect()
 }
 
 /// A subject with its state, such as `broker 2 down`, and the state alone.
@@ -239,6 +241,10 @@ fn labels(step: &Step, config: &Config) -> Option<Vec<String>> {
             producer: index,
             micro_records_per_second,
         }) => (producer(index), rate(micro_records_per_second)),
+        Step::Command(Command::SetQuota {
+            producer_byte_rate: Some(limit),
+            ..
+        }) => ("quota".to_owned(), number::byte_rate(limit as f64)),
         Step::Command(Command::AddPartitions { topic, partitions }) => (
             names::topic(config, topic).to_owned(),
             format!("{partitions} partitions"),

@@ -13,6 +13,7 @@ use crate::session::Session;
 use crate::session::effects::MeasuredChange;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::pattern::pattern;
 use crate::tui::render::cue::{self, Cue, What};
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
@@ -34,6 +35,8 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: usize = 3;
+/// A demo has the line of the footer too.
+const DEMO_ROWS_MAX: usize = ROWS_MAX + 1;
 /// A group has joined and a cluster has its leaders by this time.
 const STARTED: SimTime = SimTime::from_seconds(10);
 
@@ -129,9 +132,16 @@ fn draw_effects(
 /// The lines that a caption takes on a screen of this width.
 pub(crate) fn lines_of(caption: &str, width: u16) -> u16 {
     let text_width = width.saturating_sub(MARGINS).max(1);
-    text::wrap(&text::visible(caption), text_width)
-        .len()
-        .min(ROWS_MAX) as u16
+    wrapped(caption, text_width).len().min(DEMO_ROWS_MAX) as u16
+}
+
+/// The lines of a caption. No number is parted from its unit.
+fn wrapped(caption: &str, width: u16) -> Vec<String> {
+    let caption = caption.replace('\n', " ");
+    let caption = text::visible(&caption);
+    let bound = pattern!(r"([0-9]) ((?:m?s|[KMG]iB)\b)").replace_all(&caption, "$1\u{a0}$2");
+    let lines = text::wrap(&bound, width).into_iter();
+    lines.map(|it| it.replace('\u{a0}', " ")).collect()
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.
@@ -152,7 +162,7 @@ fn draw_text(
         width: area.width.saturating_sub(left + 1),
         ..area
     };
-    let mut lines = text::wrap(&text::visible(&text.replace('\n', " ")), area.width);
+    let mut lines = wrapped(&text, area.width);
     // Put the overflow into the last line, where it is cut with an ellipsis.
     let rest = lines.split_off(lines.len().min(usize::from(area.height)) - 1);
     lines.push(rest.join(" "));

@@ -5,6 +5,8 @@ use crate::compact::SortedMap;
 use crate::session::effects::MeasuredChange;
 use crate::tui::state::zoom::TimeWindow;
 
+const CAPTION_LINES_MIN: u16 = 2;
+
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Demo {
     /// The time axis of every frame.
@@ -16,6 +18,8 @@ pub(crate) struct Demo {
     pub(crate) differences: Option<SortedMap<String, usize>>,
     /// Whether the change evens out the load, so that the hottest partition is drawn for both runs.
     pub(crate) pairs_partition: bool,
+    /// Whether a transaction is a part of the incident, so that its lanes come before others.
+    pub(crate) needs_markers: bool,
     /// What the header calls the second run.
     pub(crate) second_run: &'static str,
     /// The change's effects, once both runs have been shown.
@@ -23,6 +27,18 @@ pub(crate) struct Demo {
 }
 
 impl Demo {
+    pub(crate) const fn of_one_run(window: TimeWindow, needs_markers: bool) -> Self {
+        Self {
+            window,
+            caption_lines: CAPTION_LINES_MIN,
+            differences: None,
+            pairs_partition: false,
+            needs_markers,
+            second_run: "",
+            effects: Vec::new(),
+        }
+    }
+
     pub(crate) const fn has_change(&self) -> bool {
         self.differences.is_some()
     }

@@ -1,11 +1,18 @@
-//! The turning points of an incident that no command causes: Kafka's own timers and failures.
+//! The turning points of an incident that no command causes, such as Kafka's own timers.
 
+use super::{GAP, SETTLED};
+use crate::compact::Sort;
+use crate::insight::history::Period;
 use crate::insight::names;
+use crate::insight::triage::ProblemHarm;
 use crate::session::Session;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{Fact, MemberLoss};
 use crate::sim::time::SimTime;
 use crate::sim::view::EndedBy;
+
+/// Two are enough to take most partitions below their minimum ISR.
+const HALTS_MAX: usize = 2;
 
 /// A time, and what happened then as a clause.
 type Event = (SimTime, String);
@@ -33,8 +40,34 @@ pub(super) fn removed_member(played: &Session) -> Option<Event> {
     })
 }
 
-/// The first broker that has stopped by itself.
-pub(super) fn halted_broker(played: &Session) -> Option<Event> {
+/// The recovery of a harmed producer, if the episode goes on for others.
+pub(super) fn early_recovery(
+    played: &Session,
+    harm: &ProblemHarm,
+    episodes: &[Period],
+) -> Option<Event> {
+    let part = harm.whole();
+    let producer = part.producers().next()?;
+    let own = super::history(played)?.producers.get(&producer)?;
+    let mut end = part.last;
+    for period in own.periods.all() {
+        if period.from <= end + GAP {
+            end = end.max(period.to);
+        }
+    }
+
+    let simulation = played.simulation();
+    let goes_on = |it: &Period| it.from <= end && end + GAP.times(2) < it.to;
+    let name = names::service_of(simulation, producer);
+    let event = (
+        end + SETTLED,
+        format!("the records of `{name}` flow normally again"),
+    );
+    episodes.iter().any(goes_on).then_some(event)
+}
+
+/// The first brokers that have stopped by themselves.
+pub(super) fn halted_brokers(played: &Session) -> Vec<Event> {
     let simulation = played.simulation();
     let kinds = [
         (SymptomKind::LogDirectoryFailed, "has filled its disk"),
@@ -46,7 +79,10 @@ pub(super) fn halted_broker(played: &Session) -> Option<Event> {
             (seen.last, format!("broker {broker} {state}, and stops"))
         })
     });
-    events.min()
+    let mut events: Vec<_> = events.collect();
+    events.stable_sort();
+    events.truncate(HALTS_MAX);
+    events
 }
 
 /// The first of the transactions that have timed out, and were the last that their id aborted.

@@ -105,7 +105,10 @@ impl Toll {
         let has_impact = |it: &Track| history.current(&it.periods) != Impact::None;
         let [producing @ .., unread] = super::tracks(history).map(has_impact);
         let ongoing = if producing.contains(&true) {
-            Some("The run ends without a recovery.".to_owned())
+            Some(match super::steps::affected(scene, history) {
+                (services, 1..) => format!("The run ends without a recovery of {services}."),
+                (_, 0) => "The run ends without a recovery.".to_owned(),
+            })
         } else {
             let group = group(history.unread.last);
             unread.then(|| format!("`{group}` has not caught up by the end."))
@@ -132,11 +135,11 @@ impl Toll {
         self.counts.iter().map(|it| it.1 as f64).sum()
     }
 
-    /// Such as `` `billing` fell up to 900 records behind``.
+    /// Such as `` `billing` had up to 900 unread records``.
     fn fell_behind(&self) -> Option<String> {
         let (group, records) = self.unread.as_ref()?;
         let records = number::signed_count(*records);
-        Some(format!("`{group}` fell up to {records} records behind"))
+        Some(format!("`{group}` had up to {records} unread records"))
     }
 
     /// Such as `some waited for up to 9.2 s`.
@@ -146,14 +149,17 @@ impl Toll {
             .or_else(|| self.fell_behind())
     }
 
-    /// An outcome of an earlier run that is gone, if the others are no rarer.
-    fn cured(&self, before: &Self) -> Option<Outcome> {
+    /// The outcomes of an earlier run that are gone, if most of the others remain.
+    fn cured(&self, before: &Self) -> Option<String> {
         let now = |outcome| self.counts.iter().find(|it| it.0 == outcome).map(|it| it.1);
-        let (gone, others): (Vec<_>, Vec<_>) =
+        let (gone, others): (Vec<&(Outcome, u64)>, Vec<_>) =
             before.counts.iter().partition(|it| now(it.0).is_none());
-        let is_kept = |it: &&(Outcome, u64)| SMALLER * it.1 as f64 <= now(it.0).unwrap_or(0) as f64;
-        let is_clear = others.len() == self.counts.len() && others.iter().all(is_kept);
-        gone.first().filter(|_| is_clear).map(|it| it.0)
+        let remains = |it: &&(Outcome, u64)| it.1 <= 2 * now(it.0).unwrap_or(0);
+        let is_clear = others.len() == self.counts.len() && others.iter().all(remains);
+
+        let labels: Vec<_> = gone.iter().map(|it| it.0.label()).collect();
+        let labels: Vec<_> = labels.iter().map(String::as_str).collect();
+        (is_clear && !labels.is_empty()).then(|| listed(&labels, "or"))
     }
 
     /// How a delay has shrunk against an earlier run, as a clause.
@@ -163,10 +169,10 @@ impl Toll {
             let earlier = number::signed_count(*old);
             match new.map(|it| (it < SMALLER * old, number::signed_count(it))) {
                 None => Some(format!(
-                    "`{group}` keeps up, instead of falling {earlier} records behind"
+                    "`{group}` keeps up, where it had up to {earlier} unread records"
                 )),
                 Some((true, new)) => Some(format!(
-                    "`{group}` falls {new} records behind, instead of {earlier}"
+                    "`{group}` has up to {new} unread records, instead of {earlier}"
                 )),
                 Some((false, _)) => None,
             }
@@ -224,7 +230,7 @@ fn conclusion(story: &Story) -> String {
     let mut trials = problem.trials.iter();
     let has_price = trials.any(|it| it.verdict == FixVerdict::Harmful);
     let text = match problem.advice.first() {
-        Some(Remedy::RollBack) => "The fix is to undo the change.",
+        Some(Remedy::RollBack) => "Only undoing the change helps.",
         Some(remedy) => remedy.advice(),
         None if has_price => "No setting that was tried prevents this without other harm.",
         None => "No setting is known to prevent this.",
@@ -252,7 +258,7 @@ pub(super) fn result(scene: &Scene<'_>, story: &Story, has_change: bool) -> Stri
     let result = match (&toll.harmed, main_delay) {
         (Some(harmed), Some(delay)) => format!("The result: {delay}. Other harm: {harmed}."),
         (Some(harmed), None) => format!("The result: {harmed}."),
-        (None, _) => remainder().map_or_else(
+        (None, delay) => delay.or_else(remainder).map_or_else(
             || "Every record was delivered in time.".to_owned(),
             |it| format!("No record was lost, but {it}."),
         ),
@@ -280,10 +286,9 @@ pub(in crate::app::recording) fn with_change(
 
     let result = match (&toll.harmed, toll.delayed()) {
         (Some(harmed), _) if new < SMALLER * old => match toll.cured(&before) {
-            Some(cured) => format!(
-                "the count of {} records falls to 0. The other harm remains: {harmed}.",
-                cured.label()
-            ),
+            Some(cured) => {
+                format!("there are no {cured} records. The other harm remains: {harmed}.")
+            }
             None => format!("the harm is smaller: {harmed}."),
         },
         (Some(harmed), _) if old < SMALLER * new => format!("the harm is greater: {harmed}."),

@@ -38,8 +38,8 @@ pub(super) enum Step<'a> {
     },
     Trigger {
         trigger: &'a Trigger,
-        /// Whether it affects no record, in a run in which something else does.
-        is_harmless: bool,
+        /// A sentence that clears it, in a run in which something else does harm.
+        acquittal: Option<&'static str>,
     },
     /// A trigger has not delayed or harmed any record.
     Unharmed,
@@ -54,8 +54,8 @@ pub(super) enum Step<'a> {
     Unread,
     /// A problem that no lane has.
     Problem(KeyMoment),
-    /// The last fault is over, and its effects are not.
-    Aftermath,
+    /// The last fault or change is over, and its effects are not.
+    Aftermath(Kind),
     Recovery {
         /// A clause, if the reason is known.
         reason: Option<&'static str>,
@@ -123,12 +123,22 @@ pub(super) fn of_episode<'a>(
     let unread = first_in(&history.unread.periods, episode, least);
     steps.extend(unread.map(|it| (within(it, SETTLED.times(2)), Step::Unread, 3)));
 
-    let faults = triggers
-        .iter()
-        .filter(|it| it.kind == Kind::Fault && it.at <= episode.to);
-    let repaired = faults.map(|it| it.end.unwrap_or(SimTime::NEVER)).max();
-    let repaired = repaired.filter(|&at| episode.from < at && GAP < episode.to.since(at));
-    steps.extend(repaired.map(|at| (at + SETTLED, Step::Aftermath, 3)));
+    let lasting = triggers.iter().filter(|it| {
+        it.at <= episode.to
+            && (it.kind == Kind::Fault || (it.kind == Kind::Change && it.end.is_some()))
+    });
+    let last = lasting.max_by_key(|it| it.end.unwrap_or(SimTime::NEVER));
+    // Consumers that fell behind before it are no part of its recovery.
+    let is_other_incident = |it: &&Trigger| {
+        let after = it.end.map_or(SimTime::NEVER, |end| end + GAP);
+        let mut producers = history.producers.values();
+        unread.is_some_and(|period| period.from < it.at)
+            && producers.all(|own| own.periods.since(after) == Impact::None)
+    };
+    let last = last.filter(|it| !is_other_incident(it));
+    let repaired = last.and_then(|it| Some((it.end?, it.kind)));
+    let repaired = repaired.filter(|&(at, _)| episode.from < at && GAP < episode.to.since(at));
+    steps.extend(repaired.map(|(at, kind)| (at + SETTLED, Step::Aftermath(kind), 3)));
 
     if SETTLED <= episode.to.since(episode.from) {
         let reason = recovery_reason(played, episode, triggers).filter(|_| repaired.is_none());
@@ -139,7 +149,7 @@ pub(super) fn of_episode<'a>(
             reason,
             is_of_readers,
         };
-        steps.push((episode.to + SETTLED, recovery, 2));
+        steps.push((episode.to + SETTLED, recovery, 1));
     }
     steps
 }
@@ -180,7 +190,10 @@ fn recovery_reason(
         )
     });
     let elected = has_elected.then_some("the controller has elected new leaders");
-    ended.map(|(_, reason)| reason).or(elected)
+    match ended {
+        Some((at, reason)) if !has_elected || episode.to < at + GAP => Some(reason),
+        _ => elected,
+    }
 }
 
 impl Step<'_> {
@@ -207,14 +220,11 @@ impl Step<'_> {
         Some(match *self {
             Self::Opening { limit, is_healthy } => {
                 let limit = limit.map(|it| sentence(&it.clause));
-                let health = is_healthy.then(|| "So far, all is well.".to_owned());
+                let health = is_healthy.then(|| "So far, every record arrives in time.".to_owned());
                 Some(outcome::joined([opening::of(scene.session), limit, health]))
                     .filter(|it| !it.is_empty())?
             }
-            Self::Trigger {
-                trigger,
-                is_harmless,
-            } => started(trigger, is_harmless),
+            Self::Trigger { trigger, acquittal } => started(trigger, acquittal),
             Self::Unharmed => "Records keep flowing, and none is late.".to_owned(),
             Self::Delay => delay(scene, history)?,
             Self::Cause(ref cause) => cause.caption(scene)?,
@@ -229,7 +239,7 @@ impl Step<'_> {
             Self::Problem(key) => {
                 sentence(&outcome::problem(scene.session, key.symptom?, key.victim)?)
             }
-            Self::Aftermath => aftermath(scene, history).to_owned(),
+            Self::Aftermath(kind) => aftermath(scene, history, kind).to_owned(),
             Self::Recovery {
                 reason,
                 is_of_readers,
@@ -246,7 +256,7 @@ impl Step<'_> {
     }
 }
 
-fn started(trigger: &Trigger, is_harmless: bool) -> String {
+fn started(trigger: &Trigger, acquittal: Option<&str>) -> String {
     let noun = match trigger.kind {
         Kind::Fault => "The fault",
         _ => "This",
@@ -255,12 +265,12 @@ fn started(trigger: &Trigger, is_harmless: bool) -> String {
     outcome::joined([
         Some(sentence(&trigger.clause)),
         span.map(|it| format!("{noun} lasts {}.", number::seconds(it))),
-        is_harmless.then(|| "No record is delayed by it.".to_owned()),
+        acquittal.map(str::to_owned),
     ])
 }
 
 /// The producers that are affected now, by their services if there are few.
-fn affected(scene: &Scene<'_>, history: &History) -> (String, usize) {
+pub(super) fn affected(scene: &Scene<'_>, history: &History) -> (String, usize) {
     let simulation = scene.session.simulation();
     let mut services = Vec::new();
     let mut spared = Vec::new();
@@ -291,6 +301,9 @@ fn delay(scene: &Scene<'_>, history: &History) -> Option<String> {
 
     let (subject, spared) = affected(scene, history);
     let effect = match history.acked.last.impact {
+        Impact::Problem if history.acked.last.value > 0.0 => {
+            format!("Acknowledgements almost stop, and the records of {subject} have to wait.")
+        }
         Impact::Problem => {
             format!("Acknowledgements stop, and the records of {subject} have to wait.")
         }
@@ -323,16 +336,16 @@ fn full(scene: &Scene<'_>, producer: ProducerIndex) -> String {
     format!("The backlog has filled the {buffer} of `{name}` ({limit}), so {effect}.")
 }
 
-fn aftermath(scene: &Scene<'_>, history: &History) -> &'static str {
+fn aftermath(scene: &Scene<'_>, history: &History, kind: Kind) -> &'static str {
     let slowest = ProducerIndex(history.current_latency().subject as u16);
     let routes = flow::visible_pipeline(scene, slowest).routes;
-    if routes
-        .iter()
-        .any(|it| it.obstacle == Some(Obstacle::Retransmission))
-    {
-        "The link is back, but TCP has backed off: nothing moves until its next retransmission."
-    } else {
-        "The fault is over, but its effects are not."
+    let mut obstacles = routes.iter().filter_map(|it| it.obstacle);
+    match kind {
+        Kind::Fault if obstacles.any(|it| it == Obstacle::Retransmission) => {
+            "The link is back, but TCP has backed off: nothing moves until its next retransmission."
+        }
+        Kind::Fault => "The fault is over, but the recovery takes time.",
+        _ => "The change is rolled back, but the recovery takes time.",
     }
 }
 

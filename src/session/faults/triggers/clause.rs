@@ -2,9 +2,11 @@
 
 use super::rate;
 use crate::compact::push_new;
+use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::kafka::config::shown;
 use crate::kafka::quota::QuotaName;
+use crate::remedy::Remedy;
 use crate::session::faults::Fault;
 use crate::sim::Simulation;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy};
@@ -23,6 +25,10 @@ const LINE_CHARS_MAX: usize = 80;
 pub(super) fn of(fault: &Fault, steps: &[Step], simulation: &Simulation) -> String {
     let clause = match steps {
         _ if fault.is_roll() => Some("a rolling restart of the brokers begins".to_owned()),
+        _ if fault.repair() == Remedy::RemoveDenial => Some("a new ACL denies access".to_owned()),
+        _ if fault.repair() == Remedy::GrantAccess => {
+            Some("an ACL that allowed access is removed".to_owned())
+        }
         [Step::Deploy(deploy)] => of_deploy(deploy, simulation),
         [Step::Command(quota @ Command::SetQuota { .. })] => of_quota(quota),
         [Step::Command(Command::SetTopic { topic, changes })] => settings(changes).map(|it| {
@@ -170,8 +176,14 @@ fn settings(changes: &[(String, Option<String>)]) -> Option<String> {
     (!all.is_empty()).then(|| some_of(&all))
 }
 
-/// A deploy that changes only settings, or only the size of the records.
+/// A deploy that changes only settings, the size of the records or the number of consumers.
 fn of_deploy(deploy: &Deploy, simulation: &Simulation) -> Option<String> {
+    let subject = hosts(&deploy.target.hosts(), simulation);
+    if let Some(members) = deploy.application.members.filter(|_| deploy.only_scales()) {
+        let members = count(members.into(), "consumer");
+        return Some(format!("{subject} is scaled to {members}"));
+    }
+
     let record_size = deploy.application.record_size;
     let only_size = ApplicationChanges {
         record_size,
@@ -183,7 +195,6 @@ fn of_deploy(deploy: &Deploy, simulation: &Simulation) -> Option<String> {
         Some(_) if !deploy.settings.is_empty() => return None,
         Some(size) => format!("makes each record {}", number::bytes(size.into())),
     };
-    let subject = hosts(&deploy.target.hosts(), simulation);
     Some(format!("a deploy to {subject} {change}"))
 }
 

@@ -303,14 +303,7 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
         scale = format!("sums of {threads} threads, {scale}");
     }
     let total = total.map(|it| format!("{call} blocked for {it} so far   {scale}"));
-    let mut all = vec![first, second];
-    // In a demo, a lane of both runs matters more than both lanes of one.
-    if let Some(known) = scene.demo().and_then(|it| it.differences.as_ref())
-        && space.rows < 4
-        && let Some(index) = all.iter().position(|it| known.contains_key(&it.label))
-    {
-        all = vec![all.swap_remove(index)];
-    }
+    let mut all = with_room_for_pair(scene, vec![first, second], space);
     equalize(&mut all, equal_height(space, 2));
     Lanes {
         all,
@@ -321,6 +314,17 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
             .collect(),
         ..Lanes::default()
     }
+}
+
+/// In a demo, a lane of both runs matters more than both lanes of one.
+fn with_room_for_pair(scene: &Scene<'_>, mut lanes: Vec<Lane>, space: Space) -> Vec<Lane> {
+    if let Some(known) = scene.demo().and_then(|it| it.differences.as_ref())
+        && usize::from(space.rows) < 2 * lanes.len()
+        && let Some(index) = lanes.iter().position(|it| known.contains_key(&it.label))
+    {
+        return vec![lanes.swap_remove(index)];
+    }
+    lanes
 }
 
 /// The Java client's own `bufferpool-wait-ratio`.

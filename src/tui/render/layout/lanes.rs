@@ -33,6 +33,8 @@ pub(crate) struct Content {
     pub(crate) partitions: u16,
     /// The lanes of pane 4, if it is shown.
     pub(crate) markers: Option<u16>,
+    /// Those of them that even a small screen needs.
+    pub(crate) markers_needed: u16,
     /// Whether each of the four main panes shows another view instead of lanes.
     pub(crate) has_view: [bool; 4],
     pub(crate) has_playbook: bool,
@@ -147,6 +149,7 @@ impl Content {
         // What a small screen needs to tell an incident.
         self.grow_views(&mut rows, 0);
         rows.grow(Summary, self.summary + pairs / 2);
+        rows.grow(Markers, markers.min(self.markers_needed));
         rows.grow(Fill, 2);
         rows.grow(Wait, 2);
         rows.grow(Load, partitions.min(2));

@@ -13,6 +13,9 @@ use crate::tui::state::demo::Demo;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 
+/// The lanes that show a transaction: those of two producers and a partition.
+const MARKERS_NEEDED: u16 = 3;
+
 fn cells(count: usize) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX)
 }
@@ -99,6 +102,8 @@ impl Scene<'_> {
             partitions: partitions::lanes::count(self)
                 .saturating_add(partitions::lanes::paired(self)),
             markers: has_markers.then(|| cells(clients + partitions)),
+            markers_needed: MARKERS_NEEDED
+                * u16::from(self.demo().is_some_and(|it| it.needs_markers)),
             has_view: Pane::MAIN.map(|it| {
                 !self.shows_lanes(it) || matches!(self.pane_view(it), View::Chart | View::Latency)
             }),

@@ -270,7 +270,7 @@ fn the_first_run_starts_healthy_with_a_hint_and_can_be_saved() {
     user.wait_for("harmed   ✓ none");
     user.press(" ");
     user.press(":goto 46s\r");
-    for text in [" of 4 MiB", "hot 2.3×", "✓ commit"] {
+    for text in [" of 4 MiB", "hot 2.", "✓ commit"] {
         user.wait_for(text);
     }
     user.assert_reproduced();

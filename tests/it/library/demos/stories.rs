@@ -51,7 +51,7 @@ fn an_outage_is_told_through_its_recovery_and_then_played_with_its_fix() {
     assert_tells(
         &recording,
         &[
-            "all is well",
+            "every record arrives in time",
             "Broker 2 is killed. The fault lasts 15 s.",
             "Acknowledgements stop",
             "Why?",
@@ -176,7 +176,7 @@ fn each_of_two_problems_follows_its_own_trigger() {
             "refused with RecordTooLargeException",
             "group g is paused",
             "group g falls behind",
-            "g has not caught up by the end. The fix is to undo the change.",
+            "g has not caught up by the end. Only undoing the change helps.",
         ],
     );
 }
@@ -268,11 +268,11 @@ fn a_command_to_a_fleet_reaches_every_instance_and_is_told_once() {
 #[test]
 fn a_dead_consumer_is_told_with_its_removal_and_no_standing_warning() {
     let folder = folder_with(
-        "scenario.duration = '80s'
+        "scenario.duration = '90s'
         cluster.brokers = 1
         topic = [{ name = 't', partitions = 4 }]
         consumer = [{ group = 'g', topic = 't', members = 2 }]
-        timeline = [{ at = '10s', do = 'consumer crash g/2' }]
+        timeline = [{ at = '20s', do = 'consumer crash g/2' }]
         [[producer]]
         name = 'java'
         load = [{ topic = 't', rate = 40, key.uniform = 50 }]
