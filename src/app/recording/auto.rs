@@ -22,6 +22,8 @@ use crate::tui::panel::{caption, lanes};
 use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
 use crate::tui::state::demo::Demo;
+use crate::tui::state::model::Model;
+use crate::tui::state::pacing::reading_time;
 use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::zoom::TimeWindow;
@@ -33,6 +35,10 @@ const LENGTH_MAX: f64 = 83.0;
 const WATCHING: f64 = 12.0;
 /// The screen time in which the second run plays.
 const REPLAYING: f64 = 8.0;
+/// What its announcement may add to that.
+const SLACK: f64 = 1.0;
+/// The time to read the effects.
+const EFFECTS_READING: f64 = 2.0;
 /// The most effects below the last caption.
 const EFFECTS_MAX: usize = 4;
 
@@ -50,6 +56,12 @@ struct Second {
     /// At time zero, and at the end of the demo.
     fresh: Session,
     played: Session,
+}
+
+/// The last frame of a demo with a change.
+struct Closing {
+    caption: String,
+    effects: Vec<MeasuredChange>,
 }
 
 /// Plans the demo from the run's current time to its horizon, and prepares the dashboard for it.
@@ -73,25 +85,24 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     }
     let mut second = change.map(|it| Second::play(it, run)).transpose()?;
 
-    let mut window = TimeWindow {
-        from: SimTime::ZERO,
-        to: first.now(),
-    };
-    if story.is_some() && is_whole {
-        window = story::window::of(&first, second.as_ref().map(|it| &it.played));
-        run.go_to(window.from);
-        run.go_to_data();
-    }
     let aim = story
         .as_ref()
         .map_or_else(|| first.problems(), Story::symptoms);
-    for session in std::iter::once(&mut first).chain(second.as_mut().map(|it| &mut it.played)) {
-        story::seek(session, window.to)?;
-    }
+    let window = frame(
+        run,
+        &mut first,
+        second.as_mut(),
+        story.is_some() && is_whole,
+    )?;
 
     let start = run.session.now();
     let from = from.max(window.from);
-    let told = story.map(|it| it.captions(&run.model, &first, from, second.is_some()));
+    let second = second.map(|it| {
+        let closing = it.closing(&run.model, &first, &aim);
+        (it, closing)
+    });
+    let length = second.as_ref().map(|(it, closing)| it.length(closing));
+    let told = story.map(|it| it.captions(&run.model, &first, from, length));
     let scene = Scene::new(&run.model, &first);
     let told = told.transpose()?.unwrap_or_default();
     let mut board = Storyboard::of(&scene, from, told, request.fps);
@@ -103,14 +114,10 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let needs_markers = aim.iter().any(|&it| story::is_of_transactions(it));
     let mut demo = Demo::of_one_run(window, needs_markers);
     let (second_run, ending) = match second {
-        Some(second) => {
-            let effects = second.effects(&first, &aim);
-            let runs = [&first, &second.played];
-            let closing = second.change.closing(&run.model, runs, &effects);
-            demo.caption_lines = 1 + caption::lines_of(&closing, request.size.0);
+        Some((second, Closing { caption, effects })) => {
+            demo.caption_lines = 1 + caption::lines_of(&caption, request.size.0);
             demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
-
-            let ending = second.script(&board, start, closing, effects);
+            let ending = second.script(&board, start, caption, effects);
             (Some(second.compare(first, run, &mut demo)), ending)
         }
         None => (None, (Vec::new(), 0.0)),
@@ -139,6 +146,30 @@ fn dry_run(run: &Run) -> Result<Session, Interrupted> {
         print_error(&format!("warning: {summary}: {detail}"));
     }
     Ok(session)
+}
+
+/// Chooses the time axis. Moves the dashboard's run to its start, and the played ones to its end.
+fn frame(
+    run: &mut Run,
+    first: &mut Session,
+    second: Option<&mut Second>,
+    may_trim: bool,
+) -> Result<TimeWindow, Interrupted> {
+    let second = second.map(|it| &mut it.played);
+    let mut window = TimeWindow {
+        from: SimTime::ZERO,
+        to: first.now(),
+    };
+    if may_trim {
+        window = story::window::of(first, second.as_deref());
+        run.go_to(window.from);
+        run.go_to_data();
+    }
+
+    for session in std::iter::once(first).chain(second) {
+        story::seek(session, window.to)?;
+    }
+    Ok(window)
 }
 
 /// In lines on a screen of this width.
@@ -177,8 +208,8 @@ impl Second {
         })
     }
 
-    /// The main effects of the change, as the end card has them if the runs are over.
-    fn effects(&self, first: &Session, problems: &[Symptom]) -> Vec<MeasuredChange> {
+    /// With the main effects of the change, as the end card has them if the runs are over.
+    fn closing(&self, model: &Model, first: &Session, problems: &[Symptom]) -> Closing {
         let runs = [first, &self.played];
         let aim = Aim {
             promised: self.change.promised,
@@ -197,7 +228,16 @@ impl Second {
         });
         all.retain(|it| it.role != Role::Detail);
         all.truncate(EFFECTS_MAX);
-        all
+        Closing {
+            caption: self.change.closing(model, runs, &all),
+            effects: all,
+        }
+    }
+
+    /// About the length of its script.
+    fn length(&self, closing: &Closing) -> f64 {
+        let playing = REPLAYING.max(reading_time(&self.change.caption));
+        playing + SLACK + reading_time(&closing.caption) + EFFECTS_READING
     }
 
     /// Notes in `demo` which lanes differ from those of `first`, and returns the run at time zero.
@@ -234,11 +274,10 @@ impl Second {
         };
 
         let mut actions = vec![Action::PlayAgain(start)];
-        let (playing, length) = replay.fitted(REPLAYING.max(replay.reading_time()) + 1.0, 0.0);
+        let (playing, length) = replay.fitted(REPLAYING.max(replay.reading_time()) + SLACK, 0.0);
         actions.extend(playing);
         actions.push(Action::Compare(effects));
-        // The effects take time to read too.
-        let (reading, pause) = comparison.fitted(0.0, comparison.reading_time() + 2.0);
+        let (reading, pause) = comparison.fitted(0.0, comparison.reading_time() + EFFECTS_READING);
         actions.extend(reading);
         (actions, length + pause)
     }

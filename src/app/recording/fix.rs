@@ -41,7 +41,7 @@ pub(super) struct Change {
     transitions: String,
     /// What to do, if its settings are the simulation's and not Kafka's; otherwise empty.
     advice: String,
-    /// The sentences on a guarantee that it gives up; otherwise empty.
+    /// The sentences on what it gives up, such as a guarantee or the order of a key; may be empty.
     risk: String,
     /// What a lesson calls it.
     suggestion: Option<String>,
@@ -169,16 +169,15 @@ impl Change {
         };
         let suggestion = fix.suggestion.as_ref();
 
-        let advice = suggestion.map_or_else(
-            || {
-                if fix.has_real_values() {
-                    fix.advice()
-                } else {
-                    fix.sentences(None).join(" ")
-                }
-            },
-            |it| format!("{}.", it.say.trim_end_matches('.')),
-        );
+        let steps: Vec<_> = fix
+            .remedies
+            .iter()
+            .map(|it| first_step(it.advice()))
+            .collect();
+        let advice = match suggestion {
+            Some(it) => format!("{}.", it.say.trim_end_matches('.')),
+            None => steps.join(" "),
+        };
         let caption = format!("The same run now plays again, with {transitions}.");
 
         Ok(Self {
@@ -187,9 +186,9 @@ impl Change {
             advice: if fix.has_real_values() && !fix.has_table() {
                 String::new()
             } else {
-                fix.advice()
+                advice
             },
-            risk: if fix.approach() == Approach::Weaken {
+            risk: if fix.approach() == Approach::Weaken || fix.has_table() {
                 fix.prices().collect::<Vec<_>>().join(" ")
             } else {
                 String::new()
@@ -219,6 +218,15 @@ impl Change {
         let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
         let caption = format!("With {transitions}, {result} {}", self.risk);
         with_advice(&self.advice, caption.trim_end().to_owned())
+    }
+}
+
+/// Advice without its alternatives and further steps, which the second run does not try.
+fn first_step(advice: &str) -> String {
+    let joints = [", and ", ", or ", ", unless "].into_iter();
+    match joints.filter_map(|it| advice.find(it)).min() {
+        Some(end) => format!("{}.", &advice[..end]),
+        None => advice.to_owned(),
     }
 }
 

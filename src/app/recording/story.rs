@@ -28,14 +28,13 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Model;
 use steps::Step;
 
-/// The reading time of all captions, alone and before a second run.
-const READING_MAX: f64 = 70.0;
-const READING_MAX_BEFORE_FIX: f64 = 50.0;
+/// The reading time of all captions, with the length of a second run.
+const READING_MAX: f64 = 76.0;
 /// Clients have connected, and groups have formed, by this time.
 const STARTED: SimTime = SimTime::from_seconds(5);
 /// A lane shows a new state plainly after this long.
 const SETTLED: SimSpan = SimSpan::from_millis(1_200);
-/// Impacts that are closer together belong to one episode.
+/// Things that are closer together happen at about the same time.
 const GAP: SimSpan = SimSpan::from_seconds(3);
 /// The least healthy time that a shortened demo keeps on either side of its incident.
 const MARGIN: SimSpan = SimSpan::from_seconds(10);
@@ -141,12 +140,13 @@ impl Story {
     }
 
     /// The captions from `from` to the present of `played`, which is the end of the demo.
+    /// `ending` is the length of a second run, in seconds of the recording.
     pub(super) fn captions(
         &self,
         model: &Model,
         played: &Session,
         from: SimTime,
-        has_change: bool,
+        ending: Option<f64>,
     ) -> Result<Vec<Stop>, Interrupted> {
         let triggers = played.triggers();
         let mut beats = self.beats(played, &triggers, from);
@@ -171,14 +171,10 @@ impl Story {
                 stops.push((beat.rank, Stop::new(at, text)));
             }
         }
-        let result = outcome::result(&Scene::new(model, played), self, has_change);
+        let result = outcome::result(&Scene::new(model, played), self, ending.is_some());
         stops.push((0, Stop::new(played.now(), result)));
 
-        let budget = if has_change {
-            READING_MAX_BEFORE_FIX
-        } else {
-            READING_MAX
-        };
+        let budget = READING_MAX - ending.unwrap_or(0.0);
         stops.dedup_by(|next, stop| next.1.text == stop.1.text);
         while stops.iter().map(|(_, it)| it.reading_time()).sum::<f64>() > budget
             && let Some(index) = (0..stops.len()).max_by_key(|&it| stops[it].0)

@@ -33,6 +33,8 @@ pub(crate) enum Kind {
     Fault,
     /// A command that breaks nothing.
     Change,
+    /// A change that restarts a client, as its rollback does too.
+    Deploy,
     /// More load, or a command that sets it.
     Load,
     /// Less load.
@@ -68,6 +70,7 @@ impl Session {
         let kind = match steps[..] {
             _ if self.change_of(fault).is_fault => Kind::Fault,
             [Step::Command(Command::SetRate { .. }), ..] => Kind::Load,
+            _ if fault.is_deploy() => Kind::Deploy,
             _ => Kind::Change,
         };
         Trigger {
@@ -119,6 +122,13 @@ fn of_load(step: &LoadStep<'_>, config: &Config) -> Trigger {
     let is_alone = step.producer.loads.len() == 1;
     let clause = match step.key() {
         Some(key) if after == 0 => format!("the traffic of key `{}` stops", names::key(key)),
+        Some(key) if kind == Kind::Relief => {
+            format!(
+                "the traffic of key `{}` falls to {}",
+                names::key(key),
+                rate(after)
+            )
+        }
         Some(key) => {
             let client = &step.producer.client;
             let number = client.partition_of_key(key, config.partitions_of(topic));

@@ -139,9 +139,10 @@ pub(crate) fn lines_of(caption: &str, width: u16) -> u16 {
 fn wrapped(caption: &str, width: u16) -> Vec<String> {
     let caption = caption.replace('\n', " ");
     let caption = text::visible(&caption);
-    let bound = pattern!(r"([0-9]) ((?:m?s|[KMG]iB)\b)").replace_all(&caption, "$1\u{a0}$2");
+    // A private character joins them, because lines also break at a no-break space.
+    let bound = pattern!(r"([0-9]) ((?:m?s|[KMG]iB)\b)").replace_all(&caption, "$1\u{e000}$2");
     let lines = text::wrap(&bound, width).into_iter();
-    lines.map(|it| it.replace('\u{a0}', " ")).collect()
+    lines.map(|it| it.replace('\u{e000}', " ")).collect()
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.

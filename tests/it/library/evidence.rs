@@ -15,8 +15,8 @@ use crate::support::stage::{ENTER, MEDIUM, SMALL, Stage};
 use crate::support::tier::Tier;
 
 static FIGURE: LazyLock<Regex> = LazyLock::new(|| {
-    let units = r"%|k\b|M\b| ?(?:ms|s|seconds?|m|min|minutes?|h|KiB|MiB|GiB)\b";
-    Regex::new(&format!(r"(\d+(?:,\d{{3}})*)(?:\.(\d+))?({units})?")).expect("a valid pattern")
+    let units = r"%|k\b|M\b| ?(?:ms|s|seconds?|m|min|minutes?|h|kB|MB|KiB|MiB|GiB)\b";
+    Regex::new(&format!(r"\b(\d+(?:,\d{{3}})*)(?:\.(\d+))?({units})?")).expect("a valid pattern")
 });
 
 /// A number, and half the place of its last digit.
@@ -34,8 +34,8 @@ fn figures(text: &str) -> Vec<(&str, Figure)> {
         let scale = match found.get(3).map_or("", |it| it.as_str().trim()) {
             "" | "ms" => 1.0,
             "%" => 0.01,
-            "k" | "s" | "second" | "seconds" => 1e3,
-            "M" => 1e6,
+            "k" | "kB" | "s" | "second" | "seconds" => 1e3,
+            "M" | "MB" => 1e6,
             "h" => 3.6e6,
             "KiB" => 1_024.0,
             "MiB" => 1_048_576.0,
@@ -44,7 +44,7 @@ fn figures(text: &str) -> Vec<(&str, Figure)> {
         };
         Figure {
             value: scale * digits.parse::<f64>().expect("a number"),
-            rounding: scale * 0.5 * 0.1_f64.powi(decimals.len() as i32),
+            rounding: scale * 0.5 / f64::from(10_u32.pow(decimals.len() as u32)),
         }
     };
     let texts = FIGURE.find_iter(text).map(|it| it.as_str());
@@ -90,7 +90,10 @@ fn check_figures(tier: Tier) {
             let text = stage.text();
             let panes = &text[..text.rfind('╯').expect("a pane")];
 
-            let missing = unsupported(&caption.say, &format!("{} {settings}", words(panes)));
+            // A command that the caption suggests is no claim.
+            let parts = caption.say.split('`').filter(|it| !it.starts_with(':'));
+            let claims: String = parts.collect();
+            let missing = unsupported(&claims, &format!("{} {settings}", words(panes)));
             if !missing.is_empty() {
                 problems.push(format!("{name} at {at}: {missing:?} in {}", caption.say));
             }

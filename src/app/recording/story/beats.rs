@@ -43,7 +43,7 @@ fn episodes(history: &History) -> Vec<Period> {
     let mut episodes: Vec<Period> = Vec::new();
     for period in periods {
         match episodes.last_mut() {
-            Some(last) if period.from <= last.to + GAP => {
+            Some(last) if period.from <= last.to + GAP.times(2) => {
                 last.to = last.to.max(period.to);
                 last.impact = last.impact.max(period.impact);
             }
@@ -183,7 +183,8 @@ impl Story {
                 .min()
         };
         let is_delay_first = first_effect(beats).is_some_and(|at| at < lead.main().first);
-        let precedes_harm = is_delay_first && matches!(lead.symptom, Symptom::Records(_));
+        let has_root = lead.main().cause.mechanisms().count() > 1;
+        let is_split = (is_delay_first || has_root) && matches!(lead.symptom, Symptom::Records(_));
 
         let harms = problem.problem.harms.iter();
         let harms = harms.filter(|it| matches!(it.symptom, Symptom::Records(_) | Symptom::Unsent));
@@ -192,7 +193,7 @@ impl Story {
         for harm in harms.take(HARMS_MAX) {
             let part = harm.whole();
             let has_reason = if harm.symptom == lead.symptom {
-                precedes_harm
+                is_split
             } else {
                 let own = harm.main().cause.links().first().map(|it| &it.text);
                 harm.symptom != Symptom::Unsent && own != first_link
@@ -205,7 +206,8 @@ impl Story {
             });
             let at = steps::within(part.first..=part.last, SETTLED.times(2));
             let is_slight = part.amount < RECORDS_SLIGHT && part.amount < most;
-            let rank = rank + 3 * usize::from(is_slight);
+            let is_further = harm.symptom != lead.symptom;
+            let rank = rank + usize::from(is_further) + 3 * usize::from(is_slight);
             beats.push(Beat { at, step, rank });
         }
 
@@ -222,7 +224,7 @@ impl Story {
         let mut earlier = beats.iter().filter(|it| it.at <= at);
         let cause = Cause {
             problem,
-            precedes_harm,
+            is_split,
             has_trigger: earlier.any(|it| matches!(it.step, Step::Trigger { .. })),
         };
         let since = cause.since().filter(|it| during.contains(it));

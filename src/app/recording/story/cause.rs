@@ -17,8 +17,8 @@ const CAUSE_CHARS_MAX: usize = 150;
 /// Why a problem arises.
 pub(super) struct Cause<'a> {
     pub(super) problem: &'a TestedProblem,
-    /// Whether it comes before the harm to records, and so leaves its first link to that caption.
-    pub(super) precedes_harm: bool,
+    /// Whether it leaves its first link to the caption of the harm to records.
+    pub(super) is_split: bool,
     /// Whether an earlier caption has named a trigger.
     pub(super) has_trigger: bool,
 }
@@ -75,6 +75,9 @@ fn general(scene: &Scene<'_>, mechanism: Mechanism, problem: &TestedProblem) -> 
             "a connection carries only a few requests at a time, so a slower link carries fewer"
         }
         Mechanism::SlowFollower => "with acks=all, a leader waits for every replica in the ISR",
+        Mechanism::SlowBroker(_) if !cause.is_fault() => {
+            "requests arrive faster than a broker can handle them"
+        }
         Mechanism::LinkSaturated => "the load is more than the link to the broker can carry",
         _ => return None,
     };
@@ -92,7 +95,14 @@ impl Cause<'_> {
         );
 
         let links = cause.notable();
-        let links = links.skip(usize::from(self.precedes_harm && direct(cause).is_some()));
+        let links = links.skip(usize::from(self.is_split && direct(cause).is_some()));
+        // A full disk has its own caption, so its reason would follow the wrong link.
+        let mut follows_full_disk = false;
+        let links = links.filter(move |&(_, mechanism)| {
+            let is_its_reason = follows_full_disk && mechanism == Mechanism::Reason;
+            follows_full_disk = matches!(mechanism, Mechanism::Condition(WarningKind::DiskFull, _));
+            !is_its_reason
+        });
         links.filter_map(move |(link, mechanism)| match mechanism {
             _ if has_own_step(mechanism) => None,
             Mechanism::Condition(WarningKind::ReadersWaitForTransaction, _) => {
@@ -117,27 +127,31 @@ impl Cause<'_> {
         links.filter_map(|(link, _)| link.at).max()
     }
 
-    /// Its links from the root on.
+    /// Its links from the root on. A reason stays after the link that it explains.
     pub(super) fn caption(&self, scene: &Scene<'_>) -> Option<String> {
-        let mut clauses = Vec::new();
+        let mut groups: Vec<Vec<String>> = Vec::new();
         let mut follows_general = false;
         for (link, mechanism) in self.links() {
-            // The trigger is the reason for a general mechanism.
-            if mechanism == Mechanism::Reason && follows_general && self.has_trigger {
-                continue;
+            match groups.last_mut().filter(|_| mechanism == Mechanism::Reason) {
+                // The trigger is the reason for a general mechanism.
+                Some(_) if follows_general && self.has_trigger => {}
+                Some(group) => group.push(link.text.clone()),
+                None => {
+                    let general = general(scene, mechanism, self.problem);
+                    follows_general = general.is_some();
+                    groups.push(vec![general.unwrap_or_else(|| link.text.clone())]);
+                }
             }
-            let general = general(scene, mechanism, self.problem);
-            follows_general = general.is_some();
-            clauses.push(general.unwrap_or_else(|| link.text.clone()));
         }
 
-        let root = clauses.pop()?;
+        let mut clauses = groups.iter().rev().flatten();
+        let root = clauses.next()?;
         let mut caption = if self.problem.is_limit_unconfirmed() {
             format!("A likely cause is that {root}.")
         } else {
-            format!("Why? {}", sentence(&root))
+            format!("Why? {}", sentence(root))
         };
-        for clause in clauses.iter().rev() {
+        for clause in clauses {
             if caption.len() + clause.len() < CAUSE_CHARS_MAX {
                 caption = format!("{caption} {}", sentence(clause));
             }

@@ -169,10 +169,10 @@ impl Toll {
             let earlier = number::signed_count(*old);
             match new.map(|it| (it < SMALLER * old, number::signed_count(it))) {
                 None => Some(format!(
-                    "`{group}` keeps up, where it had up to {earlier} unread records"
+                    "group `{group}` keeps up, instead of leaving {earlier} records unread"
                 )),
                 Some((true, new)) => Some(format!(
-                    "`{group}` has up to {new} unread records, instead of {earlier}"
+                    "group `{group}` has up to {new} unread records, instead of {earlier}"
                 )),
                 Some((false, _)) => None,
             }

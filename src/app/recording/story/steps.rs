@@ -125,7 +125,8 @@ pub(super) fn of_episode<'a>(
 
     let lasting = triggers.iter().filter(|it| {
         it.at <= episode.to
-            && (it.kind == Kind::Fault || (it.kind == Kind::Change && it.end.is_some()))
+            && (it.kind == Kind::Fault
+                || (matches!(it.kind, Kind::Change | Kind::Deploy) && it.end.is_some()))
     });
     let last = lasting.max_by_key(|it| it.end.unwrap_or(SimTime::NEVER));
     // Consumers that fell behind before it are no part of its recovery.
@@ -169,7 +170,7 @@ fn recovery_reason(
             Some((it.end?, "one of the faults is over"))
         }
         Kind::Fault => Some((it.end?, "the fault is over")),
-        Kind::Change => Some((it.end?, "the change is reverted")),
+        Kind::Change | Kind::Deploy => Some((it.end?, "the change is reverted")),
         Kind::Load => Some((it.end?, "the load is back to normal")),
         Kind::Relief => Some((it.at, "the load is lower")),
     };
@@ -345,6 +346,9 @@ fn aftermath(scene: &Scene<'_>, history: &History, kind: Kind) -> &'static str {
             "The link is back, but TCP has backed off: nothing moves until its next retransmission."
         }
         Kind::Fault => "The fault is over, but the recovery takes time.",
+        Kind::Deploy if history.account.queued > 0 => {
+            "The change is rolled back. That restart drops the records queued in the application."
+        }
         _ => "The change is rolled back, but the recovery takes time.",
     }
 }

@@ -1,6 +1,7 @@
 //! Words a fault or a command as a clause, such as `broker 2 is killed`.
 
 use super::rate;
+use crate::command::roles::{Role, any_in_command};
 use crate::compact::push_new;
 use crate::insight::events::message::count;
 use crate::insight::names;
@@ -52,7 +53,7 @@ pub(super) fn of(fault: &Fault, steps: &[Step], simulation: &Simulation) -> Stri
             Step::Command(Command::Producer(..) | Command::SetRate { .. }),
             ..,
         ] => of_producers(steps, simulation),
-        _ => of_subjects(steps, simulation.config()),
+        _ => of_subjects(steps, role(&fault.line), simulation.config()),
     };
 
     clause.unwrap_or_else(|| match command(fault) {
@@ -176,7 +177,7 @@ fn settings(changes: &[(String, Option<String>)]) -> Option<String> {
     (!all.is_empty()).then(|| some_of(&all))
 }
 
-/// A deploy that changes only settings, the size of the records or the number of consumers.
+/// `None` for a deploy whose changes are clearest as its command.
 fn of_deploy(deploy: &Deploy, simulation: &Simulation) -> Option<String> {
     let subject = hosts(&deploy.target.hosts(), simulation);
     if let Some(members) = deploy.application.members.filter(|_| deploy.only_scales()) {
@@ -184,18 +185,38 @@ fn of_deploy(deploy: &Deploy, simulation: &Simulation) -> Option<String> {
         return Some(format!("{subject} is scaled to {members}"));
     }
 
-    let record_size = deploy.application.record_size;
-    let only_size = ApplicationChanges {
-        record_size,
+    let application = deploy.application;
+    let told = ApplicationChanges {
+        record_size: application.record_size,
+        callback_time: application.callback_time,
         ..ApplicationChanges::default()
     };
-    let change = match record_size {
-        _ if deploy.application != only_size => return None,
-        None => format!("sets {}", settings(&deploy.settings)?),
-        Some(_) if !deploy.settings.is_empty() => return None,
-        Some(size) => format!("makes each record {}", number::bytes(size.into())),
-    };
-    Some(format!("a deploy to {subject} {change}"))
+    let has_settings = !deploy.settings.is_empty();
+    let settings = settings(&deploy.settings);
+    if application != told || settings.is_some() != has_settings {
+        return None;
+    }
+
+    let size = told.record_size.map(|it| number::bytes(it.into()));
+    let time = told.callback_time.map(number::span);
+    let changes = [
+        settings.map(|it| format!("sets {it}")),
+        size.map(|it| format!("makes each record {it}")),
+        time.map(|it| format!("makes each delivery callback take {it}")),
+    ];
+    let changes: Vec<_> = changes.into_iter().flatten().collect();
+    (!changes.is_empty()).then(|| format!("a deploy to {subject} {}", some_of(&changes)))
+}
+
+/// What a command calls its broker, if it names one by a role.
+fn role(line: &str) -> Option<&'static str> {
+    if any_in_command(line, |it| matches!(it, Role::TransactionCoordinator(_))) {
+        Some("the transaction coordinator")
+    } else if any_in_command(line, |it| matches!(it, Role::Coordinator(_))) {
+        Some("the coordinator")
+    } else {
+        any_in_command(line, |it| matches!(it, Role::Leader(_))).then_some("the leader")
+    }
 }
 
 fn of_quota(command: &Command) -> Option<String> {
@@ -216,7 +237,7 @@ fn of_quota(command: &Command) -> Option<String> {
 }
 
 /// The subjects of the steps, if all do the same.
-fn of_subjects(steps: &[Step], config: &Config) -> Option<String> {
+fn of_subjects(steps: &[Step], role: Option<&str>, config: &Config) -> Option<String> {
     let mut subjects = Vec::new();
     let mut states = Vec::new();
     for step in steps {
@@ -226,7 +247,10 @@ fn of_subjects(steps: &[Step], config: &Config) -> Option<String> {
     }
 
     match (&subjects[..], &states[..]) {
-        ([subject], [state]) => Some(format!("{subject} is {state}")),
+        ([subject], [state]) => Some(match role {
+            Some(role) => format!("{subject}, {role}, is {state}"),
+            None => format!("{subject} is {state}"),
+        }),
         (_, [state]) => Some(format!("{} are {state}", some_of(&subjects))),
         _ => None,
     }

@@ -142,12 +142,15 @@ fn spans(
     spans
 }
 
-/// The latest faults in force, in the order of their rows, or else when the last one ended.
+/// The latest faults in force, in the order of their rows, or else the temporary changes, or else
+/// when the last fault ended.
 fn status(scene: &Scene<'_>, space: Space, height: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let now = scene.now();
     let faults = || scene.changes().iter().filter(|it| it.is_fault);
-    let active: Vec<_> = faults().filter(|it| it.is_in_force(now)).collect();
+    let in_force = scene.changes().iter().filter(|it| it.is_in_force(now));
+    let (broken, changed): (Vec<_>, Vec<_>) = in_force.partition(|it| it.is_fault);
+    let active = if broken.is_empty() { changed } else { broken };
     let lead = |row| {
         theme.plain(format!(
             "{:LABEL_CELLS$}",

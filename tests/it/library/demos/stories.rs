@@ -100,6 +100,11 @@ fn a_demo_has_one_layout_and_no_keys_and_takes_30_to_90_seconds() {
     assert_eq!(layout.len(), 5, "the summary and three panes");
     for (_, screen) in &frames {
         assert_eq!(borders(screen), layout, "{screen}");
+        let mut starts = screen.lines().map(str::trim_start);
+        assert!(
+            !starts.any(|it| it.starts_with("s.") || it.starts_with("MiB")),
+            "{screen}"
+        );
         for key in ["q quit", "? help", "(shown)"] {
             assert!(!screen.contains(key), "{screen}");
         }
@@ -184,7 +189,7 @@ fn each_of_two_problems_follows_its_own_trigger() {
 #[test]
 fn a_part_of_a_run_gets_no_second_run() {
     let cast = folder_with(OUTAGE).stdout("record own.toml --auto --to 40s --fps 5");
-    let events = cast.lines().map(|it| serde_json::from_str::<Value>(it));
+    let events = cast.lines().map(serde_json::from_str::<Value>);
     let markers: Vec<_> = events.flatten().filter(|it| it[1] == "m").collect();
 
     let last = markers[markers.len() - 1][2].as_str().unwrap();
