@@ -244,7 +244,13 @@ impl Fix {
     /// The scenario's own value of its first capacity.
     pub(super) fn configured_capacity(&self) -> Option<String> {
         let capacity = self.capacities.first()?;
-        Some(capacity.unit.text(capacity.configured as u64))
+        let value = capacity.configured as u64;
+        // A rate in binary units has no short form in decimal ones.
+        Some(if value.is_multiple_of(1_000) {
+            capacity.unit.text(value)
+        } else {
+            capacity.unit.rounded(value)
+        })
     }
 }
 

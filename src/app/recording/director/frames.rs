@@ -84,9 +84,19 @@ impl Director {
     ) -> Result<(), Interrupted> {
         let micros = |frame: u64| frame * 1_000_000 / u64::from(fps);
         let mut written = 0;
+        let mut was_still = false;
         for frame in 0..FRAMES_MAX {
             self.checkpoint()?;
+            let before = self.pause();
             self.advance(micros(frame));
+
+            // The layout follows an action in the next frame, so that is drawn too.
+            let is_still = before.is_some() && before == self.pause();
+            if std::mem::replace(&mut was_still, is_still) && is_still && written == frame {
+                write(micros(frame), &Take::default(), &self.shown);
+                written += 1;
+                continue;
+            }
             let is_empty =
                 written == 0 && frame < fps.into() && self.run.is_moving() && !self.run.has_data();
             if is_empty && !self.is_done() {
@@ -105,6 +115,15 @@ impl Director {
         }
         self.flaw = Some("the recording was truncated at its maximum length");
         Ok(())
+    }
+
+    /// While a demo is paused, the actions that remain. Only one of them can change the screen.
+    fn pause(&self) -> Option<usize> {
+        let is_paused = self.style == Style::Auto
+            && !self.run.is_moving()
+            && self.aside.actions.is_empty()
+            && !self.is_done();
+        is_paused.then_some(self.script.actions.len())
     }
 
     /// Reports the progress: in recording time for a session, which may rewind.

@@ -175,16 +175,21 @@ impl Story {
         let lead = problem.lead();
         let trigger = problem.faults.iter().map(|it| it.at).min();
         let during = trigger.unwrap_or(lead.main().first - BUILD_UP)..=lead.main().last + GAP;
+        let is_of_records = matches!(lead.symptom, Symptom::Records(_));
+        let is_derived = is_of_records && lead.main().cause.mechanisms().count() > 1;
         let first_effect = |beats: &[Beat<'_>]| {
-            let effects = beats.iter().filter(|it| it.step.shows(lead.symptom));
+            // The root of a longer chain explains the delay that precedes the harm.
+            let is_effect = |step: &Step<'_>| {
+                step.shows(lead.symptom) || (is_derived && matches!(step, Step::Delay))
+            };
+            let effects = beats.iter().filter(|it| is_effect(&it.step));
             effects
                 .map(|it| it.at)
                 .filter(|at| during.contains(at))
                 .min()
         };
         let is_delay_first = first_effect(beats).is_some_and(|at| at < lead.main().first);
-        let has_root = lead.main().cause.mechanisms().count() > 1;
-        let is_split = (is_delay_first || has_root) && matches!(lead.symptom, Symptom::Records(_));
+        let is_split = is_derived || (is_of_records && is_delay_first);
 
         let harms = problem.problem.harms.iter();
         let harms = harms.filter(|it| matches!(it.symptom, Symptom::Records(_) | Symptom::Unsent));

@@ -75,6 +75,10 @@ fn general(scene: &Scene<'_>, mechanism: Mechanism, problem: &TestedProblem) -> 
             "a connection carries only a few requests at a time, so a slower link carries fewer"
         }
         Mechanism::SlowFollower => "with acks=all, a leader waits for every replica in the ISR",
+        Mechanism::RoundTrips if !problem.faults.is_empty() => {
+            "a connection carries only a few requests in each round trip, and they hold too few \
+             records for this load"
+        }
         Mechanism::SlowBroker(_) if !cause.is_fault() => {
             "requests arrive faster than a broker can handle them"
         }
@@ -127,6 +131,19 @@ impl Cause<'_> {
         links.filter_map(|(link, _)| link.at).max()
     }
 
+    /// The one service that it harms, if others have been affected too, perhaps for another reason.
+    fn only_victim<'s>(&self, scene: &Scene<'s>) -> Option<&'s str> {
+        let service = |it| names::service_of(scene.session.simulation(), it);
+        let part = self.problem.lead().whole();
+        let name = service(part.producers().next()?);
+
+        let mut all = scene.history()?.producers.iter();
+        let has_others = all.any(|(&it, own)| {
+            service(it) != name && own.periods.all().iter().any(|it| !super::is_start_up(it))
+        });
+        (has_others && part.producers().all(|it| service(it) == name)).then_some(name)
+    }
+
     /// Its links from the root on. A reason stays after the link that it explains.
     pub(super) fn caption(&self, scene: &Scene<'_>) -> Option<String> {
         let mut groups: Vec<Vec<String>> = Vec::new();
@@ -146,10 +163,10 @@ impl Cause<'_> {
 
         let mut clauses = groups.iter().rev().flatten();
         let root = clauses.next()?;
-        let mut caption = if self.problem.is_limit_unconfirmed() {
-            format!("A likely cause is that {root}.")
-        } else {
-            format!("Why? {}", sentence(root))
+        let mut caption = match self.only_victim(scene) {
+            _ if self.problem.is_limit_unconfirmed() => format!("A likely cause is that {root}."),
+            Some(name) => format!("For `{name}`, the cause is that {root}."),
+            None => format!("Why? {}", sentence(root)),
         };
         for clause in clauses {
             if caption.len() + clause.len() < CAUSE_CHARS_MAX {

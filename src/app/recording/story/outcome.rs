@@ -1,6 +1,7 @@
 //! The closing captions of a demo: what a run has done to its records, without and with a change.
 
 use super::{Story, is_start_up};
+use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
 use crate::insight::history::{Impact, Point, Track};
@@ -129,6 +130,13 @@ impl Toll {
                 .map(|it| (group(it).to_owned(), it.value)),
             ongoing,
         })
+    }
+
+    /// Whether its harmed records got through too.
+    fn has_delivered_all(&self) -> bool {
+        use Measure::{Duplicated, Reordered};
+        let mut outcomes = self.counts.iter().map(|it| it.0);
+        outcomes.all(|it| matches!(it, Outcome::Measured(Duplicated | Reordered)))
     }
 
     fn records(&self) -> f64 {
@@ -296,6 +304,12 @@ pub(in crate::app::recording) fn with_change(
             Some(gain) => format!("{gain}. The other harm remains: {harmed}."),
             None => format!("the result is much the same: {harmed}."),
         },
+        (None, _) if old > 0.0 && before.has_delivered_all() => {
+            format!(
+                "there are no {} records.",
+                toll.cured(&before).unwrap_or_default()
+            )
+        }
         (None, Some(delayed)) if old > 0.0 && toll.is_behind => {
             format!("no record has been given up yet, but {delayed}.")
         }

@@ -347,7 +347,8 @@ fn aftermath(scene: &Scene<'_>, history: &History, kind: Kind) -> &'static str {
         }
         Kind::Fault => "The fault is over, but the recovery takes time.",
         Kind::Deploy if history.account.queued > 0 => {
-            "The change is rolled back. That restart drops the records queued in the application."
+            "The change is rolled back. That restart drops whatever has queued up in the \
+             application by the time that the old client has closed."
         }
         _ => "The change is rolled back, but the recovery takes time.",
     }

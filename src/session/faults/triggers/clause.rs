@@ -162,7 +162,10 @@ fn of_producers(steps: &[Step], simulation: &Simulation) -> Option<String> {
             count,
         ) => match count {
             1 => format!("{subject} now sends {}", rate(new)),
-            _ => format!("{subject} now send {} each", rate(new)),
+            _ => {
+                let total = rate(new.saturating_mul(count as u64));
+                format!("{subject} now send {total} together")
+            }
         },
         _ => return None,
     })

@@ -44,10 +44,21 @@ pub(super) fn arrange(scene: &Scene<'_>, lanes: &mut Vec<Lane>, read: &Read<'_>,
         pair.worth = worth(scene, pair);
     }
 
-    let needed = lanes.iter().map(|it| it.height).sum();
     pairs.retain(|it| it.worth > 0);
     pairs.stable_sort_by_key(|it| Reverse((it.other.is_outcome, it.worth)));
-    pairs.truncate(space.rows.saturating_sub(needed).into());
+    let needed = |lanes: &[Lane]| lanes.iter().map(|it| it.height).sum::<u16>();
+
+    // A demo needs the outcome of both runs more than the lanes below it.
+    let outcome = pairs
+        .first()
+        .filter(|it| it.other.is_outcome && scene.demo().is_some());
+    if let Some(kept) = outcome.map(|it| it.index + 1) {
+        while space.rows <= needed(lanes) && kept < lanes.len() {
+            lanes.pop();
+        }
+        pairs.retain(|it| it.index < lanes.len());
+    }
+    pairs.truncate(space.rows.saturating_sub(needed(lanes)).into());
     pairs.stable_sort_by_key(|it| Reverse(it.index));
 
     // The earlier run is on top.

@@ -498,8 +498,8 @@ impl<'a> Reader<'a> {
         let earlier = units.iter().filter(|it| self.periods(it).next().is_some());
         let note = match (now, earlier.count()) {
             (0, 0) => theme.dim(scope),
-            (0, earlier) => theme.dim(format!("{earlier} hit earlier")),
-            (now, _) => Span::styled(format!("{now} affected"), appearance(theme, worst).1),
+            (0, earlier) => theme.dim(format!("({earlier} hit earlier)")),
+            (now, _) => Span::styled(format!("({now} hit)"), appearance(theme, worst).1),
         };
         let fits = line.width() + note.width() <= self.space.text_cells.into();
         line.push_span(if fits || now > 0 {

@@ -258,7 +258,7 @@ fn a_command_to_a_fleet_reaches_every_instance_and_is_told_once() {
         &record(&folder, &format!("{fleet} --auto")),
         &[
             "4 instances of p send 200 records/s",
-            "All instances of p now send 100 records/s each.",
+            "All instances of p now send 400 records/s together.",
             "all instances of p and broker 1 are cut",
         ],
     );
