@@ -160,13 +160,14 @@ fn of_producers(steps: &[Step], simulation: &Simulation) -> Option<String> {
                 ..
             }),
             count,
-        ) => match count {
-            1 => format!("{subject} now sends {}", rate(new)),
-            _ => {
-                let total = rate(new.saturating_mul(count as u64));
+        ) => {
+            let total = rate(new.saturating_mul(count as u64));
+            if count == 1 {
+                format!("{subject} now sends {total}")
+            } else {
                 format!("{subject} now send {total} together")
             }
-        },
+        }
         _ => return None,
     })
 }

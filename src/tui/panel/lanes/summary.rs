@@ -43,8 +43,8 @@ struct Row {
     values: Vec<String>,
     /// The run so far, likewise.
     notes: Vec<String>,
-    /// The highest level with an impact, which stands for the run beside another.
-    peaks: Vec<String>,
+    /// What stands for the run beside another, such as its peak; likewise.
+    results: Vec<String>,
     /// For a single line without room for a note, if the values alone would hide something.
     summaries: Vec<String>,
     /// The worst impact so far.
@@ -61,7 +61,7 @@ impl Row {
             impact: Some(track.last.impact),
             values: Vec::new(),
             notes: Vec::new(),
-            peaks: Vec::new(),
+            results: Vec::new(),
             summaries: Vec::new(),
             worst: track.periods.worst(),
             bars,
@@ -116,8 +116,8 @@ impl Row {
         // A run's name follows its result.
         let cells = cells.saturating_sub(RUN_NAME_CELLS);
         let is_total = self.notes.is_empty() || self.impact.unwrap_or_default() >= self.worst;
-        let result = if !self.peaks.is_empty() {
-            fitting(Some(self.worst), &self.peaks, cells)
+        let result = if !self.results.is_empty() {
+            fitting(Some(self.worst), &self.results, cells)
         } else if is_total {
             fitting(self.impact, self.summaries(), cells)
         } else {

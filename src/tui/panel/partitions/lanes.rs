@@ -496,17 +496,20 @@ impl<'a> Reader<'a> {
 
         let now = impacts.iter().filter(|it| **it != Impact::None).count();
         let earlier = units.iter().filter(|it| self.periods(it).next().is_some());
+        let fits = |note: &String| line.width() + note.len() <= self.space.text_cells.into();
         let note = match (now, earlier.count()) {
             (0, 0) => theme.dim(scope),
-            (0, earlier) => theme.dim(format!("({earlier} hit earlier)")),
-            (now, _) => Span::styled(format!("({now} hit)"), appearance(theme, worst).1),
+            (0, earlier) => {
+                let note = Some(format!("({earlier} hit earlier)")).filter(fits);
+                theme.dim(note.unwrap_or_else(|| scope.to_owned()))
+            }
+            (now, _) => {
+                let note = Some(format!("({now} affected)")).filter(fits);
+                let note = note.unwrap_or_else(|| format!("({now} hit)"));
+                Span::styled(note, appearance(theme, worst).1)
+            }
         };
-        let fits = line.width() + note.width() <= self.space.text_cells.into();
-        line.push_span(if fits || now > 0 {
-            note
-        } else {
-            theme.dim(scope)
-        });
+        line.push_span(note);
         Lane::new("others", vec![line], self.bars(units, parts))
     }
 

@@ -106,6 +106,11 @@ impl Reader<'_> {
         row.worst = impact;
         let ellipsis = self.scene.theme().glyphs.ellipsis;
         row.summaries = lists(&clauses, ellipsis);
+        // Beside another run, the ellipsis gives way if the label then fits.
+        let shortest = row.summaries.last().cloned();
+        let forms = row.summaries.iter().chain([first]).cloned();
+        row.results = forms.chain(shortest).collect();
+
         let all = row.summaries[0].clone();
         if !rest.is_empty() && self.space.text_cells < LABEL_CELLS as u16 + 2 + text::width(&all) {
             row.values = vec![first.clone()];
@@ -150,9 +155,9 @@ impl Reader<'_> {
             _ => with_subject(seconds(current), subject(current)),
         };
         if let Some(peak) = track.peak {
-            row.peaks = with_subject(format!("peak {}", seconds(peak)), subject(peak));
+            row.results = with_subject(format!("peak {}", seconds(peak)), subject(peak));
             if is_past(peak, current) {
-                row.notes.clone_from(&row.peaks);
+                row.notes.clone_from(&row.results);
             }
         }
         row
@@ -183,9 +188,9 @@ impl Reader<'_> {
         row.values = with_subject(value, subject(track.last));
         if let Some(peak) = track.peak {
             let subject = subject(peak).filter(|_| config.groups.len() > 1);
-            row.peaks = with_subject(format!("peak {}", records(peak)), subject);
+            row.results = with_subject(format!("peak {}", records(peak)), subject);
             if is_past(peak, track.last) {
-                row.notes.clone_from(&row.peaks);
+                row.notes.clone_from(&row.results);
             }
         }
         row
