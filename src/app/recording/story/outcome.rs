@@ -1,10 +1,11 @@
 //! The closing captions of a demo: what a run has done to its records, without and with a change.
 
-use super::{Story, is_start_up};
+use super::{SERVICES_MAX, Story, is_start_up};
+use crate::compact::push_new;
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
 use crate::insight::hazard::Hazard;
-use crate::insight::history::{Impact, Point, Track};
+use crate::insight::history::{History, Impact, Point, Track};
 use crate::insight::names;
 use crate::insight::triage::{Amounts, Symptom, Triage};
 use crate::insight::warning::{Subject, WarningKind};
@@ -13,6 +14,7 @@ use crate::session::Session;
 use crate::session::replay::fixes::FixVerdict;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::SimSpan;
+use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::text::strings::listed;
 use crate::tui::panel::lanes::summary::harms::{Harms, Outcome};
@@ -72,6 +74,29 @@ pub(super) fn problem(session: &Session, symptom: Symptom, victim: Subject) -> O
     }
 }
 
+/// The producers that are affected now, by their services if there are few.
+pub(super) fn affected(scene: &Scene<'_>, history: &History) -> (String, usize) {
+    let simulation = scene.session.simulation();
+    let mut services = Vec::new();
+    let mut spared = Vec::new();
+    for (&producer, own) in &history.producers {
+        let name = format!("`{}`", names::service_of(simulation, producer));
+        if history.current(&own.periods) != Impact::None {
+            push_new(&mut services, name);
+        } else if scene.view(producer).state == ProcessState::Running {
+            push_new(&mut spared, name);
+        }
+    }
+    spared.retain(|it| !services.contains(it));
+
+    let names: Vec<_> = services.iter().map(String::as_str).collect();
+    let subject = match names.len() {
+        1..=SERVICES_MAX => listed(&names, "and"),
+        number => count(number as u64, "service"),
+    };
+    (subject, spared.len())
+}
+
 /// What the lanes show of a whole run.
 struct Toll {
     /// Such as `9 records lost and 4 failed`.
@@ -106,7 +131,7 @@ impl Toll {
         let has_impact = |it: &Track| history.current(&it.periods) != Impact::None;
         let [producing @ .., unread] = super::tracks(history).map(has_impact);
         let ongoing = if producing.contains(&true) {
-            Some(match super::steps::affected(scene, history) {
+            Some(match affected(scene, history) {
                 (services, 1..) => format!("The run ends without a recovery of {services}."),
                 (_, 0) => "The run ends without a recovery.".to_owned(),
             })

@@ -4,10 +4,8 @@ use std::ops::RangeInclusive;
 
 use super::cause::{self, Cause};
 use super::outcome::{self, sentence};
-use super::{GAP, MARGIN, SERVICES_MAX, SETTLED, history, opening};
-use crate::compact::push_new;
+use super::{GAP, MARGIN, SETTLED, history, opening};
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
 use crate::insight::history::{History, Impact, Period, Periods};
 use crate::insight::names;
 use crate::insight::obstacle::Obstacle;
@@ -22,7 +20,6 @@ use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::number;
-use crate::text::strings::listed;
 use crate::tui::panel::flow;
 use crate::tui::panel::lanes::buffer;
 use crate::tui::render::scene::Scene;
@@ -270,29 +267,6 @@ fn started(trigger: &Trigger, acquittal: Option<&str>) -> String {
     ])
 }
 
-/// The producers that are affected now, by their services if there are few.
-pub(super) fn affected(scene: &Scene<'_>, history: &History) -> (String, usize) {
-    let simulation = scene.session.simulation();
-    let mut services = Vec::new();
-    let mut spared = Vec::new();
-    for (&producer, own) in &history.producers {
-        let name = format!("`{}`", names::service_of(simulation, producer));
-        if history.current(&own.periods) != Impact::None {
-            push_new(&mut services, name);
-        } else if scene.view(producer).state == ProcessState::Running {
-            push_new(&mut spared, name);
-        }
-    }
-    spared.retain(|it| !services.contains(it));
-
-    let names: Vec<_> = services.iter().map(String::as_str).collect();
-    let subject = match names.len() {
-        1..=SERVICES_MAX => listed(&names, "and"),
-        number => count(number as u64, "service"),
-    };
-    (subject, spared.len())
-}
-
 /// `None` for a process that is stopped, whose records wait for nothing else.
 fn delay(scene: &Scene<'_>, history: &History) -> Option<String> {
     let latency = Some(history.current_latency()).filter(|it| it.impact != Impact::None)?;
@@ -300,7 +274,7 @@ fn delay(scene: &Scene<'_>, history: &History) -> Option<String> {
         return None;
     }
 
-    let (subject, spared) = affected(scene, history);
+    let (subject, spared) = outcome::affected(scene, history);
     let effect = match history.acked.last.impact {
         Impact::Problem if history.acked.last.value > 0.0 => {
             format!("Acknowledgements almost stop, and the records of {subject} have to wait.")
