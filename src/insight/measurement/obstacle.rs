@@ -5,6 +5,8 @@
 
 mod text;
 
+pub(crate) use text::poll_qualifier;
+
 use std::cmp::Reverse;
 use std::mem::discriminant;
 

@@ -145,7 +145,8 @@ impl Source<'_> {
             "`{}` ends with {left} of {replicas} in sync",
             names::partition(config, weakest.index),
         ));
-        row.extension = Some(simulation.now().as_seconds());
+        let roll = simulation.roll_time_left().as_seconds();
+        row.extension = Some(roll.max(simulation.now().as_seconds()));
 
         let has_replica = |broker| {
             self.insight

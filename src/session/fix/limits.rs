@@ -14,8 +14,6 @@ use crate::text::number;
 
 /// A link with this many times the bandwidth that all producers need is no suspect.
 const LINK_SPARE: f64 = 4.0;
-/// Nor are request handlers that were idle for this share of the run.
-const HANDLERS_IDLE: f64 = 0.9;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Limit {
@@ -250,12 +248,6 @@ impl Limit {
                 )
             }
             Mechanism::Condition(Kind::HandlersSaturated, _) => {
-                let simulation = &run.simulation;
-                let brokers = simulation.config().broker_indices();
-                let mut idle = brokers.map(|it| simulation.handlers(it).idle_seconds);
-                if !is_named && idle.all(|it| HANDLERS_IDLE * run.now().as_seconds() < it) {
-                    return None;
-                }
                 "requests arrive faster than the brokers' request handlers complete them".to_owned()
             }
             Mechanism::RoundTrips => {

@@ -73,6 +73,11 @@ impl Simulation {
         self.cluster.brokers_to_roll()
     }
 
+    /// An estimate of the time until a rolling restart is complete; zero without one.
+    pub(crate) fn roll_time_left(&self) -> SimSpan {
+        self.cluster.roll_time_left(self.now())
+    }
+
     /// The times at which a rolling restart stopped a broker.
     pub(crate) fn rolled_at(&self, broker: BrokerIndex) -> impl Iterator<Item = SimTime> {
         self.cluster.rolled_at(broker)

@@ -139,3 +139,22 @@ fn a_burst_returns_to_the_rate_that_would_be_in_force_without_it() {
         assert!(sent.abs_diff(records) <= 5, "{timeline:?}: {sent}");
     }
 }
+
+#[test]
+fn an_unfinished_roll_suggests_a_run_that_completes_it() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "run.toml",
+        scenario(20, 30, &[(10, "broker restart * --roll")]),
+    );
+    let result = |options: &str| {
+        let line = format!("run run.toml --format json --set expect=[] {options}");
+        sandbox.run(&line, 0).json()["answer"]["result"].to_string()
+    };
+
+    let short = result("");
+    assert!(short.contains("still to restart"), "{short}");
+    let option = short.split('`').find(|it| it.starts_with("--until"));
+    let long = result(option.expect("a longer run"));
+    assert!(!long.contains("still to restart"), "{long}");
+}

@@ -3,6 +3,7 @@
 use super::{Checked, Checkup, bottleneck};
 use crate::insight::events::message::count;
 use crate::insight::message::Message;
+use crate::insight::obstacle::poll_qualifier;
 use crate::sim::ids::ProducerIndex;
 
 /// The share of the queue in unpolled delivery reports that raises a warning.
@@ -19,7 +20,8 @@ pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -
     if share < UNPOLLED_SHARE {
         return None;
     }
-    let headline = format!("producer `{name}` does not poll");
+    let qualifier = poll_qualifier(producer, checkup.simulation);
+    let headline = format!("producer `{name}` does not poll{qualifier}");
     let detail = format!(
         ": the delivery reports of {} occupy {:.0}% of {limit} until it calls \
              rd_kafka_poll()",

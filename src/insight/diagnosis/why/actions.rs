@@ -12,6 +12,7 @@ use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
+use crate::text::number;
 
 /// The latest step that changed one condition of a subject.
 #[derive(Clone, Copy)]
@@ -140,7 +141,7 @@ impl<'a> Context<'a> {
         self.last_assignment(&Property::Disk(broker), Aspect::Throughput)
     }
 
-    /// The command that filled or shrank a broker's disk.
+    /// The command that filled or shrank a broker's disk, or else the topic that did.
     pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
         let configured = self.simulation.environment().broker(broker).disk.size;
         let resize = self.last_resize(&Property::DiskSize(broker), configured);
@@ -149,7 +150,35 @@ impl<'a> Context<'a> {
             Step::ResizeDisk(other, _) if other == broker => Some(false),
             _ => it.breaks(&Property::Disk(broker), Aspect::Space),
         });
-        attribute_to(fill.filter(|it| it.is_fault).or(resize))
+        match attribute_to(fill.filter(|it| it.is_fault).or(resize)) {
+            Cause::Unknown => self
+                .heaviest_topic(broker)
+                .map_or(Cause::Unknown, Cause::Root),
+            cause => cause,
+        }
+    }
+
+    /// The one of several topics that has had most of a broker's writes.
+    fn heaviest_topic(self, broker: BrokerIndex) -> Option<Link> {
+        let topics = self
+            .insight
+            .partitions()
+            .chunk_by(|a, b| a.topic == b.topic);
+        let written = topics.map(|partitions| {
+            let hosted = partitions.iter().filter(|it| it.replicas.contains(&broker));
+            (
+                hosted.map(|it| it.bytes_in).sum::<u64>(),
+                partitions[0].topic,
+            )
+        });
+        let all: u64 = written.clone().map(|(bytes, _)| bytes).sum();
+        let (bytes, topic) = written.max().filter(|it| it.0 < all && all < 2 * it.0)?;
+
+        Some(Link::now(format!(
+            "retention keeps too much of topic `{}`, which has {} of the disk's writes",
+            names::topic(self.config(), topic),
+            number::percent(bytes as f64 / all as f64)
+        )))
     }
 
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {

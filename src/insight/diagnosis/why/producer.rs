@@ -218,16 +218,18 @@ impl<'a> Context<'a> {
             format!(" of {}/s", bytes(it.producer_byte_rate))
         });
         let service = |it| names::service_of(self.simulation, it);
-        let other = obstacle::with_client_id_of(producer, self.simulation).find(|&it| {
-            service(it) != service(producer) && obstacle::quota(it, self.simulation) == quota
-        });
-        let limit = match other {
-            Some(it) => format!(
+        let sharing: Vec<_> = obstacle::with_client_id_of(producer, self.simulation)
+            .filter(|&it| obstacle::quota(it, self.simulation) == quota)
+            .collect();
+        let other = sharing.iter().find(|&&it| service(it) != service(producer));
+        let limit = match (other, sharing.len()) {
+            (Some(&it), _) => format!(
                 "{limit}, and `{}` has the same client.id as `{}`",
                 service(producer),
                 service(it)
             ),
-            None => limit,
+            (None, instances @ 2..) => format!("{limit}, which {instances} instances share"),
+            (None, _) => limit,
         };
         let text =
             format!("brokers throttle the client: it exceeds its producer_byte_rate quota{limit}");

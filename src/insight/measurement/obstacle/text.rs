@@ -5,6 +5,7 @@ use crate::compact::Sort;
 use crate::insight::events::message::{count, state_words};
 use crate::insight::{condition, names};
 use crate::sim::Simulation;
+use crate::sim::config::Polling;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 
@@ -22,6 +23,17 @@ impl Bottleneck {
             Awaited::Transaction => format!("it waits for its transaction coordinator; {text}"),
             Awaited::Metadata | Awaited::Produce => text,
         }
+    }
+}
+
+/// What follows "does not poll" for an application that does poll at times.
+pub(crate) fn poll_qualifier(producer: ProducerIndex, simulation: &Simulation) -> &'static str {
+    let settings = simulation.config().producers.get(producer.index());
+    let mut loads = settings.into_iter().flat_map(|it| &it.loads);
+    if loads.all(|it| it.polling == Polling::Never) {
+        ""
+    } else {
+        " often enough"
     }
 }
 
@@ -48,9 +60,10 @@ impl Obstacle {
             |it: Option<condition::Observed>| it.map(|it| it.message.text).unwrap_or_default();
         match self {
             Self::Client => observed(condition::holding_up(producer, simulation)),
-            Self::Unpolled => "its queue holds mostly delivery reports: the application is not \
-                               calling poll()"
-                .to_owned(),
+            Self::Unpolled => format!(
+                "its queue holds mostly delivery reports: the application is not calling poll(){}",
+                poll_qualifier(producer, simulation)
+            ),
             Self::Linger => format!("its batches wait for {}", names::linger_setting(client)),
             Self::NoMetadata => "it waits for metadata".to_owned(),
             Self::NoTopic(it) => format!("topic `{}` does not exist", names::topic(config, it)),

@@ -82,6 +82,17 @@ impl Cluster {
         self.roll.waiting.len()
     }
 
+    /// How long the roll needs at its pace so far, with one turn to spare; zero without a roll.
+    pub(crate) fn roll_time_left(&self, now: SimTime) -> SimSpan {
+        let Roll { waiting, stops, .. } = &self.roll;
+        let Some(&(_, start)) = stops.first().filter(|_| !waiting.is_empty()) else {
+            return SimSpan::ZERO;
+        };
+        let finished = (stops.len() as u64 - 1).max(1);
+        let turn = SimSpan::from_nanos(now.since(start).as_nanos() / finished);
+        turn.times(waiting.len() as u64 + 2)
+    }
+
     /// The times at which a roll stopped a broker.
     pub(crate) fn rolled_at(&self, at: BrokerIndex) -> impl Iterator<Item = SimTime> {
         let stops = self.roll.stops.iter();

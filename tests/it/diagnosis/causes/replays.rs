@@ -465,6 +465,32 @@ fn misses(count: usize) -> Vec<u64> {
 }
 
 #[test]
+fn a_full_disk_names_a_topic_only_if_that_has_most_of_the_writes() {
+    let why_with = |rates: [u32; 3]| {
+        let mut text = "scenario.duration = '20s'
+            cluster = { brokers = 3, disk-size = '10MB' }\n"
+            .to_owned();
+        for (name, rate) in ["logs", "orders", "clicks"].into_iter().zip(rates) {
+            text += &format!(
+                "[[topic]]\nname = '{name}'\npartitions = 3\nreplication-factor = 3
+                [[producer]]\nname = '{name}-app'
+                load = [{{ topic = '{name}', rate = {rate}, value.bytes = 4000 }}]\n"
+            );
+        }
+        let sandbox = Sandbox::empty();
+        sandbox.write("run.toml", text);
+        let line = "run run.toml --format json --replay-budget 0";
+        sandbox.run(line, 0).json()["answer"]["why"].to_string()
+    };
+
+    let uneven = why_with([20, 260, 20]);
+    assert!(uneven.contains("too much of topic `orders`"), "{uneven}");
+    let even = why_with([100; 3]);
+    assert!(even.contains("is full"), "{even}");
+    assert!(!even.contains("too much of topic"), "{even}");
+}
+
+#[test]
 fn a_sample_of_chains_names_a_real_cause_among_three_faults() {
     const KNOWN_MISSES: [u64; 0] = [];
     assert_eq!(misses(4), KNOWN_MISSES);
