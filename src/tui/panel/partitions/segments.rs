@@ -89,6 +89,11 @@ pub(super) fn key_text(key: &[u8]) -> String {
     }
 }
 
+/// Whether two counts are within three standard deviations of random counts with one mean.
+fn is_tied(records: u64, others: u64) -> bool {
+    others > 0 && (records.abs_diff(others) as f64) < 3.0 * ((records + others) as f64).sqrt()
+}
+
 impl<'a> Segments<'a> {
     pub(super) fn new(scene: &'a Scene<'a>) -> Self {
         Self {
@@ -161,7 +166,9 @@ impl<'a> Segments<'a> {
             ..=SEGMENTS_MAX => 0.0,
             _ => (FLAG_FACTOR / keys as f64).max(FAIR_SHARE_MIN / partitions.len() as f64),
         };
-        let mut hottest = simulation.hottest_keys(topic, SEGMENTS_MAX);
+        let mut hottest = simulation.hottest_keys(topic, SEGMENTS_MAX + 1);
+        let runner_up = hottest.get(SEGMENTS_MAX).map_or(0, |it| it.records);
+        hottest.truncate(SEGMENTS_MAX);
         if keys as usize <= SEGMENTS_MAX {
             // Keys of equal frequency would swap their patterns with every record.
             hottest.stable_sort_by(|a, b| a.key.cmp(&b.key));
@@ -178,6 +185,10 @@ impl<'a> Segments<'a> {
                 if rank == 0 && FLAG_FACTOR / keys as f64 <= share {
                     self.remark = Some(format!("no hot key: the busiest, {name}, has {percent}"));
                 }
+                continue;
+            }
+            // Keys of equal frequency, such as the salts of one key, would take turns.
+            if is_tied(key.records, runner_up) && share < 1.0 / partitions.len() as f64 {
                 continue;
             }
             let placing = load.current(simulation).placing;
