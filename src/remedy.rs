@@ -34,6 +34,8 @@ pub(crate) struct Definition {
     approach: Approach,
     /// Whole sentences that hold for every client.
     pub(crate) advice: &'static str,
+    /// The start of the advice, without the alternatives and further steps that no replay tries.
+    step: &'static str,
     /// A cost that no measure of a run shows; may be empty.
     pub(crate) price: &'static str,
     /// [`Typical`] client settings.
@@ -49,6 +51,11 @@ impl Remedy {
 
     pub(crate) fn advice(self) -> &'static str {
         self.definition().advice
+    }
+
+    /// The part of its advice that a replay tries, as a sentence.
+    pub(crate) fn step(self) -> String {
+        format!("{}.", self.definition().step.trim_end_matches('.'))
     }
 
     /// The advice for output that does not mark settings as code.
@@ -88,6 +95,7 @@ pub(crate) fn alternatives(remedies: &[Remedy]) -> String {
 macro_rules! remedies {
     ($($name:ident: $approach:ident {
         advice: $advice:literal,
+        $(further: $further:literal,)?
         $(price: $price:literal,)?
         $(set: [$($set:literal),*],)?
         $(needs: [$($needs:ident),*],)?
@@ -101,7 +109,8 @@ macro_rules! remedies {
 
         static DEFINITIONS: &[Definition] = &[$(Definition {
             approach: Approach::$approach,
-            advice: $advice,
+            advice: concat!($advice, $($further)?),
+            step: $advice,
             price: concat!($($price)?),
             set: &[$($($set),*)?],
             needs: &[$($(Remedy::$needs),*)?],
@@ -221,7 +230,8 @@ remedies! {
 
     // === An operator's actions ===
     RollBack: Setting {
-        advice: "Roll back the configuration change, or do not repeat it.",
+        advice: "Roll back the configuration change",
+        further: ", or do not repeat it.",
     }
     GrantAccess: Setting {
         advice: "Grant the missing ACL with `kafka-acls.sh --add`, and restart a client that has \
@@ -251,11 +261,12 @@ remedies! {
         advice: "Create the topic, or correct its name.",
     }
     RepairDisk: Hardware {
-        advice: "Repair or replace the slow disk, or move its partitions to other brokers.",
+        advice: "Repair or replace the slow disk",
+        further: ", or move its partitions to other brokers.",
     }
     RepairBroker: Hardware {
-        advice: "Remove what pauses or slows the broker, or move its partitions to other \
-            brokers.",
+        advice: "Remove what pauses or slows the broker",
+        further: ", or move its partitions to other brokers.",
     }
     ThrottleReassignment: Setting {
         advice: "Throttle the reassignment a little above its partitions' replication traffic.",
@@ -298,7 +309,8 @@ remedies! {
         price: "That client takes longer.",
     }
     LowerRate: LessTraffic {
-        advice: "Lower the send rate, or spread the peak over more time.",
+        advice: "Lower the send rate",
+        further: ", or spread the peak over more time.",
         price: "Fewer records are sent in that time.",
     }
     Compress: Setting {
@@ -368,7 +380,8 @@ remedies! {
         advice: "Add disk throughput, with faster disks or more brokers.",
     }
     MoreBandwidth: Hardware {
-        advice: "Add network bandwidth, or spread the load over more hosts.",
+        advice: "Add network bandwidth",
+        further: ", or spread the load over more hosts.",
     }
     MoveCloser: Hardware {
         advice: "Run the producer closer to the brokers.",
@@ -383,13 +396,14 @@ remedies! {
         price: "The disk fills again unless retention keeps up.",
     }
     LargerHeap: Hardware {
-        advice: "Raise the brokers' heap, or lower `producer.id.expiration.ms`.",
+        advice: "Raise the brokers' heap",
+        further: ", or lower `producer.id.expiration.ms`.",
     }
 
     // === Records and keys ===
     LargerRecords: Setting {
-        advice: "Raise the size limits of both the producer and the topic, or store the payload \
-            elsewhere.",
+        advice: "Raise the size limits of both the producer and the topic",
+        further: ", or store the payload elsewhere.",
         set: ["max.request.size=BYTES"],
     }
     FitBatches: Setting {
@@ -397,7 +411,8 @@ remedies! {
         set: ["batch.size<=16384"],
     }
     EntityKeys: Application {
-        advice: "Give each record the key of its entity, or stop compacting the topic.",
+        advice: "Give each record the key of its entity",
+        further: ", or stop compacting the topic.",
         price: "Compaction keeps only the last record of each key, so use real keys.",
     }
     NoCompaction: Weaken {
@@ -413,7 +428,8 @@ remedies! {
             keyless records evenly and avoids a slow broker.",
     }
     AnyRack: Setting {
-        advice: "Run producers in every rack, or turn `partitioner.rack.aware` off.",
+        advice: "Run producers in every rack",
+        further: ", or turn `partitioner.rack.aware` off.",
         price: "Traffic between racks may cost more.",
     }
     RefreshMetadata: Setting {
@@ -425,7 +441,8 @@ remedies! {
         price: "Only records with the same key keep their order.",
     }
     Salt: Application {
-        advice: "Salt the hot key, unless the topic is compacted.",
+        advice: "Salt the hot key",
+        further: ", unless the topic is compacted.",
         price: "The records of a salted key lose their order.",
     }
     NoSalt: Application {
@@ -453,8 +470,8 @@ remedies! {
         needs: [Idempotence],
     }
     FenceInstances: Setting {
-        advice: "Give the instances that do the same work one `transactional.id`, or deduplicate \
-            downstream.",
+        advice: "Give the instances that do the same work one `transactional.id`",
+        further: ", or deduplicate downstream.",
     }
     UniqueTransactionalId: Setting {
         advice: "Give each instance its own `transactional.id`, which stays the same across its \
@@ -479,18 +496,20 @@ remedies! {
         set: ["transaction.timeout.ms>=900000"],
     }
     AllowTransactionTimeout: Setting {
-        advice: "Raise the brokers' `transaction.max.timeout.ms`, or lower the client's timeout.",
+        advice: "Raise the brokers' `transaction.max.timeout.ms`",
+        further: ", or lower the client's timeout.",
         price: "A dead producer then blocks `read_committed` consumers for longer.",
     }
     ShorterTransactions: Setting {
-        advice: "Lower `transaction.timeout.ms`, and restart a dead producer with the same \
-            `transactional.id`.",
+        advice: "Lower `transaction.timeout.ms`",
+        further: ", and restart a dead producer with the same `transactional.id`.",
         price: "Every transaction must then end within that time.",
         set: ["transaction.timeout.ms<=10000"],
     }
     KeepTransactionalIds: Setting {
-        advice: "Raise the brokers' `transactional.id.expiration.ms` above the longest idle time, \
-            and create a new producer.",
+        advice: "Raise the brokers' `transactional.id.expiration.ms` above the longest idle \
+            time",
+        further: ", and create a new producer.",
     }
     VerifyTransactions: Setting {
         advice: "Let brokers verify transactional writes, which needs Kafka 3.6.",
@@ -517,7 +536,8 @@ remedies! {
         needs: [FetchBuffers],
     }
     FewerConsumers: Application {
-        advice: "Remove consumers or add partitions, unless the idle members are standbys.",
+        advice: "Remove consumers or add partitions",
+        further: ", unless the idle members are standbys.",
     }
     ShorterPolls: Setting {
         advice: "Lower `max.poll.records`, so that members rejoin a rebalance sooner.",

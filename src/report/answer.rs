@@ -23,7 +23,6 @@ use crate::session::replay::findings::PROBLEMS_MAX;
 use crate::session::replay::fixes::FixVerdict;
 use crate::session::replay::problem::TestedProblem;
 use crate::sim::time::SimTime;
-use crate::text::pattern::pattern;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
@@ -425,9 +424,9 @@ fn one_line(text: &str) -> String {
     escaped(&text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// Appends a labelled paragraph, unless it is empty. A time stays on one line with its unit.
+/// Appends a labelled paragraph, unless it is empty. A number stays on one line with its unit.
 fn row(text: &mut String, label: &str, paragraph: &str) {
-    let bound = pattern!(r"([0-9]) (m?s(?:[^a-z]|$))").replace_all(paragraph, "$1\u{a0}$2");
+    let bound = wrap::bind_units(paragraph);
     let mut lines = String::new();
     wrap::labelled(
         &mut lines,
@@ -435,7 +434,7 @@ fn row(text: &mut String, label: &str, paragraph: &str) {
         LABEL_COLUMNS..COLUMNS,
         &bound,
     );
-    *text += &lines.replace('\u{a0}', " ");
+    *text += &wrap::unbind_units(&lines);
 }
 
 /// The sentence on the commands at the root of a chain, without a full stop.

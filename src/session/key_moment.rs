@@ -52,12 +52,9 @@ impl Session {
             .copied()
             .unwrap_or(Subject::Run);
         let sample = self.simulation.config().sample;
-        let samples = self
-            .height(problem, victim)
-            .as_nanos()
-            .div_ceil(sample.as_nanos());
+        let height = self.height(problem, victim).rounded_up(sample);
         KeyMoment {
-            at: self.now().min(SimTime::ZERO + sample.times(samples)),
+            at: self.now().min(height),
             symptom: Some(problem.symptom),
             victim,
         }

@@ -67,6 +67,11 @@ impl SimTime {
     pub const fn since(self, earlier: Self) -> SimSpan {
         SimSpan(self.0.saturating_sub(earlier.0))
     }
+
+    /// The first multiple of `step` that is not earlier.
+    pub(crate) const fn rounded_up(self, step: SimSpan) -> Self {
+        Self(self.0.div_ceil(step.0).saturating_mul(step.0))
+    }
 }
 
 impl SimSpan {

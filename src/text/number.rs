@@ -118,6 +118,11 @@ pub fn span(span: SimSpan) -> String {
     }
 }
 
+/// [`span`] of a latency in seconds.
+pub(crate) fn latency(seconds: f64) -> String {
+    span(SimSpan::from_micros((seconds * 1e6) as u64))
+}
+
 /// `1,500 records/s`, for a sentence.
 pub(crate) fn records_per_second(rate: f64) -> String {
     match rate {

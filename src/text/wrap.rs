@@ -4,10 +4,25 @@ use std::ops::Range;
 
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
+use super::pattern::pattern;
 use super::strings::append;
 
 /// The line width of a wrapped shell command.
 const COMMAND_COLUMNS: usize = 80;
+
+/// Stands for a space at which no line breaks. Lines do break at a no-break space.
+const BOUND_SPACE: &str = "\u{e000}";
+
+/// Joins each time and size to its unit, until [`unbind_units`] is applied to the wrapped text.
+pub(crate) fn bind_units(text: &str) -> String {
+    let joined = format!("${{1}}{BOUND_SPACE}${{2}}");
+    let quantity = pattern!(r"([0-9]) ((?:m?s|[KMG]iB)(?:[^a-z]|$))");
+    quantity.replace_all(text, joined).into_owned()
+}
+
+pub(crate) fn unbind_units(text: &str) -> String {
+    text.replace(BOUND_SPACE, " ")
+}
 
 fn options(columns: usize) -> Options<'static> {
     Options::new(columns.max(1))

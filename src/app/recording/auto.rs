@@ -115,7 +115,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let mut demo = Demo::of_one_run(window, needs_markers);
     let (second_run, ending) = match second {
         Some((second, Closing { caption, effects })) => {
-            demo.caption_lines = 1 + caption::lines_of(&caption, request.size.0);
+            demo.caption_lines = 1 + caption::demo_lines_of(&caption, request.size.0);
             demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
             let ending = second.script(&board, start, caption, effects);
             (Some(second.compare(first, run, &mut demo)), ending)
@@ -175,7 +175,7 @@ fn frame(
 /// In lines on a screen of this width.
 fn longest_caption(actions: &[Action], width: u16) -> u16 {
     let lines = |action: &Action| match action {
-        Action::Say(text) => caption::lines_of(text, width),
+        Action::Say(text) => caption::demo_lines_of(text, width),
         _ => 0,
     };
     actions.iter().map(lines).max().unwrap_or(0)

@@ -169,11 +169,7 @@ impl Change {
         };
         let suggestion = fix.suggestion.as_ref();
 
-        let steps: Vec<_> = fix
-            .remedies
-            .iter()
-            .map(|it| first_step(it.advice()))
-            .collect();
+        let steps: Vec<_> = fix.remedies.iter().map(|it| it.step()).collect();
         let advice = match suggestion {
             Some(it) => format!("{}.", it.say.trim_end_matches('.')),
             None => steps.join(" "),
@@ -188,7 +184,7 @@ impl Change {
             } else {
                 advice
             },
-            risk: if fix.approach() == Approach::Weaken || fix.has_table() {
+            risk: if matches!(fix.approach(), Approach::Application | Approach::Weaken) {
                 fix.prices().collect::<Vec<_>>().join(" ")
             } else {
                 String::new()
@@ -218,15 +214,6 @@ impl Change {
         let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
         let caption = format!("With {transitions}, {result} {}", self.risk);
         with_advice(&self.advice, caption.trim_end().to_owned())
-    }
-}
-
-/// Advice without its alternatives and further steps, which the second run does not try.
-fn first_step(advice: &str) -> String {
-    let joints = [", and ", ", or ", ", unless "].into_iter();
-    match joints.filter_map(|it| advice.find(it)).min() {
-        Some(end) => format!("{}.", &advice[..end]),
-        None => advice.to_owned(),
     }
 }
 

@@ -12,7 +12,7 @@ pub(super) mod outcome;
 mod steps;
 pub(super) mod window;
 
-use super::storyboard::Stop;
+use super::storyboard::{STARTED, Stop};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::history::{History, Impact, Period, Track};
@@ -30,8 +30,6 @@ use steps::Step;
 
 /// The reading time of all captions, with the length of a second run.
 const READING_MAX: f64 = 76.0;
-/// Clients have connected, and groups have formed, by this time.
-const STARTED: SimTime = SimTime::from_seconds(5);
 /// A lane shows a new state plainly after this long.
 const SETTLED: SimSpan = SimSpan::from_millis(1_200);
 /// Things that are closer together happen at about the same time.
@@ -158,8 +156,7 @@ impl Story {
         let mut said = Vec::new();
         let sample = played.simulation().config().sample;
         for beat in beats {
-            let samples = beat.at.as_nanos().div_ceil(sample.as_nanos());
-            let at = played.now().min(SimTime::ZERO + sample.times(samples));
+            let at = played.now().min(beat.at.rounded_up(sample));
             seek(&mut then, at)?;
             // Only a new trigger makes the same caption news again.
             if matches!(beat.step, Step::Trigger { .. }) {

@@ -20,8 +20,8 @@ use crate::tui::state::pacing;
 const GENERATED_MAX: f64 = 60.0;
 /// Events closer together than this fraction of the run count as one.
 const EVENT_SPACING: u64 = 12;
-/// Clients have connected by this time.
-const STARTED: SimTime = SimTime::from_seconds(4);
+/// Clients have connected, and groups have formed, by this time.
+pub(super) const STARTED: SimTime = SimTime::from_seconds(5);
 
 /// A caption to stop at.
 #[derive(Clone)]

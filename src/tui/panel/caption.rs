@@ -13,7 +13,7 @@ use crate::session::Session;
 use crate::session::effects::MeasuredChange;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::text::pattern::pattern;
+use crate::text::wrap;
 use crate::tui::render::cue::{self, Cue, What};
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
@@ -34,9 +34,9 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 /// A fault this soon after a caption is what the caption announces.
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
-const ROWS_MAX: usize = 3;
+const ROWS_MAX: u16 = 3;
 /// A demo has the line of the footer too.
-const DEMO_ROWS_MAX: usize = ROWS_MAX + 1;
+const DEMO_ROWS_MAX: u16 = ROWS_MAX + 1;
 /// A group has joined and a cluster has its leaders by this time.
 const STARTED: SimTime = SimTime::from_seconds(10);
 
@@ -54,7 +54,7 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
         .chain(outcome.as_deref())
         .chain(model.caption.as_deref());
     captions
-        .map(|it| lines_of(it, width))
+        .map(|it| lines_of(it, width).min(ROWS_MAX))
         .fold(lines(model, width), u16::max)
 }
 
@@ -129,20 +129,21 @@ fn draw_effects(
     Rect { height, ..area }
 }
 
-/// The lines that a caption takes on a screen of this width.
-pub(crate) fn lines_of(caption: &str, width: u16) -> u16 {
+/// The lines that a demo gives to a caption on a screen of this width.
+pub(crate) fn demo_lines_of(caption: &str, width: u16) -> u16 {
+    lines_of(caption, width).min(DEMO_ROWS_MAX)
+}
+
+fn lines_of(caption: &str, width: u16) -> u16 {
     let text_width = width.saturating_sub(MARGINS).max(1);
-    wrapped(caption, text_width).len().min(DEMO_ROWS_MAX) as u16
+    u16::try_from(wrapped(caption, text_width).len()).unwrap_or(u16::MAX)
 }
 
 /// The lines of a caption. No number is parted from its unit.
 fn wrapped(caption: &str, width: u16) -> Vec<String> {
     let caption = caption.replace('\n', " ");
-    let caption = text::visible(&caption);
-    // A private character joins them, because lines also break at a no-break space.
-    let bound = pattern!(r"([0-9]) ((?:m?s|[KMG]iB)\b)").replace_all(&caption, "$1\u{e000}$2");
-    let lines = text::wrap(&bound, width).into_iter();
-    lines.map(|it| it.replace('\u{e000}', " ")).collect()
+    let lines = text::wrap(&wrap::bind_units(&text::visible(&caption)), width);
+    lines.iter().map(|it| wrap::unbind_units(it)).collect()
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.

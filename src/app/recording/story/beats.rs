@@ -95,7 +95,7 @@ impl Story {
             }
         }
         for (index, problem) in problems.iter().enumerate() {
-            self.add_problem(&mut beats, played, problem, 2 + index);
+            self.add_problem(&mut beats, played, problem, &all, 2 + index);
             let recovery = events::early_recovery(played, problem.lead(), &all);
             beats.extend(recovery.map(|(at, clause)| Beat {
                 at,
@@ -169,6 +169,7 @@ impl Story {
         beats: &mut Vec<Beat<'a>>,
         played: &Session,
         problem: &'a TestedProblem,
+        episodes: &[Period],
         rank: usize,
     ) {
         let beat = |at, step| Beat { at, step, rank };
@@ -208,6 +209,7 @@ impl Story {
                 victim: played.moment_of(harm).victim,
                 error: self.findings.error_of(harm.symptom, &part).map(|it| it.0),
                 cause: has_reason.then_some(&harm.main().cause),
+                span: goes_on_after(episodes, part.last).then(|| part.last.since(part.first)),
             });
             let at = steps::within(part.first..=part.last, SETTLED.times(2));
             let is_slight = part.amount < RECORDS_SLIGHT && part.amount < most;
@@ -235,6 +237,13 @@ impl Story {
         let since = cause.since().filter(|it| during.contains(it));
         beats.push(beat(at.max(since.unwrap_or(at)), Step::Cause(cause)));
     }
+}
+
+/// Whether an episode lasts well beyond a time.
+pub(super) fn goes_on_after(episodes: &[Period], at: SimTime) -> bool {
+    episodes
+        .iter()
+        .any(|it| it.from <= at && at + GAP.times(2) < it.to)
 }
 
 fn starts(trigger: &Trigger, episode: &Period) -> bool {

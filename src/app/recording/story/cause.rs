@@ -39,6 +39,22 @@ const fn has_own_step(mechanism: Mechanism) -> bool {
     )
 }
 
+/// Whether a harmed producer has a connection that takes no further request.
+fn is_at_request_limit(scene: &Scene<'_>, problem: &TestedProblem) -> bool {
+    problem.lead().whole().producers().any(|producer| {
+        let limit = scene
+            .session
+            .simulation()
+            .client_settings(producer)
+            .max_in_flight();
+        scene
+            .view(producer)
+            .connections
+            .iter()
+            .any(|it| limit <= it.in_flight)
+    })
+}
+
 /// The usual mechanisms, without the figures of their links, which are of another time.
 fn general(scene: &Scene<'_>, mechanism: Mechanism, problem: &TestedProblem) -> Option<String> {
     use WarningKind::{DiskBound, ReadersWaitForTransaction, SkewedPartitions, UnderMinIsr};
@@ -71,8 +87,11 @@ fn general(scene: &Scene<'_>, mechanism: Mechanism, problem: &TestedProblem) -> 
         Mechanism::Condition(UnderMinIsr, _) => {
             "fewer replicas are in sync than `min.insync.replicas`, so acks=all writes are rejected"
         }
-        Mechanism::RoundTrips if cause.is_fault() => {
+        Mechanism::RoundTrips if cause.is_fault() && is_at_request_limit(scene, problem) => {
             "a connection carries only a few requests at a time, so a slower link carries fewer"
+        }
+        Mechanism::RoundTrips if cause.is_fault() => {
+            "responses come late over the degraded link, if they come at all"
         }
         Mechanism::SlowFollower => "with acks=all, a leader waits for every replica in the ISR",
         Mechanism::RoundTrips if !problem.faults.is_empty() => {

@@ -1,5 +1,6 @@
 //! The turning points of an incident that no command causes, such as Kafka's own timers.
 
+use super::beats::goes_on_after;
 use super::{GAP, SETTLED};
 use crate::compact::Sort;
 use crate::insight::history::Period;
@@ -57,13 +58,12 @@ pub(super) fn early_recovery(
     }
 
     let simulation = played.simulation();
-    let goes_on = |it: &Period| it.from <= end && end + GAP.times(2) < it.to;
     let name = names::service_of(simulation, producer);
     let event = (
         end + SETTLED,
         format!("the records of `{name}` flow normally again"),
     );
-    episodes.iter().any(goes_on).then_some(event)
+    goes_on_after(episodes, end).then_some(event)
 }
 
 /// The first brokers that have stopped by themselves.

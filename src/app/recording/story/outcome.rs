@@ -13,7 +13,6 @@ use crate::remedy::Remedy;
 use crate::session::Session;
 use crate::session::replay::fixes::FixVerdict;
 use crate::sim::ids::GroupIndex;
-use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::text::strings::listed;
@@ -32,11 +31,6 @@ pub(super) fn sentence(clause: &str) -> String {
         return format!("{clause}.");
     }
     format!("{}{}.", word[..1].to_ascii_uppercase(), &clause[1..])
-}
-
-/// A latency as its lane has it.
-fn seconds(seconds: f64) -> String {
-    number::span(SimSpan::from_micros((seconds * 1e6) as u64))
 }
 
 /// Whether a problem shows as unread records.
@@ -177,7 +171,7 @@ impl Toll {
 
     /// Such as `some waited for up to 9.2 s`.
     fn delayed(&self) -> Option<String> {
-        let wait = self.wait.map(seconds);
+        let wait = self.wait.map(number::latency);
         wait.map(|it| format!("some waited for up to {it}"))
             .or_else(|| self.fell_behind())
     }
@@ -193,6 +187,16 @@ impl Toll {
         let labels: Vec<_> = gone.iter().map(|it| it.0.label()).collect();
         let labels: Vec<_> = labels.iter().map(String::as_str).collect();
         (is_clear && !labels.is_empty()).then(|| listed(&labels, "or"))
+    }
+
+    /// A sentence, if consumers have fallen much further behind than in an earlier run.
+    fn longer_backlog(&self, before: &Self) -> Option<String> {
+        let (group, new) = self.unread.as_ref()?;
+        let old = before.unread.as_ref().map_or(0.0, |it| it.1);
+        let records = number::signed_count(*new);
+        // Without a wait of the producers, `delayed` has said so.
+        (self.wait.is_some() && 2.0 * old < *new)
+            .then(|| format!("`{group}` then has up to {records} records to catch up on."))
     }
 
     /// How a delay has shrunk against an earlier run, as a clause.
@@ -211,8 +215,11 @@ impl Toll {
             }
         });
         let of_producers = before.wait.and_then(|old| {
-            let earlier = seconds(old);
-            match self.wait.map(|it| (it < SMALLER * old, seconds(it))) {
+            let earlier = number::latency(old);
+            match self
+                .wait
+                .map(|it| (it < SMALLER * old, number::latency(it)))
+            {
                 None => Some(format!(
                     "no record is late, where some had waited for {earlier}"
                 )),
@@ -263,7 +270,7 @@ fn conclusion(story: &Story) -> String {
     let mut trials = problem.trials.iter();
     let has_price = trials.any(|it| it.verdict == FixVerdict::Harmful);
     let text = match problem.advice.first() {
-        Some(Remedy::RollBack) => "Only undoing the change helps.",
+        Some(Remedy::RollBack) => "The fix is to undo the change.",
         Some(remedy) => remedy.advice(),
         None if has_price => "No setting that was tried prevents this without other harm.",
         None => "No setting is known to prevent this.",
@@ -281,7 +288,7 @@ pub(super) fn result(scene: &Scene<'_>, story: &Story, has_change: bool) -> Stri
     let main_delay = match lead {
         Some(lead) if is_of_readers(lead) => toll.fell_behind(),
         Some(Symptom::Late | Symptom::Backlogged) => {
-            let wait = toll.wait.map(seconds);
+            let wait = toll.wait.map(number::latency);
             wait.map(|it| format!("records waited for up to {it}"))
         }
         _ => None,
@@ -346,5 +353,10 @@ pub(in crate::app::recording) fn with_change(
             (None, None) => "every record gets through in time, as before.".to_owned(),
         },
     };
-    joined([Some(result), toll.ongoing.or_else(|| brokers_down(scene))])
+    let cost = toll.longer_backlog(&before);
+    joined([
+        Some(result),
+        cost,
+        toll.ongoing.or_else(|| brokers_down(scene)),
+    ])
 }

@@ -69,6 +69,8 @@ pub(super) struct Harm<'a> {
     pub(super) error: Option<&'static str>,
     /// `None` if a caption with the whole chain follows.
     pub(super) cause: Option<&'a Explanation>,
+    /// How long it lasts, if its episode goes on for much longer, and so may its caption.
+    pub(super) span: Option<SimSpan>,
 }
 
 /// The first period within an episode that has at least this impact.
@@ -364,6 +366,12 @@ fn harm(scene: &Scene<'_>, harm: &Harm<'_>) -> Option<String> {
         Measure::Deleted => "stored records are deleted".to_owned(),
         Measure::Aborted => format!("records of {name} are aborted"),
         _ => return None,
+    };
+    let effect = match harm.span.map(SimSpan::as_seconds) {
+        Some(span @ 1.0..) if matches!(measure, Measure::Failed | Measure::Refused) => {
+            format!("For {}, {effect}", number::seconds(span))
+        }
+        _ => effect,
     };
     let reason = harm.cause.and_then(cause::direct);
     Some(sentence(&match (measure, reason) {

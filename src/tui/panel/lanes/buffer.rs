@@ -3,6 +3,7 @@
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::pairs::fits_result;
 use super::{
     LABEL_CELLS, Lane, Lanes, Plot, Space, equal_height, equalize, gauge, marked, mean, queues,
 };
@@ -96,14 +97,12 @@ pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
     }
 
     let bars = space.bars(theme, track, |it| it.max, Scale::Linear(1.0));
-    let peak = format!(
-        "peak {} of {}",
-        percent(track.series.total().max),
-        limit(view)
-    );
     let (glyph, style) = appearance(theme, track.periods.worst());
+    let peak = format!("{glyph} peak {}", percent(track.series.total().max));
+    let size = Some(format!(" of {}", limit(view)));
+    let size = size.filter(|it| fits_result(scene, space, text::width(&peak) + text::width(it)));
     let lane = Lane {
-        result: Some(Line::styled(format!("{glyph} {peak}"), style)),
+        result: Some(Line::styled(peak + &size.unwrap_or_default(), style)),
         is_list: true,
         ..Lane::new("fill", text, Plot::Bars(bars))
     };
@@ -361,8 +360,13 @@ fn refusals(scene: &Scene<'_>, space: Space, producer: ProducerIndex) -> Lane {
         0 => "none".to_owned(),
         _ => format!("{} QUEUE_FULL", number::count(total)),
     };
-    let text = marked(theme, "refused", Some(impact(Some(total as f64))), &text);
-    Lane::new("refused", vec![text], Plot::Bars(bars))
+    let line = |text: &str| marked(theme, "refused", Some(impact(Some(total as f64))), text);
+    let text = line(&text);
+    let is_long = total > 0 && !fits_result(scene, space, text.width() as u16);
+    Lane {
+        result: is_long.then(|| line(&number::count(total))),
+        ..Lane::new("refused", vec![text], Plot::Bars(bars))
+    }
 }
 
 /// By how much a counter grew in each column. A new client begins to count at zero.

@@ -157,6 +157,11 @@ pub(crate) fn differences(scene: &Scene<'_>) -> SortedMap<String, usize> {
     differences
 }
 
+/// Whether a result of this width fits beside the name of its run.
+pub(super) fn fits_result(scene: &Scene<'_>, space: Space, cells: u16) -> bool {
+    cells + text::width(scene.run_name()) < space.text_cells
+}
+
 /// Replaces a lane's text by its result and the name of its run.
 fn name(scene: &Scene<'_>, lane: &mut Lane, space: Space) {
     let name = scene.run_name();

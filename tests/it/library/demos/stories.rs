@@ -181,7 +181,7 @@ fn each_of_two_problems_follows_its_own_trigger() {
             "refused with RecordTooLargeException",
             "group g is paused",
             "group g falls behind",
-            "g has not caught up by the end. Only undoing the change helps.",
+            "g has not caught up by the end. The fix is to undo the change.",
         ],
     );
 }
@@ -298,4 +298,47 @@ fn a_dead_consumer_is_told_with_its_removal_and_no_standing_warning() {
     );
     // The two clients hash keys differently, which is no part of this incident.
     assert!(!labels(&recording).join(" ").contains("partitioner"));
+}
+
+#[test]
+fn a_harm_that_ends_long_before_the_recovery_is_told_with_its_length() {
+    let has_length = |timeline: &str| {
+        let text = OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", timeline);
+        let line = "own.toml --auto --to 40s --set max.block.ms=0";
+        let captions = labels(&record(&folder_with(&text), line)).join("\n");
+        let caption = found(r"(.*) records of shop are refused", &captions);
+        caption.starts_with("For ")
+    };
+
+    let kill = "{ at = '10s', do = 'broker kill 2 --for 15s' }";
+    let delay = "{ at = '12s', do = 'link delay shop 1 300ms --for 25s' }";
+    assert!(has_length(&format!("{kill}, {delay}")));
+    assert!(!has_length(kill));
+}
+
+#[test]
+fn a_slow_link_is_explained_by_the_request_limit_only_where_that_is_reached() {
+    let text = OUTAGE.replace("broker kill 2", "link delay shop * 1500ms");
+    let rdkafka = text.replace("config.buffer.memory = 524288", "client = 'librdkafka'");
+    for (text, reason) in [
+        (text, "only a few requests at a time"),
+        (rdkafka, "Responses come late"),
+    ] {
+        let recording = record(&folder_with(&text), "own.toml --auto --to 40s");
+        assert_tells(&recording, &["is delayed", reason]);
+    }
+}
+
+#[test]
+fn a_quota_is_called_shared_only_by_several_instances() {
+    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name shop \
+        --add-config producer_byte_rate=5000";
+    for (count, is_shared) in [(1, false), (3, true)] {
+        let text = OUTAGE.replace("broker kill 2 --for 15s", quota);
+        let text = format!("{text}\ncount = {count}\nconfig.client.id = 'shop'");
+        let recording = record(&folder_with(&text), "own.toml --auto --to 40s");
+        let why = found(r"(Why\?.*)", &labels(&recording).join("\n"));
+        assert!(why.contains("producer_byte_rate"), "{why}");
+        assert_eq!(why.contains("which 3 instances share"), is_shared, "{why}");
+    }
 }

@@ -9,7 +9,6 @@ use crate::insight::load_scale::scheduled_rate;
 use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
-use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::panel::lanes::{LABEL_CELLS, latency, mean};
 use crate::tui::style::text;
@@ -35,7 +34,7 @@ fn lists(clauses: &[String], ellipsis: &str) -> Vec<String> {
 }
 
 fn seconds(point: Point) -> String {
-    number::span(SimSpan::from_micros((point.value * 1e6) as u64))
+    number::latency(point.value)
 }
 
 impl Reader<'_> {
