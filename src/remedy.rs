@@ -402,8 +402,8 @@ remedies! {
 
     // === Records and keys ===
     LargerRecords: Setting {
-        advice: "Raise the size limits of both the producer and the topic",
-        further: ", or store the payload elsewhere.",
+        advice: "Raise each size limit that the records exceed",
+        further: ", the producer's and the topic's, or store the payload elsewhere.",
         set: ["max.request.size=BYTES"],
     }
     FitBatches: Setting {

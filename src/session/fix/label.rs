@@ -280,6 +280,20 @@ fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
             let member = consumers.find(|it| names::group(config, it.group) == group)?;
             return Some(member.settings.session_timeout_ms.to_string());
         }
+        Kind::Topic => {
+            let name = target.names.first()?;
+            let topic = config
+                .topic_indices()
+                .find(|&it| config.topic_name(it) == name)?;
+            let mut given = config
+                .topics
+                .get(topic.index())?
+                .existing
+                .as_ref()?
+                .given
+                .iter();
+            return given.rfind(|it| it.0 == key).map(|it| it.1.clone());
+        }
         Kind::Brokers | Kind::Controllers if target.names.is_empty() => (
             Component::Broker,
             config.kafka,

@@ -204,14 +204,15 @@ impl Story {
                 let own = harm.main().cause.links().first().map(|it| &it.text);
                 harm.symptom != Symptom::Unsent && own != first_link
             };
+            let at = steps::within(part.first..=part.last, SETTLED.times(2));
             let step = Step::Harm(Harm {
                 symptom: harm.symptom,
                 victim: played.moment_of(harm).victim,
                 error: self.findings.error_of(harm.symptom, &part).map(|it| it.0),
                 cause: has_reason.then_some(&harm.main().cause),
                 span: goes_on_after(episodes, part.last).then(|| part.last.since(part.first)),
+                earlier_cause: earlier_cause(beats, problem, at),
             });
-            let at = steps::within(part.first..=part.last, SETTLED.times(2));
             let is_slight = part.amount < RECORDS_SLIGHT && part.amount < most;
             let is_further = harm.symptom != lead.symptom;
             let rank = rank + usize::from(is_further) + 3 * usize::from(is_slight);
@@ -233,10 +234,21 @@ impl Story {
             problem,
             is_split,
             has_trigger: earlier.any(|it| matches!(it.step, Step::Trigger { .. })),
+            untold: shown.is_none().then_some(lead.symptom),
         };
         let since = cause.since().filter(|it| during.contains(it));
         beats.push(beat(at.max(since.unwrap_or(at)), Step::Cause(cause)));
     }
+}
+
+/// The start of a problem's fault, if the last trigger before `at` is later and no part of it.
+fn earlier_cause(beats: &[Beat<'_>], problem: &TestedProblem, at: SimTime) -> Option<SimTime> {
+    let triggers = beats.iter().filter(|it| it.at <= at);
+    let triggers = triggers.filter(|it| matches!(it.step, Step::Trigger { .. }));
+    let last = triggers.map(|it| it.at).max()?;
+
+    let own = problem.faults.iter().map(|it| it.at).max()?;
+    (SimTime::ZERO < own && own < last).then_some(own)
 }
 
 /// Whether an episode lasts well beyond a time.

@@ -21,6 +21,8 @@ pub(super) struct Cause<'a> {
     pub(super) is_split: bool,
     /// Whether an earlier caption has named a trigger.
     pub(super) has_trigger: bool,
+    /// The symptom, if no step of an episode has shown it.
+    pub(super) untold: Option<Symptom>,
 }
 
 /// The first link of a harm's chain, as a clause, unless the caption of a full buffer has said it.
@@ -185,6 +187,7 @@ impl Cause<'_> {
         let mut caption = match self.only_victim(scene) {
             _ if self.problem.is_limit_unconfirmed() => format!("A likely cause is that {root}."),
             Some(name) => format!("For `{name}`, the cause is that {root}."),
+            None if self.untold == Some(Symptom::Late) => format!("Records are delayed: {root}."),
             None => format!("Why? {}", sentence(root)),
         };
         for clause in clauses {

@@ -71,6 +71,8 @@ pub(super) struct Harm<'a> {
     pub(super) cause: Option<&'a Explanation>,
     /// How long it lasts, if its episode goes on for much longer, and so may its caption.
     pub(super) span: Option<SimSpan>,
+    /// When its cause began, if an unrelated trigger has come since.
+    pub(super) earlier_cause: Option<SimTime>,
 }
 
 /// The first period within an episode that has at least this impact.
@@ -374,9 +376,14 @@ fn harm(scene: &Scene<'_>, harm: &Harm<'_>) -> Option<String> {
         _ => effect,
     };
     let reason = harm.cause.and_then(cause::direct);
-    Some(sentence(&match (measure, reason) {
+    let told = sentence(&match (measure, reason) {
         (Measure::Abandoned, _) | (_, None) => effect,
         (Measure::Aborted, Some(reason)) => reason.to_owned(),
         (_, Some(reason)) => format!("{effect}: {reason}"),
-    }))
+    });
+    let origin = harm
+        .earlier_cause
+        .map(|it| number::seconds(it.as_seconds()));
+    let origin = origin.map(|it| format!("That is due to what began at {it}."));
+    Some(outcome::joined([Some(told), origin]))
 }

@@ -16,13 +16,17 @@ use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
 use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
 use crate::sim::command::property::{PropertyOwner, RECORD_SIZE};
+use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{ClientConfig, Peer};
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// More than the headers of a batch and of its only record.
 const OVERHEAD_BYTES: u32 = 128;
+/// A late request has been written within this time of its arrival.
+const LATE_WRITE: SimSpan = SimSpan::from_seconds(1);
 
 impl Context<'_> {
     /// Also notes a failure's fault in `evidence`, for the errors that follow from it.
@@ -34,7 +38,7 @@ impl Context<'_> {
             Harm::Abandoned => self.abandonment(producer, evidence),
             Harm::Aborted => self.abort(producer, evidence),
             Harm::Duplicated(cause) => self.duplicate(producer, cause, evidence),
-            Harm::Reordered => self.reordering(producer, evidence),
+            Harm::Reordered => self.reordering(incident, evidence),
         };
         if incident.harm.error().is_some() {
             evidence.last_error = Some(cause.clone());
@@ -534,9 +538,17 @@ impl Context<'_> {
             .after(mechanism, Link::now(text))
     }
 
-    fn reordering(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
+    fn reordering(self, incident: &Incident, evidence: &Evidence) -> Explanation {
+        let producer = incident.producer;
         let client = self.simulation.client_settings(producer);
+        let own = Some(ClientIndex::Producer(producer));
+        let mut late = self.simulation.symptoms(SymptomKind::LateRequest, own);
+        let is_late = late.any(|it| incident.at.since(it.last) < LATE_WRITE);
+
         let text = match client.max_in_flight() {
+            _ if is_late => {
+                "a request arrived late, on a connection that the client had replaced".to_owned()
+            }
             limit @ 2.. if !client.is_idempotent() => format!(
                 "a later batch overtook a retry (enable.idempotence=false, \
                  max.in.flight.requests.per.connection={limit})"

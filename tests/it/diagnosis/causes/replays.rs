@@ -491,6 +491,31 @@ fn a_full_disk_names_a_topic_only_if_that_has_most_of_the_writes() {
 }
 
 #[test]
+fn records_that_are_reordered_without_any_retry_are_not_blamed_on_one() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "run.toml",
+        "scenario.duration = '50s'
+        cluster.brokers = 3
+        topic = [{ name = 'clicks', partitions = 6, replication-factor = 3 }]
+        timeline = [{ at = '15s', do = 'link cut app * --for 18s' }]
+        [[producer]]
+        name = 'app'
+        client = 'librdkafka'
+        config = { message.timeout.ms = 10000, retries = 0 }
+        load = [{ topic = 'clicks', rate = 500 }]",
+    );
+    let report = sandbox
+        .run("run run.toml --format json --replay-budget 0", 0)
+        .json();
+    assert!(total(&report, "reordered") > 0);
+
+    let chains: String = diagnoses(&report).iter().map(chain).collect();
+    assert!(chains.contains("that the client had replaced"), "{chains}");
+    assert!(!chains.contains("overtook a retry"), "{chains}");
+}
+
+#[test]
 fn a_sample_of_chains_names_a_real_cause_among_three_faults() {
     const KNOWN_MISSES: [u64; 0] = [];
     assert_eq!(misses(4), KNOWN_MISSES);

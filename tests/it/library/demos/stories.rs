@@ -342,3 +342,19 @@ fn a_quota_is_called_shared_only_by_several_instances() {
         assert_eq!(why.contains("which 3 instances share"), is_shared, "{why}");
     }
 }
+
+#[test]
+fn a_harm_is_not_left_to_the_unrelated_fault_before_it() {
+    let captions = |timeline: &str| {
+        let text = OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", timeline);
+        let line = "own.toml --auto --to 40s --set max.block.ms=0";
+        labels(&record(&folder_with(&text), line)).join("\n")
+    };
+
+    let cut = "{ at = '10s', do = 'link cut shop * --for 15s' }";
+    let both = captions(&format!(
+        "{cut}, {{ at = '12s', do = 'disk slow 3 50MB/s' }}"
+    ));
+    assert!(both.contains("due to what began at 10 s"), "{both}");
+    assert!(!captions(cut).contains("due to what began"));
+}
