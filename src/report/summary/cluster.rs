@@ -35,6 +35,12 @@ fn moving_text<'a>(
     ))
 }
 
+/// The seconds to add to a run that ends under-replicated: its length, or the rest of a roll.
+fn replica_extension(simulation: &Simulation) -> f64 {
+    let roll = simulation.roll_time_left().as_seconds();
+    roll.max(simulation.now().as_seconds())
+}
+
 impl Source<'_> {
     pub(super) fn partitions(self, row: &mut Row) {
         let summary = self.summary;
@@ -145,8 +151,7 @@ impl Source<'_> {
             "`{}` ends with {left} of {replicas} in sync",
             names::partition(config, weakest.index),
         ));
-        let roll = simulation.roll_time_left().as_seconds();
-        row.extension = Some(roll.max(simulation.now().as_seconds()));
+        row.extension = Some(replica_extension(simulation));
 
         let has_replica = |broker| {
             self.insight

@@ -241,14 +241,14 @@ impl Story {
     }
 }
 
-/// The start of a problem's fault, if the last trigger before `at` is later and no part of it.
+/// The start of a problem's fault, if replays have cleared a later trigger that precedes `at`.
 fn earlier_cause(beats: &[Beat<'_>], problem: &TestedProblem, at: SimTime) -> Option<SimTime> {
     let triggers = beats.iter().filter(|it| it.at <= at);
     let triggers = triggers.filter(|it| matches!(it.step, Step::Trigger { .. }));
     let last = triggers.map(|it| it.at).max()?;
 
     let own = problem.faults.iter().map(|it| it.at).max()?;
-    (SimTime::ZERO < own && own < last).then_some(own)
+    (SimTime::ZERO < own && own < last && problem.has_no_other_fault()).then_some(own)
 }
 
 /// Whether an episode lasts well beyond a time.

@@ -467,18 +467,19 @@ fn misses(count: usize) -> Vec<u64> {
 #[test]
 fn a_full_disk_names_a_topic_only_if_that_has_most_of_the_writes() {
     let why_with = |rates: [u32; 3]| {
-        let mut text = "scenario.duration = '20s'
-            cluster = { brokers = 3, disk-size = '10MB' }\n"
-            .to_owned();
-        for (name, rate) in ["logs", "orders", "clicks"].into_iter().zip(rates) {
-            text += &format!(
+        let tables = |(name, rate): (&str, u32)| {
+            format!(
                 "[[topic]]\nname = '{name}'\npartitions = 3\nreplication-factor = 3
                 [[producer]]\nname = '{name}-app'
                 load = [{{ topic = '{name}', rate = {rate}, value.bytes = 4000 }}]\n"
-            );
-        }
+            )
+        };
+        let topics = ["logs", "orders", "clicks"].into_iter().zip(rates);
+        let tables: String = topics.map(tables).collect();
+        let head = "scenario.duration = '20s'\ncluster = { brokers = 3, disk-size = '10MB' }";
+
         let sandbox = Sandbox::empty();
-        sandbox.write("run.toml", text);
+        sandbox.write("run.toml", format!("{head}\n{tables}"));
         let line = "run run.toml --format json --replay-budget 0";
         sandbox.run(line, 0).json()["answer"]["why"].to_string()
     };
