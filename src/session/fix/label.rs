@@ -282,17 +282,11 @@ fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
         }
         Kind::Topic => {
             let name = target.names.first()?;
-            let topic = config
-                .topic_indices()
-                .find(|&it| config.topic_name(it) == name)?;
-            let mut given = config
-                .topics
-                .get(topic.index())?
-                .existing
-                .as_ref()?
-                .given
-                .iter();
-            return given.rfind(|it| it.0 == key).map(|it| it.1.clone());
+            let mut topics = config.topic_indices();
+            let topic = topics.find(|&it| config.topic_name(it) == name)?;
+            let existing = config.topics.get(topic.index())?.existing.as_ref()?;
+            let (_, value) = existing.given.iter().rfind(|it| it.0 == key)?;
+            return (config::shown(key, value) == *value).then(|| value.clone());
         }
         Kind::Brokers | Kind::Controllers if target.names.is_empty() => (
             Component::Broker,

@@ -43,17 +43,11 @@ const fn has_own_step(mechanism: Mechanism) -> bool {
 
 /// Whether a harmed producer has a connection that takes no further request.
 fn is_at_request_limit(scene: &Scene<'_>, problem: &TestedProblem) -> bool {
+    let simulation = scene.session.simulation();
     problem.lead().whole().producers().any(|producer| {
-        let limit = scene
-            .session
-            .simulation()
-            .client_settings(producer)
-            .max_in_flight();
-        scene
-            .view(producer)
-            .connections
-            .iter()
-            .any(|it| limit <= it.in_flight)
+        let limit = simulation.client_settings(producer).max_in_flight();
+        let view = scene.view(producer);
+        view.connections.iter().any(|it| limit <= it.in_flight)
     })
 }
 
