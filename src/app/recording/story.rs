@@ -65,6 +65,13 @@ fn is_start_up(period: &Period) -> bool {
     period.impact == Impact::Cost && period.to <= STARTED
 }
 
+/// Whether an episode lasts well beyond a time.
+fn goes_on_after(episodes: &[Period], at: SimTime) -> bool {
+    episodes
+        .iter()
+        .any(|it| it.from <= at && at + GAP.times(2) < it.to)
+}
+
 /// Whether the transaction markers show a symptom.
 pub(super) const fn is_of_transactions(symptom: Symptom) -> bool {
     use WarningKind::{ReadersWaitForTransaction, TransactionTimedOut};

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::cause::Cause;
 use super::steps::{self, Harm, Step};
-use super::{GAP, SETTLED, Story, events, history, is_start_up, tracks};
+use super::{GAP, SETTLED, Story, events, goes_on_after, history, is_start_up, tracks};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::history::{History, Period};
@@ -249,13 +249,6 @@ fn earlier_cause(beats: &[Beat<'_>], problem: &TestedProblem, at: SimTime) -> Op
 
     let own = problem.faults.iter().map(|it| it.at).max()?;
     (SimTime::ZERO < own && own < last && problem.has_no_other_fault()).then_some(own)
-}
-
-/// Whether an episode lasts well beyond a time.
-pub(super) fn goes_on_after(episodes: &[Period], at: SimTime) -> bool {
-    episodes
-        .iter()
-        .any(|it| it.from <= at && at + GAP.times(2) < it.to)
 }
 
 fn starts(trigger: &Trigger, episode: &Period) -> bool {

@@ -1,7 +1,6 @@
 //! The turning points of an incident that no command causes, such as Kafka's own timers.
 
-use super::beats::goes_on_after;
-use super::{GAP, SETTLED};
+use super::{GAP, SETTLED, goes_on_after};
 use crate::compact::Sort;
 use crate::insight::history::Period;
 use crate::insight::names;
