@@ -150,12 +150,10 @@ impl<'a> Context<'a> {
             Step::ResizeDisk(other, _) if other == broker => Some(false),
             _ => it.breaks(&Property::Disk(broker), Aspect::Space),
         });
-        match attribute_to(fill.filter(|it| it.is_fault).or(resize)) {
-            Cause::Unknown => self
-                .heaviest_topic(broker)
-                .map_or(Cause::Unknown, Cause::Root),
-            cause => cause,
-        }
+        attribute_to(fill.filter(|it| it.is_fault).or(resize)).or_else(|| {
+            self.heaviest_topic(broker)
+                .map_or(Cause::Unknown, Cause::Root)
+        })
     }
 
     /// The one of several topics that has had most of a broker's writes.
