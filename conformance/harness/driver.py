@@ -34,6 +34,7 @@ PROBES = [
     "tools",
     "client_tools",
     "tool_flags",
+    "tool_refusals",
     "partitions_added",
     "transactions",
     "failover",
