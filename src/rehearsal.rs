@@ -43,7 +43,7 @@ use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::why::Chain;
 use crate::rehearsal::goals::Losses;
-use crate::rehearsal::handover::{Harm, OutageWatch, Risk, State};
+use crate::rehearsal::handover::{Harm, OutageWatch, Pauses, Risk, State};
 use crate::rehearsal::verdict::Recovery;
 use crate::sim::Simulation;
 use crate::sim::config::focus::Focus;
@@ -186,6 +186,7 @@ pub struct Rehearsal {
     /// The acknowledged records that the operator has deleted without need.
     deleted: u64,
     outages: OutageWatch,
+    pub(crate) pauses: Pauses,
     /// The teams that own what paged before the operator's first change, each with the host.
     paged_owners: Vec<(&'static str, Peer)>,
     /// The hosts that paged or suffered before the operator's first change.
@@ -244,6 +245,7 @@ impl Rehearsal {
             allowed: Vec::new(),
             deleted: 0,
             outages: OutageWatch::default(),
+            pauses: Pauses::default(),
             paged_owners: Vec::new(),
             victims: Vec::new(),
             taken: 0,
@@ -330,7 +332,7 @@ impl Rehearsal {
         }
         let firing = self.firing();
         let entries = given.get(self.taken..).unwrap_or_default();
-        self.watch_outages(entries, now.since(previous), simulation, insight);
+        self.watch_operator(entries, now.since(previous), simulation, insight);
         self.taken += entries.len();
         // An escalation counts from the reply, or its step would reveal early that it is right.
         let past = attempt.log.until(now).iter();

@@ -48,6 +48,9 @@ pub(crate) use expand::is_name;
 /// The most bytes in any output, pipe or variable, and in all written files together.
 const TEXT_BYTES_MAX: usize = 8 << 20;
 
+pub(crate) const GUARD_WARNING: &str = "kafka-consumer-groups.sh exits with 0 even when it refuses, \
+    so a test of its status guards nothing; search its output for `Error` instead";
+
 /// The run that commands act on.
 pub(crate) trait Backend {
     /// Runs one line of the command grammar.
@@ -98,13 +101,49 @@ pub(crate) struct Watch {
     pub(crate) follows_from: Option<SimTime>,
 }
 
-/// Assumptions that were made to run an input without failing.
+/// What the result of an input does not show, such as the assumptions that it needed.
 #[derive(Clone, Default)]
 pub(crate) struct Caveats {
     /// A condition that kdrill could not test, or a host whose name is an unset variable.
     pub(crate) untested: Option<Problem>,
     /// A note on a host that the scenario does not have.
     pub(crate) unknown_host: Option<String>,
+    /// Its first failure, also where that is shown only as part of the output.
+    pub(crate) failure: Option<Problem>,
+    /// Whether it tests a status to which [`GUARD_WARNING`] applies.
+    pub(crate) has_blind_guard: bool,
+    /// Whether `exit` or `set -e` would have ended a script.
+    pub(crate) has_exited: bool,
+    /// The commands that were refused with the status 0, if nothing else has failed.
+    pub(crate) refused: Vec<String>,
+    /// The commands of the same tool that succeeded.
+    pub(crate) accepted: Vec<String>,
+}
+
+/// The options of `set` that change the control flow.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Switches {
+    exits_on_error: bool,
+    is_pipefail: bool,
+}
+
+impl Switches {
+    /// Applies the arguments of `set`. Other options are ignored.
+    fn set(&mut self, arguments: &[String]) {
+        let mut is_on = false;
+        for word in arguments {
+            let letters = word.strip_prefix(['-', '+']);
+            if letters.is_some() {
+                is_on = word.starts_with('-');
+            }
+
+            if word == "errexit" || letters.is_some_and(|it| it.contains('e')) {
+                self.exits_on_error = is_on;
+            } else if word == "pipefail" {
+                self.is_pipefail = is_on;
+            }
+        }
+    }
 }
 
 /// The shell state that persists between inputs. Rewinding the run does not change it.
@@ -119,8 +158,10 @@ pub(crate) struct State {
     files: SortedMap<String, Arc<str>>,
     /// Where real files may be read.
     pub(crate) folders: Vec<PathBuf>,
-    /// Whether a command on a broker that does not exist fails, as in a runbook that is checked.
-    pub(crate) checks_brokers: bool,
+    /// Whether the inputs are the lines of a runbook under test. They then share their switches,
+    /// and a command on a broker that does not exist fails.
+    pub(crate) is_runbook: bool,
+    pub(crate) switches: Switches,
     /// When each process was last asked to start.
     starts: SortedMap<Process, SimTime>,
     /// When each broker or producer was last stopped by scaling its workload down.
@@ -130,6 +171,8 @@ pub(crate) struct State {
     /// The credentials in everything that has entered the shell.
     pub(crate) secrets: Secrets,
     pub(crate) status: u8,
+    /// Whether that status is from a tool that exits with 0 after a refusal.
+    hides_refusals: bool,
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.
     pub(crate) partial_output: Option<String>,
@@ -180,6 +223,9 @@ impl State {
         self.watch = None;
         self.caveats = Caveats::default();
         self.has_failed_change = false;
+        if !self.is_runbook {
+            self.switches = Switches::default();
+        }
         // Do not charge this input for earlier work, such as reading a runbook.
         self.secrets.take_cost();
         self.secrets.set_public(&backend.names().all());

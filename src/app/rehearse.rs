@@ -69,6 +69,9 @@ pub(crate) struct Options {
     /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub(crate) set: Vec<String>,
+    /// Print the whole debrief on a terminal too, and not only its opening.
+    #[arg(short, long)]
+    pub(crate) verbose: bool,
 }
 
 impl Options {
@@ -153,7 +156,7 @@ pub(crate) fn execute(
             count(unplayed.len() as u64, "script line")
         ));
     }
-    let published = if mode.is_some() {
+    if mode.is_some() {
         for entry in session.command_log().entries() {
             if let Kind::Refused(why) = &entry.kind {
                 print_error(&escaped(&format!(
@@ -162,14 +165,21 @@ pub(crate) fn execute(
                 )));
             }
         }
-        review.map(|it| publish_review(&it, file, request.format))
-    } else {
-        // Only the Markdown quotes and labels the inputs as a review does.
-        review.map(|it| {
-            let json = it.debrief.json();
-            write(&it.basic_markdown(), &json, file, request.format)
-        })
-    };
+    }
+    let published = review.map(|review| {
+        let is_brief = !options.verbose && Destination::stdout().is_terminal();
+        let text = match request.format {
+            Format::Text => is_brief.then(|| Page::brief(&review)),
+            Format::Json if mode.is_some() => Some(review.json()),
+            Format::Json => Some(review.debrief.json()),
+        };
+        // Without a mode, only the Markdown quotes and labels the inputs as a review does.
+        let markdown = match mode {
+            Some(_) => review.markdown(),
+            None => review.basic_markdown(),
+        };
+        print(text.as_ref().unwrap_or(&markdown), &markdown, file)
+    });
     let published = published.ok_or_else(|| refuse("error: no incident to rehearse"))?;
     Ok(published.merge(exit_of(session.verdict())))
 }
@@ -224,21 +234,19 @@ pub fn publish_review(review: &Review, file: Option<Destination>, format: Format
     write(&review.markdown(), &review.json(), file, format)
 }
 
-/// [`publish_review`] for a terminal, whose last screen has the verdict, the score and the cause.
+/// [`publish_review`] for a terminal, which gets only the opening unless it `is_verbose`.
 pub(crate) fn conclude(
     review: &Review,
-    was_shown: bool,
+    is_verbose: bool,
     file: Option<Destination>,
     format: Format,
 ) -> Exit {
-    match format {
-        Format::Text => print(
-            &Page::exit_text(review, was_shown),
-            &review.markdown(),
-            file,
-        ),
-        Format::Json => publish_review(review, file, format),
-    }
+    let text = match format {
+        Format::Json => return publish_review(review, file, format),
+        Format::Text if is_verbose => Page::of(&review.debrief, Some(review)).plain(),
+        Format::Text => Page::brief(review),
+    };
+    print(&text, &review.markdown(), file)
 }
 
 fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) -> Exit {
@@ -277,7 +285,8 @@ pub fn open_rehearsal_with(
     let name = escaped(&scenario.name);
     Err(format!(
         "error: `{name}` is not a rehearsal: it has no [[victory]]\n\n\
-         see `incidents` in `kdrill list`, or use `kdrill run {name}`"
+         see `incidents` in `kdrill list`, use `kdrill run {name}`, or step through \
+         planned maintenance with `--runbook FILE.md`"
     ))
 }
 
@@ -317,14 +326,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_exit_text_contains_the_score_and_the_cause() {
+    fn the_brief_debrief_has_the_unmet_goals_the_score_and_the_cause() {
         let source = Source::Embedded("missing-replica".to_owned());
         let scenario = open_rehearsal_with(&source, None, &[]).unwrap();
-        let review = Session::open(scenario, Memory::ForwardsOnly).quick_review();
-        let review = review.unwrap();
-        let [summary, whole] = [true, false].map(|it| Page::exit_text(&review, it));
-        assert!(summary.contains("Score: ") && summary.contains(&review.debrief.cause));
-        assert!(!summary.contains("Goals") && whole.contains("\nGoals\n"));
-        assert!(whole.ends_with(&summary));
+        let mut session = Session::open(scenario, Memory::ForwardsOnly);
+        play(&mut session, &[]).unwrap();
+        let review = summarized(session.quick_review().unwrap(), &session);
+
+        let brief = Page::brief(&review);
+        for part in [
+            "Lost: ",
+            "Score: ",
+            "- Goal not met: ",
+            "Replicas",
+            "Root cause",
+        ] {
+            assert!(brief.contains(part), "{brief}");
+        }
+        assert!(!brief.contains("Timeline") && review.markdown().contains("## Timeline"));
     }
 }

@@ -1,10 +1,14 @@
 //! `kdrill runbook`, which plays a Markdown runbook's commands against an incident, and `kdrill
 //! rehearse --runbook`, which shows it as a checklist.
 
+mod ending;
 mod harm;
 mod play;
 mod render;
 mod report;
+mod run;
+mod stepping;
+mod verdict;
 mod waiting;
 
 use std::path::{Path, PathBuf};
@@ -19,11 +23,13 @@ use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::runbook::{Runbook, Variable};
-use crate::scenario::{self, Loaded, Overrides, select};
+use crate::scenario::{self, Loaded, Overrides, Source, select};
 use crate::sim::config::DURATION_MAX;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::Checklist;
+
+pub(crate) use stepping::Maintenance;
 
 /// Time added to the run for the runbook's own waits, in addition to the pauses.
 const WAITS: SimSpan = SimSpan::from_seconds(1_800);
@@ -58,7 +64,8 @@ pub struct RunbookOptions {
     /// Allow only real actions, with their delays, or every command.
     #[arg(long, value_name = "MODE", value_enum, default_value = "operator")]
     mode: Mode,
-    /// Also fail for unsupported lines, changes that cost points, and records that failed.
+    /// Also fail for unsupported lines and for warnings, such as a risk that is left or records
+    /// that failed or were never sent.
     #[arg(long)]
     strict: bool,
     /// Override the random seed, which also varies the incident.
@@ -71,7 +78,7 @@ pub struct RunbookOptions {
     set: Vec<String>,
     #[command(flatten)]
     monitor: MonitorOptions,
-    /// Include each command's output in the text report.
+    /// Print the whole text report on a terminal too, with each command's output.
     #[arg(short, long)]
     verbose: bool,
     /// Report format.
@@ -143,7 +150,8 @@ impl Selection {
 #[command(mut_arg("variables", |it| it.requires("runbook")))]
 #[command(mut_arg("sections", |it| it.requires("runbook")))]
 pub struct ChecklistOptions {
-    /// Show this Markdown runbook as a checklist; `kdrill runbook` plays it headless.
+    /// Step through this Markdown runbook, in an incident or as planned maintenance on any other
+    /// scenario; `kdrill runbook` plays it headless.
     #[arg(long, value_name = "FILE.md", conflicts_with = "script")]
     runbook: Option<PathBuf>,
     #[command(flatten)]
@@ -197,16 +205,19 @@ impl RunbookOptions {
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;
         let text = match self.format {
+            Format::Text if destination.is_terminal() && !self.verbose => {
+                render::brief(&report, "`--verbose` shows each of them.")
+            }
             Format::Text => render::text(&report, self.verbose),
             Format::Json => format!("{:#}\n", serde_json::to_value(&report).unwrap_or_default()),
             Format::Junit => render::junit(&report),
         };
         destination.write(&text).map_err(unwritten)?;
-        Ok(report.exit())
+        Ok(report.verdict.exit())
     }
 
     fn load(&self, commands: usize) -> Result<Stage, String> {
-        let mut overrides = Overrides {
+        let overrides = Overrides {
             seed: self.seed,
             vary: self.seed,
             set: [
@@ -221,6 +232,19 @@ impl RunbookOptions {
             .cluster
             .apply(select::one(&self.scenario)?, &overrides)?
             .source;
+        let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
+        Stage::open(&source, overrides, self.at, pauses)
+    }
+}
+
+impl Stage {
+    /// `pauses` is the time that passes between the commands.
+    fn open(
+        source: &Source,
+        mut overrides: Overrides,
+        at: Option<SimSpan>,
+        pauses: SimSpan,
+    ) -> Result<Self, String> {
         let open = |overrides: &Overrides| {
             scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };
@@ -229,15 +253,21 @@ impl RunbookOptions {
 
         let plan = scenario.plan.as_ref();
         if plan.is_none_or(|it| it.victory.is_empty() || it.deadline.is_some()) {
-            let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
-            let start = self.at.unwrap_or_default().max(duration);
+            let start = at.unwrap_or_default().max(duration);
             overrides.until = Some((start.min(DURATION_MAX) + pauses + WAITS).min(DURATION_MAX));
             scenario = open(&overrides)?;
         }
-        Ok(Stage {
+        Ok(Self {
             scenario,
             overrides,
             duration,
         })
+    }
+
+    /// When a runbook begins unless it waits for a page: `at`, or soon after the last fault.
+    fn start(&self, at: Option<SimSpan>) -> SimSpan {
+        let last_fault = self.scenario.setup.timeline.iter().map(|(at, _)| *at).max();
+        let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + waiting::SETTLING;
+        at.unwrap_or(settled).min(self.scenario.config.duration)
     }
 }

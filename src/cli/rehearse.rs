@@ -20,11 +20,12 @@ use crate::app::rehearse::{
     self, Arranged, Detail, Format, Request, Setting, Twists, attempts, own_cluster, picker,
     replay_command, verify,
 };
-use crate::os::{Exit, protect_inputs};
+use crate::app::runbook::Maintenance;
+use crate::os::{Exit, open_output, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::report::serve::Exporter;
 use crate::scenario::transplant::twist::Twist;
-use crate::scenario::{Source, library, select};
+use crate::scenario::{Overrides, Source, library, select};
 use crate::tui::{Checklist, Run, Start};
 
 use recorder::Recorder;
@@ -128,6 +129,11 @@ impl Rehearse {
         }
         let named = args.scenario.as_ref().map(named_incident);
         let named = named.transpose().map_err(refuse)?;
+        if let Some((source, checklist)) = named.as_ref().zip(checklist.as_ref())
+            && let Some(maintenance) = self.maintenance(source)?
+        {
+            return self.step_through(&maintenance, checklist.clone(), exporter);
+        }
         let own = &self.options.cluster;
         // Other options can refer to the names of the incident as written.
         let can_vary = (args.seed.is_none() && own.on.is_none())
@@ -186,6 +192,65 @@ impl Rehearse {
         }
         let replay = (variant > 0).then(|| replay_command(&arguments));
         rehearse::execute(&request, &self.options, replay, arranged.trials).map(Into::into)
+    }
+
+    /// `None` unless the scenario, on its own cluster, has no goals.
+    fn maintenance(&self, source: &Source) -> Result<Option<Maintenance>, Exit> {
+        let own = &self.options.cluster;
+        if own.on.is_some() || own.variant > Some(0) || own.twist.is_some() {
+            return Ok(None);
+        }
+        let overrides = Overrides {
+            seed: self.args.seed,
+            vary: self.args.seed,
+            set: self.options.overrides(),
+            until: None,
+        };
+        Maintenance::of(source, overrides)
+    }
+
+    /// Shows planned maintenance beside its runbook, and then judges the steps that were taken.
+    fn step_through(
+        &self,
+        maintenance: &Maintenance,
+        checklist: Checklist,
+        exporter: Option<&Exporter>,
+    ) -> Result<ExitCode, Exit> {
+        let args = &self.args;
+        if self.format() == Format::Json {
+            return Err(refuse(
+                "error: for a JSON report of maintenance, use `kdrill runbook`",
+            ));
+        }
+        let inputs = maintenance
+            .files()
+            .iter()
+            .chain(&args.scenario)
+            .chain(&args.screen.looks.config);
+        let file = args
+            .debrief
+            .as_deref()
+            .map(|it| open_output(Some(it), inputs))
+            .transpose()?;
+        let session = maintenance.begin(self.options.mode.unwrap_or(Mode::Operator))?;
+
+        let own = dashboard::serve(self.serve_metrics)?;
+        let extras = Extras {
+            exporter: own.as_ref().or(exporter),
+            checklist: Some(checklist),
+            ..Extras::default()
+        };
+        let outcome = dashboard::show(Start::Run(Box::new(session)), &args.screen, extras)?;
+
+        let stepped = outcome
+            .run
+            .and_then(|run| Some((run.model.checklist()?.clone(), run.session)));
+        let Some((checklist, session)) = stepped.filter(|it| it.0.has_begun()) else {
+            return Ok(outcome.exit.code().into());
+        };
+        maintenance
+            .conclude(session, &checklist, file, self.options.verbose)
+            .map(Into::into)
     }
 
     const fn format(&self) -> Format {
@@ -282,8 +347,7 @@ impl Rehearse {
         let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());
         };
-        let was_shown = run.model.debrief.is_some() && !screen.is_plain();
-        let exit = rehearse::conclude(&review, was_shown, file, request.format);
+        let exit = rehearse::conclude(&review, self.options.verbose, file, request.format);
         recorder.into_inner().finish(&run, &review);
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),

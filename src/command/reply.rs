@@ -6,9 +6,21 @@ pub(crate) struct Reply {
     pub(crate) stdout: String,
     /// Trailing messages from the tool and from kdrill.
     pub(crate) stderr: String,
+    /// The exit status of a tool that fails after it has run.
+    pub(crate) status: u8,
+    /// The error for the part of a command that was refused, if the rest was carried out.
+    pub(crate) refusal: Option<String>,
 }
 
 impl Reply {
+    pub(crate) fn new(stdout: String, stderr: String) -> Self {
+        Self {
+            stdout,
+            stderr,
+            ..Self::default()
+        }
+    }
+
     /// Both streams, as a terminal shows them.
     pub(crate) fn text(self) -> String {
         self.stdout + &self.stderr
@@ -23,7 +35,6 @@ impl Reply {
 
 impl From<String> for Reply {
     fn from(stdout: String) -> Self {
-        let stderr = String::new();
-        Self { stdout, stderr }
+        Self::new(stdout, String::new())
     }
 }

@@ -40,10 +40,6 @@ impl<T> SortedSet<T> {
         self.iter().next()
     }
 
-    pub(crate) fn last(&self) -> Option<&T> {
-        self.iter().next_back()
-    }
-
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
         self.0.retain(|item, ()| keep(item));
     }

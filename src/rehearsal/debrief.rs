@@ -187,7 +187,7 @@ impl Debrief {
             let overdue = simulation.records_waiting_over(objective.within);
             let mut budget = Budget::of(objective, &account, late + overdue);
             budget.bad = budget.bad.saturating_sub(plan.unavoidable);
-            budget
+            budget.with_unsent(objective, handover.withheld)
         });
         let times = times(rehearsal, entries, verdict);
         let (score, costs) = grade::score(rehearsal, attempt, handover, budget, now);

@@ -91,6 +91,8 @@ pub(crate) struct Wording {
     pub(crate) ended_before_twist: bool,
     /// The lines of the run's summary.
     pub(crate) summary: Vec<String>,
+    /// The same for an opening of one screen.
+    pub(crate) brief_summary: String,
 }
 
 /// What a goal needs, and its state at the end.
@@ -296,6 +298,7 @@ impl Review {
                     .as_ref()
                     .is_some_and(|it| rehearsal.now < it.until),
                 summary: Vec::new(),
+                brief_summary: String::new(),
                 clock,
                 verdict: debrief::verdict_text(
                     rehearsal.verdict_after(attempt.log.entries()),

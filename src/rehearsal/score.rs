@@ -28,7 +28,8 @@ pub const TIME: u32 = 20;
 pub struct Budget {
     /// Records that the application wanted to send.
     pub records: u64,
-    /// Records that were refused, failed, lost, abandoned or late.
+    /// Records that were refused, failed, lost, abandoned or late, or that the operator kept from
+    /// being sent.
     pub bad: u64,
     /// The number of bad records that the objective allows.
     pub allowed: f64,
@@ -42,12 +43,21 @@ impl Budget {
         let records = account.sent + tally.refused;
         let lost = tally.acknowledged_lost + tally.abandoned_absent;
         let bad = tally.refused + tally.failed() + lost + late;
+        Self::new(objective, records, bad)
+    }
+
+    fn new(objective: Objective, records: u64, bad: u64) -> Self {
         let share_bad = f64::from(1_000_000 - objective.share_ppm.min(1_000_000)) / 1e6;
         Self {
             records,
             bad,
             allowed: records as f64 * share_bad,
         }
+    }
+
+    /// This budget with the records that the operator has kept from being sent, all of them bad.
+    pub(crate) fn with_unsent(self, objective: Objective, unsent: u64) -> Self {
+        Self::new(objective, self.records + unsent, self.bad + unsent)
     }
 
     /// The fraction of the budget used; above 1 if it is exceeded.

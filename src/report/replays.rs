@@ -10,7 +10,7 @@ use crate::session::faults::Fault;
 use crate::session::replay::causes::{Causes, Conclusion, Tested};
 use crate::session::replay::problem::TestedProblem;
 use crate::text::number;
-use crate::text::strings::{escaped, listed};
+use crate::text::strings::{capitalized, escaped, listed};
 
 /// The most commands that one sentence names.
 const NAMED_MAX: usize = 4;
@@ -38,16 +38,6 @@ pub(super) fn command(fault: &Fault) -> String {
         escaped(&fault.name(|it| format!("`{it}`"))),
         rounded(fault.at.as_seconds())
     )
-}
-
-pub(super) fn capitalized(text: &str) -> String {
-    let mut characters = text.chars();
-    characters
-        .next()
-        .into_iter()
-        .flat_map(char::to_uppercase)
-        .chain(characters)
-        .collect()
 }
 
 /// Capitalizes a plain first word. Settings, metrics, partitions and calls keep their case.

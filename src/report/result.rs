@@ -1,7 +1,6 @@
 //! The `Result` of a report's opening: what happened to the records, and to the expectations.
 
 use super::details::Details;
-use super::replays::capitalized;
 use super::{Report, harms, latency};
 use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::caveat::{Caveat, CaveatKind};
@@ -12,7 +11,7 @@ use crate::insight::triage::Symptom;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::problem::TestedProblem;
 use crate::text::number::{self, plural};
-use crate::text::strings::escaped;
+use crate::text::strings::{capitalized, escaped};
 
 /// The most warnings that are named.
 const WARNINGS_MAX: usize = 3;

@@ -11,7 +11,6 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use strum::VariantArray;
 
-use super::replays::capitalized;
 use super::rounded;
 use crate::insight::Insight;
 use crate::insight::comparison::Measure;
@@ -26,7 +25,7 @@ use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 use crate::text::number;
-use crate::text::strings::escaped;
+use crate::text::strings::{capitalized, escaped};
 use sparkline::Sparkline;
 pub(crate) use text::Style;
 
@@ -160,6 +159,7 @@ pub(crate) fn summarized(mut review: Review, session: &Session) -> Review {
     let table = SummaryTable::of(session, &session.run_summary());
     let text = table.text_within(COLUMNS, Style::default());
     review.wording.summary = text.lines().map(str::to_owned).collect();
+    review.wording.brief_summary = table.brief_text(Style::default());
     review.summary = Some(table.json());
     review
 }
@@ -186,8 +186,13 @@ impl Row {
         <&str>::from(self.kind).to_lowercase()
     }
 
-    fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         escaped(&self.clauses.join("; "))
+    }
+
+    /// Puts a clause before the figures, where a brief table shows it too.
+    pub(crate) fn introduce(&mut self, clause: &str) {
+        self.clauses.insert(0, clause.to_owned());
     }
 
     fn add(&mut self, clause: impl Into<String>) {

@@ -6,20 +6,40 @@ use std::sync::Arc;
 use super::spec::RunSpec;
 use super::{Memory, Session};
 use crate::insight::Insight;
-use crate::rehearsal::Rehearsal;
+use crate::os::interrupt::Interrupted;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
+use crate::rehearsal::{Mode, Rehearsal};
 use crate::scenario::Loaded;
 use crate::sim::time::SimTime;
 
 impl Session {
     /// A run of a scenario without goals, whose handover compares it with the cluster at `begins`.
-    pub(crate) fn for_maintenance(scenario: Loaded, begins: SimTime) -> Self {
+    pub(crate) fn for_maintenance(scenario: Loaded, begins: SimTime, memory: Memory) -> Self {
         let spec = RunSpec {
             maintenance: Some(begins),
             ..RunSpec::new(scenario)
         };
-        Self::start(spec, Memory::ForwardsOnly)
+        Self::start(spec, memory)
+    }
+
+    /// Planned maintenance for the dashboard, at its beginning. Actions have the delays of `mode`,
+    /// but nothing is hidden.
+    pub(crate) fn for_stepping(
+        scenario: Loaded,
+        begins: SimTime,
+        mode: Mode,
+    ) -> Result<Self, Interrupted> {
+        let mut session = Self::for_maintenance(scenario, begins, Memory::Snapshots);
+        session.set_mode(mode);
+        session.reveal();
+        session.run_to("preparing the cluster", begins)?;
+        Ok(session)
+    }
+
+    /// When planned maintenance begins; `None` in any other run.
+    pub(crate) const fn maintenance(&self) -> Option<SimTime> {
+        self.spec.maintenance
     }
 
     /// Another scenario at time zero, with this run's commands still to come.

@@ -129,13 +129,14 @@ impl Session {
         let _stopped = self.advance_until("running the tool", latest, stride, &has_exited);
     }
 
-    /// Advances time by `span`, or until the verdict. A new page also wakes a person on call.
+    /// Advances time by `span`, or until the verdict. A new page or a team's reply also wakes a
+    /// person on call.
     pub(super) fn wait(&mut self, span: SimSpan) -> String {
         let from = self.now();
         let verdict = self.verdict();
         let line = format!("wait {}", show_duration(span));
         self.record_read(&line, Meaning::read(Verb::Wait));
-        let target = (from + span.min(self.end().since(from))).min(self.end());
+        let mut target = (from + span.min(self.end().since(from))).min(self.end());
         // A longer input is saved as typed, and so must take the same time in a replay.
         let is_woken = self.spec.attempt.is_at_prompt
             && self.is_on_call()
@@ -144,6 +145,11 @@ impl Session {
                 .input
                 .as_ref()
                 .is_some_and(|it| self.is_wait(it));
+        let asked = self.in_progress().filter(|it| it.team().is_some());
+        let reply = asked.filter_map(|it| Some(it.completion.as_ref()?.0)).min();
+        let reply = reply.filter(|&it| is_woken && it < target);
+        target = reply.unwrap_or(target);
+
         let pages = |it: &Self| it.rehearsal().map_or(0, |it| it.pages().len());
         let known = pages(self);
         let is_paged = |it: &Self| is_woken && known < pages(it);
@@ -161,6 +167,8 @@ impl Session {
         let mut text = format!("waited until {}", self.clock().time(self.now()));
         if is_paged(self) {
             text.push_str(", when a new page arrived");
+        } else if reply == Some(self.now()) {
+            text.push_str(", when a team replied");
         }
         let lists = self.spec.attempt.replies == Replies::InOutput;
         for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {

@@ -53,6 +53,9 @@ impl Session {
                 firing => Ok(format!("acknowledged: {}", firing.join(", "))),
             },
             RehearsalCommand::Hint => self.take_hint().ok_or("no hint available"),
+            RehearsalCommand::GiveUp if self.maintenance().is_some() => {
+                Err("there is no incident; quit to get the verdict")
+            }
             RehearsalCommand::GiveUp => {
                 if self.awaits_diagnosis() {
                     self.reveal();

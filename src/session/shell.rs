@@ -110,12 +110,22 @@ impl Session {
     /// From now on, the commands are those of a runbook under test.
     pub(crate) const fn test_runbook(&mut self) {
         self.spec.attempt.outlasts_verdict = true;
-        self.shell.checks_brokers = true;
+        self.shell.is_runbook = true;
+    }
+
+    /// Begins a code block of a runbook, to which no earlier `set -e` applies.
+    pub(crate) fn begin_block(&mut self) {
+        self.shell.switches = shell::Switches::default();
     }
 
     /// The assumptions that the last command made.
     pub(crate) const fn input_caveats(&self) -> &Caveats {
         &self.shell.caveats
+    }
+
+    /// Clears those caveats before an input that may not reach the shell.
+    pub(crate) fn forget_last_input(&mut self) {
+        self.shell.caveats = Caveats::default();
     }
 
     /// Keeps the allowed folders and the known credentials of another run of the scenario.

@@ -5,9 +5,9 @@ use std::mem;
 use super::files::{base_name, normalized};
 use super::filters::{self, printf};
 use super::input::BYTES_MAX;
-use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
+use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, invalid, unsupported};
 use super::options::Options;
-use super::{absent, clock, expand, tool, work};
+use super::{Switches, absent, clock, expand, tool, work};
 use crate::secrets::Syntax;
 use crate::text::pattern::is_in;
 use crate::text::strings::append;
@@ -36,6 +36,7 @@ impl Machine<'_> {
             return Err("a command is missing".into());
         };
         self.is_inspecting = super::intent::is_inspection(words);
+        self.state.hides_refusals = false;
         let is_copied = is_in(first, "echo printf test [ export readonly local");
         let cost = if is_copied { work::BYTE } else { ARGUMENT_COST };
         work::spend(words.iter().map(String::len).sum(), cost)?;
@@ -66,12 +67,9 @@ impl Machine<'_> {
         match name {
             "true" | ":" | "cd" | "pushd" | "popd" | "mkdir" | "chmod" | "clear" => Ok(0),
             "false" => Ok(1),
-            "break" => Err(Stop::Break),
-            "continue" => Err(Stop::Continue),
-            "return" => {
-                let status = arguments.first().map(|it| it.parse().unwrap_or(2));
-                Err(Stop::Return(status.unwrap_or(self.state.status)))
-            }
+            "break" => self.leave_loops(arguments, Stop::Break),
+            "continue" => self.leave_loops(arguments, Stop::Continue),
+            "return" => Err(Stop::Return(self.status_argument(arguments))),
             "exit" | "logout" => self.exit(arguments),
             "export" | "readonly" | "local" => self.export(arguments),
             "unset" => {
@@ -84,11 +82,7 @@ impl Machine<'_> {
                     .first()
                     .is_some_and(|it| it.starts_with(['-', '+'])) =>
             {
-                for flags in arguments.iter().filter(|it| it.starts_with(['-', '+'])) {
-                    if flags.contains('e') {
-                        self.stops_at_failure = flags.starts_with('-');
-                    }
-                }
+                self.state.switches.set(arguments);
                 Ok(0)
             }
             "test" | "[" => self.test(words),
@@ -143,7 +137,10 @@ impl Machine<'_> {
             "ls" | "rm" | "cp" | "mv" | "touch" => self.manage_files(words),
             _ if !tool::is_tool(name) && words[0].starts_with("./") => {
                 let text = self.read_file(&words[0])?;
-                self.with_arguments(arguments, |it| it.script(&text))
+                self.subshell(|machine| {
+                    machine.begin_process(Switches::default());
+                    machine.with_arguments(arguments, |it| it.script(&text))
+                })
             }
             _ => {
                 work::spend(self.source.len(), 4 * work::BYTE)?;
@@ -180,12 +177,13 @@ impl Machine<'_> {
             }
         }
         let body = self.state.functions.get(&words[0])?.clone();
-        Some(
-            match self.with_arguments(&words[1..], |it| it.compound(&body)) {
-                Err(Stop::Return(status)) => Ok(status),
-                other => other,
-            },
-        )
+        let loops = mem::take(&mut self.context.loops);
+        let status = self.with_arguments(&words[1..], |it| it.compound(&body));
+        self.context.loops = loops;
+        Some(match status {
+            Err(Stop::Return(status)) => Ok(status),
+            other => other,
+        })
     }
 
     pub(super) fn with_arguments(
@@ -199,15 +197,32 @@ impl Machine<'_> {
         status
     }
 
+    /// An `exit` by itself leaves a login, such as that of `ssh` or `su`, and ends no script.
     fn exit(&mut self, arguments: &[String]) -> Status {
-        if self.depth == 0
-            && arguments.is_empty()
-            && let Some(host) = self.state.host.take()
-        {
-            return self.reply(&format!("left {}", expand::shown(&host)));
+        if self.depth == 0 && arguments.is_empty() {
+            if let Some(host) = self.state.host.take() {
+                return self.reply(&format!("left {}", expand::shown(&host)));
+            }
+            if is_in(self.source.trim(), "exit logout") {
+                return Ok(0);
+            }
         }
-        let status = arguments.first().map_or(Ok(0), |it| it.parse());
-        Err(Stop::Exit(status.unwrap_or(1)))
+        Err(Stop::Exit(self.status_argument(arguments)))
+    }
+
+    /// The status of `exit` or `return`, modulo 256. Bash gives 2 for anything but a number.
+    fn status_argument(&self, arguments: &[String]) -> u8 {
+        let parsed = |text: &String| text.parse().map_or(2, |it: i64| it as u8);
+        arguments.first().map_or(self.state.status, parsed)
+    }
+
+    /// `break` or `continue`, which do nothing outside a loop.
+    fn leave_loops(&self, arguments: &[String], stop: fn(usize) -> Stop) -> Status {
+        match arguments.first().map_or(Ok(1), |it| it.parse::<usize>()) {
+            _ if self.context.loops == 0 => Ok(0),
+            Ok(loops @ 1..) => Err(stop(loops.min(self.context.loops))),
+            _ => Err(invalid("the number of loops must be 1 or more")),
+        }
     }
 
     fn export(&mut self, arguments: &[String]) -> Status {

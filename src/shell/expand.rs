@@ -144,6 +144,17 @@ impl Fields {
     }
 }
 
+/// Whether it is `$?`.
+const fn is_last_status(expr: &ParameterExpr) -> bool {
+    matches!(
+        expr,
+        ParameterExpr::Parameter {
+            parameter: Parameter::Special(SpecialParameter::LastExitStatus),
+            ..
+        }
+    )
+}
+
 impl Machine<'_> {
     /// Expands a word into any number of arguments.
     pub(super) fn fields(&mut self, word: &str) -> Result<Vec<String>, Stop> {
@@ -256,6 +267,9 @@ impl Machine<'_> {
                         out.push_value(item, is_quoted);
                     }
                     return Ok(());
+                }
+                if is_last_status(expr) {
+                    self.check_guard();
                 }
                 self.parameter(expr)?
             }

@@ -291,7 +291,7 @@ impl Machine<'_> {
             Err(Stop::Refused(problem)) if problem.kind == Kind::NeedsValue => {
                 self.state.caveats.untested = Some(problem);
             }
-            Err(stop) if self.state.checks_brokers && self.is_named_like_a_broker(host) => {
+            Err(stop) if self.state.is_runbook && self.is_named_like_a_broker(host) => {
                 return Err(stop);
             }
             Err(_) if host != TOOL_HOST => {

@@ -9,15 +9,38 @@ const READERS: &str = "logs query journalctl dmesg df du iostat vmstat free top 
     pgrep jstack jstat lsof netstat ss ping traceroute mtr nc telnet dig nslookup host openssl \
     curl cat ls less head tail grep jq kafka-get-offsets kafka-dump-log kafka-log-dirs \
     kafka-console-consumer kafka-broker-api-versions kafka-metadata-shell kafka-jmx smartctl \
-    lsblk lscpu sar mpstat pidstat iotop tcpdump zgrep stat uname hostname whoami which status";
+    lsblk lscpu sar mpstat pidstat iotop tcpdump zgrep stat uname hostname whoami which status \
+    atop dstat nmon iftop nload nethogs ncdu findmnt lvs vgs pvs blkid lspci lsmod nproc id who w \
+    last printenv getent nmap tracepath nstat pidof pstree jinfo jmap file diff tree readlink \
+    md5sum sha256sum zcat zless kafka-replica-verification";
+/// Programs that read unless they have one of these words. `=` stands for any assignment.
+const READERS_UNLESS: [(&str, &str); 8] = [
+    (
+        "ip tc route",
+        "add del delete set change replace flush exec",
+    ),
+    ("ifconfig", "up down mtu netmask"),
+    ("ethtool", "-s -K -G -A -C -L -r"),
+    (
+        "iptables ip6tables",
+        "-A -I -D -R -F -X -N -P -Z --append --insert --flush",
+    ),
+    ("arp conntrack", "-d -s -D -F -I -U"),
+    ("sysctl", "-w -p --system ="),
+    ("find", "-delete -exec -execdir -ok"),
+    ("jcmd", "GC.run VM.set_flag"),
+];
 /// Programs that read if they have one of [`READ_ACTIONS`]; so do Kafka's other tools.
 const CONTROLLERS: &str = "kubectl oc docker docker-compose podman systemctl service kcat \
-    kafkacat helm gcloud az rpk confluent kafkactl aws terraform git";
+    kafkacat helm gcloud az rpk confluent kafkactl aws terraform git crictl keytool chronyc \
+    timedatectl java";
 const READ_ACTIONS: &str = "get describe logs events top history status is-active ps inspect stats \
     list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q plan show \
-    version view diff log info cluster-info current-context can-i port-forward proxy explain";
+    version view diff log info cluster-info current-context can-i port-forward proxy explain \
+    is-enabled is-failed cat df ls images port api-resources api-versions tracking sources -list \
+    -version --version --help";
 const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove restart delete \
-    POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data apply";
+    POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data apply prune rm kill";
 
 /// Programs that only transform or print text, unless they edit a file in place.
 const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for \
@@ -38,7 +61,13 @@ pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
     let reads = |word: &&str| {
         let program = base_name(word).trim_end_matches(".sh");
         let has_actions = is_in(program, CONTROLLERS) || program.starts_with("kafka-");
-        is_in(program, READERS) || has_actions && (has(READ_ACTIONS) || words.iter().any(is_query))
+        let has_assignment = |list| is_in("=", list) && words.iter().any(|it| it.contains('='));
+        let is_unchanged = |&(programs, changes)| {
+            is_in(program, programs) && !has(changes) && !has_assignment(changes)
+        };
+        is_in(program, READERS)
+            || READERS_UNLESS.iter().any(is_unchanged)
+            || has_actions && (has(READ_ACTIONS) || words.iter().any(is_query))
     };
     // A remote command fails before it is dispatched if its host is unknown.
     let programs = if has("ssh exec") { words.len() } else { 1 };

@@ -2,16 +2,19 @@
 
 mod control;
 mod script;
+mod status;
 
 use std::ops::Range;
 
-use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, work};
+use super::{Backend, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
 use crate::command::{CommandProblem, Kind, Missing, Problem};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::TooMany;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
+pub(super) use status::Handling;
+use status::{Context, Failure};
 
 /// The maximum number of commands and loop iterations in one input.
 const STEPS_MAX: usize = 2_000;
@@ -29,10 +32,13 @@ pub(super) enum Stop {
     Failed(Problem),
     /// Something is invalid or not supported. Nothing more runs.
     Refused(Problem),
-    Break,
-    Continue,
+    /// Each has the number of enclosing loops that it applies to, which is at least 1.
+    Break(usize),
+    Continue(usize),
     Return(u8),
     Exit(u8),
+    /// A substitution has failed, and nothing may run on its output. The failure is recorded.
+    Abort,
 }
 
 pub(super) type Status = Result<u8, Stop>;
@@ -100,8 +106,7 @@ pub(super) struct Machine<'a> {
     pub(super) watching: Option<Watch>,
     /// The host on which the current pipeline has asked to follow a log.
     pub(super) followed: Option<Watch>,
-    /// `set -e`.
-    pub(super) stops_at_failure: bool,
+    pub(super) context: Context,
     /// Whether the command that was started last only reads.
     pub(super) is_inspecting: bool,
     pub(super) depth: usize,
@@ -114,7 +119,9 @@ pub(super) struct Machine<'a> {
     /// The last reply that had no line break.
     sentence: Option<String>,
     /// Failures that nothing handled.
-    failures: Vec<Problem>,
+    failures: Vec<Failure>,
+    /// The line that the cluster has just rejected, until its failure is recorded.
+    rejected: Option<String>,
     steps: usize,
 }
 
@@ -130,7 +137,7 @@ impl<'a> Machine<'a> {
             active_aliases: Vec::new(),
             watching: None,
             followed: None,
-            stops_at_failure: false,
+            context: Context::default(),
             is_inspecting: false,
             depth: 0,
             words: SortedMap::new(),
@@ -138,6 +145,7 @@ impl<'a> Machine<'a> {
             captures: Vec::new(),
             sentence: None,
             failures: Vec::new(),
+            rejected: None,
             steps: 0,
         }
     }
@@ -149,19 +157,14 @@ impl<'a> Machine<'a> {
             Some(watch) => self.repeat(watch),
             None => self.script(self.input),
         };
-        match result {
-            Err(Stop::Failed(problem) | Stop::Refused(problem)) => self.fail(problem),
-            Err(Stop::Exit(status @ 1..) | Stop::Return(status @ 1..)) => {
-                self.fail(problem(&format!("exit status {status}")));
-            }
-            _ => {}
-        }
+        self.conclude(result);
+
         let transcript = self.state.secrets.mask(&self.transcript);
         let lines = transcript.split('\n');
         let lines = lines.map(|it| it.split('\t').map(escaped).collect::<Vec<_>>().join("\t"));
         let output = lines.collect::<Vec<_>>().join("\n");
         self.state.partial_output = None;
-        let Some(mut failure) = self.failures.first().cloned() else {
+        let Some(mut failure) = self.failures.first().map(|it| it.problem.clone()) else {
             let sentence = self.sentence.map(|it| self.state.secrets.mask(&it));
             let sentence = sentence.filter(|it| format!("{it}\n") == output);
             return Ok(sentence.unwrap_or(output));
@@ -173,6 +176,7 @@ impl<'a> Machine<'a> {
         if failure.detail.range == WHOLE {
             failure.detail.range = 0..self.input.trim_end().len();
         }
+        self.state.caveats.failure = Some(failure.clone());
         Err(failure)
     }
 
@@ -241,13 +245,6 @@ impl<'a> Machine<'a> {
         problem
     }
 
-    fn fail(&mut self, problem: Problem) {
-        self.transcript += &error_line(&self.masked(problem.clone()));
-        self.failures.push(problem);
-        self.state.has_failed_change |= !self.is_inspecting;
-        self.state.status = 1;
-    }
-
     /// Runs `body` and returns its standard output.
     pub(super) fn capture(&mut self, body: impl FnOnce(&mut Self) -> Status) -> (Status, String) {
         self.captures.push(String::new());
@@ -255,18 +252,33 @@ impl<'a> Machine<'a> {
         (status, self.captures.pop().unwrap_or_default())
     }
 
-    /// The output of `$(…)`. Nothing runs on the output of a command that failed.
+    /// The output of `$(…)`. Nothing runs on the output of a command that failed, unless its
+    /// status is tested.
     pub(super) fn substitute(
         &mut self,
         body: impl FnOnce(&mut Self) -> Status,
     ) -> Result<String, Stop> {
-        let failures = self.failures.len();
-        let (status, text) = self.capture(|it| it.subshell(body));
+        let failures = self.visible_failures();
+        let (status, text) = self.capture(|machine| {
+            machine.subshell(|it| {
+                it.state.switches.exits_on_error = false;
+                body(it)
+            })
+        });
         self.state.status = status?;
-        if self.failures.len() > failures {
-            return Err(Stop::Exit(0));
+        self.context.has_substituted = true;
+
+        if self.visible_failures() > failures && !self.context.is_tested {
+            return Err(Stop::Abort);
         }
         Ok(text)
+    }
+
+    /// Makes the current subshell a new shell process, which inherits no options and no status.
+    pub(super) fn begin_process(&mut self, switches: Switches) {
+        self.context = Context::default();
+        self.state.status = 0;
+        self.state.switches = switches;
     }
 
     /// Runs `body` one level deeper.
@@ -280,44 +292,29 @@ impl<'a> Machine<'a> {
         status
     }
 
-    /// Runs `body`, and then restores the variables and the current host.
+    /// Runs `body`, and then restores the variables, the functions, the options of `set` and the
+    /// current host. No `exit`, `return`, `break` or `continue` leaves it.
     pub(super) fn subshell(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
-        work::spend(self.state.variables.len(), work::ITEM)?;
-        let outer = (self.state.variables.clone(), self.state.host.clone());
-        let stops = self.stops_at_failure;
-        let failures = self.failures.len();
+        let copied = self.state.variables.len() + self.state.functions.len();
+        work::spend(copied, work::ITEM)?;
+        let variables = self.state.variables.clone();
+        let functions = self.state.functions.clone();
+        let host = self.state.host.clone();
+        let switches = self.state.switches;
+        let context = self.context;
+
         let status = self.nested(body);
-        (self.state.variables, self.state.host) = outer;
-        self.stops_at_failure = stops;
+
+        self.state.variables = variables;
+        self.state.functions = functions;
+        self.state.host = host;
+        self.state.switches = switches;
+        self.context = context;
         match status {
-            Err(Stop::Exit(status)) if failures == self.failures.len() => Ok(status),
+            Err(Stop::Exit(status) | Stop::Return(status)) => Ok(status),
+            Err(Stop::Break(_) | Stop::Continue(_)) => Ok(0),
             other => other,
         }
-    }
-
-    /// Records a failure, unless it ends the input.
-    pub(super) fn survive(&mut self, result: Status) -> Status {
-        match result {
-            Err(Stop::Failed(problem)) if !self.stops_at_failure => {
-                self.fail(problem);
-                Ok(1)
-            }
-            other => other,
-        }
-    }
-
-    /// Shows a failure that `||`, `!`, `if` or a loop condition expects.
-    fn tolerate(&mut self, result: Status) -> Status {
-        let Err(Stop::Failed(problem)) = result else {
-            return result;
-        };
-        let problem = self.masked(problem);
-        self.note(error_line(&problem).trim_end());
-        if problem.kind == Kind::Unsupported {
-            self.state.caveats.untested.get_or_insert(problem);
-        }
-        self.state.status = 1;
-        Ok(1)
     }
 }
 

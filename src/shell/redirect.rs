@@ -29,6 +29,11 @@ pub(super) fn is_supported(redirect: &IoRedirect) -> bool {
     }
 }
 
+/// Whether it is `2>&1`, with which a pipe gets the error of a command that fails.
+fn merges_errors(redirect: &IoRedirect) -> bool {
+    matches!(redirect, IoRedirect::File(Some(2), Kind::DuplicateOutput, to) if to.to_string() == "1")
+}
+
 /// What a command's standard output is redirected to.
 enum Sink {
     File { path: String, appends: bool },
@@ -47,6 +52,17 @@ impl Machine<'_> {
             self.redirect(redirect, &mut sink, &mut stdin)?;
         }
         let outer = stdin.map(|text| self.stdin.replace(text));
+        let merges = redirects.iter().any(|it| merges_errors(it));
+        let body = |machine: &mut Self| {
+            let status = body(machine);
+            if let Err(Stop::Failed(problem)) = &status
+                && merges
+                && machine.is_captured()
+            {
+                machine.print(&format!("{}\n", problem.detail.message))?;
+            }
+            status
+        };
         let (status, text) = match sink {
             Some(_) => self.capture(body),
             None => (body(self), String::new()),
@@ -64,7 +80,7 @@ impl Machine<'_> {
         status
     }
 
-    /// Errors and notes always reach the terminal, so redirections of standard error are ignored.
+    /// Errors and notes always reach the terminal, wherever standard error is redirected.
     fn redirect(
         &mut self,
         redirect: &IoRedirect,

@@ -7,7 +7,7 @@ use super::expand;
 use super::files::base_name;
 use super::machine::{Machine, Status, Stop, WHOLE, invalid, problem};
 use crate::command::tools::dump_log::{LOG_DIR, in_log_dir};
-use crate::command::{self, Kind, Reply, units, words};
+use crate::command::{self, Kind, Missing, Problem, Reply, units, words};
 use crate::os::interrupt;
 use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimSpan;
@@ -41,6 +41,17 @@ pub(super) fn is_tool(name: &str) -> bool {
     name.starts_with("kafka-") || name.starts_with("zookeeper-") || is_in(name, "kcat kafkacat")
 }
 
+/// Whether a line runs `kafka-consumer-groups.sh`, which exits with 1 only for invalid usage.
+fn is_group_tool(line: &str) -> bool {
+    let program = line.split_whitespace().next().unwrap_or_default();
+    base_name(program).trim_end_matches(".sh") == "kafka-consumer-groups"
+}
+
+/// Whether the cluster would refuse a command whose usage is valid.
+fn is_refusal(problem: &Problem) -> bool {
+    problem.kind == Kind::Rejected || problem.missing == Some(Missing::Name)
+}
+
 /// Quotes and joins words into a line that splits back into them.
 pub(super) fn join(words: &[impl AsRef<str>]) -> String {
     let is_safe = |c: char| c.is_alphanumeric() || "-_./:,=*@+%".contains(c);
@@ -64,6 +75,7 @@ impl Machine<'_> {
             self.note(&format!("note: this waits until {earlier}"));
         }
         interrupt::check()?;
+        self.follow_retries(line, result.as_ref().err());
         result.map_err(|mut problem| {
             problem.detail.range = self.located(problem.detail.range, line);
             match problem.kind {
@@ -88,12 +100,31 @@ impl Machine<'_> {
 
     /// Runs a line of the grammar and prints its reply.
     pub(super) fn execute(&mut self, line: &str) -> Status {
-        let reply = self.ask(line)?;
-        if !self.is_captured() {
-            return self.reply(&reply.text());
+        let hides_refusals = is_group_tool(line);
+        self.state.hides_refusals = hides_refusals;
+        let mut reply = match self.ask(line) {
+            Err(Stop::Failed(problem)) if hides_refusals && is_refusal(&problem) => {
+                return self.refuse_silently(line, problem);
+            }
+            result => result?,
+        };
+
+        match reply.refusal.take() {
+            Some(message) if self.state.is_runbook => {
+                self.add_silent_failure(line, problem(&message).of_kind(Kind::Rejected));
+            }
+            None if hides_refusals => self.state.caveats.accepted.push(line.to_owned()),
+            _ => {}
         }
-        reply.stderr.lines().for_each(|it| self.note(it));
-        self.reply(&reply.stdout)
+
+        let status = reply.status;
+        if self.is_captured() {
+            reply.stderr.lines().for_each(|it| self.note(it));
+            self.reply(&reply.stdout)?;
+        } else {
+            self.reply(&reply.text())?;
+        }
+        Ok(status)
     }
 
     /// Maps an error span in the executed line to a span in the shell's input.

@@ -3,9 +3,9 @@
 use brush_parser::ast::CompoundList;
 
 use super::files::base_name;
-use super::machine::{Machine, Status};
+use super::machine::{Handling, Machine, Status};
 use super::options::Options;
-use super::{Watch, clock, expand, work};
+use super::{Switches, Watch, clock, expand, work};
 use crate::sim::time::SimSpan;
 use crate::text::pattern::is_in;
 
@@ -88,7 +88,10 @@ impl Machine<'_> {
             self.stdin.take().unwrap_or_default()
         };
         self.subshell(|machine| {
-            machine.stops_at_failure |= options.has("e");
+            machine.begin_process(Switches {
+                exits_on_error: options.has("e"),
+                is_pipefail: options.value("o") == Some("pipefail"),
+            });
             machine.with_arguments(&options.operands, |it| it.script(&text))
         })
     }
@@ -157,7 +160,7 @@ impl Machine<'_> {
         for command in commands {
             self.step()?;
             let result = self.nested(|it| it.dispatch(&command));
-            status = status.max(self.survive(result)?);
+            status = status.max(self.survive(result, Handling::Unhandled)?);
         }
         Ok(status)
     }

@@ -97,6 +97,38 @@ pub(crate) fn escaped_lines(text: &str) -> String {
     text.split('\n').map(escaped).collect::<Vec<_>>().join("\n")
 }
 
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut characters = text.chars();
+    characters
+        .next()
+        .into_iter()
+        .flat_map(char::to_uppercase)
+        .chain(characters)
+        .collect()
+}
+
+/// A shell command of several lines as one line. Of a here-document, only the first line stays.
+pub(crate) fn one_line(command: &str) -> String {
+    const OPENERS: [&str; 7] = ["do", "then", "else", "{", "|", "&&", "||"];
+
+    let mut text = String::new();
+    let lines = command.lines().map(str::trim);
+    for line in lines.filter(|it| !it.is_empty() && !it.starts_with('#')) {
+        let last_word = text.rsplit(' ').next().unwrap_or_default();
+        if text.contains("<<") && !text.contains("<<<") {
+            return text + " …";
+        } else if let Some(continued) = text.strip_suffix('\\') {
+            text = format!("{} ", continued.trim_end());
+        } else if OPENERS.contains(&last_word) || text.ends_with(';') {
+            text.push(' ');
+        } else if !text.is_empty() {
+            text.push_str("; ");
+        }
+        text.push_str(line);
+    }
+    text
+}
+
 /// The first few items, and how many more there are.
 pub(crate) fn abridged(items: &[impl ToString]) -> String {
     const SHOWN_MAX: usize = 8;
@@ -114,6 +146,20 @@ pub(crate) fn abridged(items: &[impl ToString]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_command_of_several_lines_is_joined_as_a_shell_would_read_it() {
+        for (command, expected) in [
+            (
+                "for n in 1 2; do\n  a $n\n  # wait\n  b\ndone",
+                "for n in 1 2; do a $n; b; done",
+            ),
+            ("a \\\n  --flag |\n  b", "a --flag | b"),
+            ("cat > f <<END\n{}\nEND", "cat > f <<END …"),
+        ] {
+            assert_eq!(one_line(command), expected);
+        }
+    }
 
     #[test]
     fn control_and_bidi_characters_are_escaped() {

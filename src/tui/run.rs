@@ -531,14 +531,20 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
             what_if::reload(run, scenario)
         }
         Ok(scenario) => {
-            let before =
-                std::mem::replace(&mut run.session, Session::open(scenario, Memory::Snapshots));
+            let next = match run.session.maintenance() {
+                Some(begins) => Session::for_stepping(scenario, begins, run.session.mode()),
+                None => Ok(Session::open(scenario, Memory::Snapshots)),
+            };
+            let Ok(next) = next else {
+                return refused("the restart was interrupted");
+            };
+            let before = std::mem::replace(&mut run.session, next);
             run.session.inherit_from(&before);
             let has_console = run.model.console().is_some();
             if before.attempt().alias.is_some() {
                 run.session.hide_name();
             }
-            if before.mode() == Mode::Operator {
+            if before.mode() == Mode::Operator && before.maintenance().is_none() {
                 // The operator has seen this incident already.
                 let _is_paged = run.session.go_on_call();
                 run.session.unscore();

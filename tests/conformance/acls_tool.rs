@@ -7,6 +7,7 @@ use kdrill::sim::time::SimSpan;
 use crate::comparison::Comparison;
 use crate::golden;
 use crate::incident::{self, ONE_BROKER, text};
+use crate::tools::with_status;
 
 const MECHANISM: &str = "kafka-acls.sh output";
 /// Without the first property, a scenario that has no ACLs gets some that allow everything.
@@ -29,7 +30,7 @@ pub fn compare() -> Vec<Comparison> {
             Err(problem) => refusal(&problem.message),
         };
         let read = if case["exit"] == 0 { lines } else { refusal };
-        let comparison = Comparison::new(golden.path(name), MECHANISM);
+        let comparison = with_status(Comparison::new(golden.path(name), MECHANISM), case, session);
         comparisons.push(comparison.list("output", &read(text(&case["output"])), &simulated));
     }
     comparisons

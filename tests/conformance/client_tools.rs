@@ -11,6 +11,7 @@ use regex::Regex;
 
 use crate::comparison::{Comparison, Tolerance};
 use crate::golden;
+use crate::tools::with_status;
 
 const MECHANISM: &str = "console clients, kcat and admin tool output";
 /// `billing` leaves with offset 0 everywhere; `active` joins for the reset of all groups.
@@ -112,6 +113,7 @@ pub fn compare() -> Vec<Comparison> {
         let mut real = masked(text("output"), &masks);
         let mut said = masked(&answer(&mut session, &line), &masks);
         let comparison = Comparison::new(golden.path(case), MECHANISM);
+        let comparison = with_status(comparison, recorded, &mut session);
         // Hash order, or standard error beside a buffered standard output.
         let unordered = [
             "api-versions",

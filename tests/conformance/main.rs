@@ -56,6 +56,7 @@ mod sticky_live;
 mod table;
 mod threads;
 mod throughput;
+mod tool_refusals;
 mod tools;
 mod tools_groups;
 mod trace;
@@ -71,7 +72,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// The comparison function of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 45] = [
+const COMPARED: [fn() -> Vec<Comparison>; 46] = [
     acks_matrix::compare,
     acls_tool::compare,
     addresses::compare,
@@ -112,6 +113,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 45] = [
     sticky_live::compare,
     threads::compare,
     throughput::compare,
+    tool_refusals::compare,
     tools::compare,
     tools_groups::compare,
     transactions::compare,

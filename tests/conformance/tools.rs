@@ -271,10 +271,21 @@ fn beside(golden: &Golden, case: &str, session: &mut Session) -> Comparison {
     let comparison = Comparison::new(golden.path(case), MECHANISM);
     let real = printed(recorded);
     let mut said = answer(session, &line);
+    let comparison = with_status(comparison, recorded, session);
     if case.contains("dump-log") {
         said = kept_of_dump(case, &said);
     }
     comparison.list("what it prints", &real, &said)
+}
+
+/// Adds the recorded exit status, and that of the session's last command.
+pub fn with_status(comparison: Comparison, recorded: &Value, session: &mut Session) -> Comparison {
+    let status = session.command("echo $?").expect("the shell has `echo`");
+    comparison.text(
+        "exit status",
+        recorded["exit"].to_string(),
+        status.trim_end(),
+    )
 }
 
 /// The part of a dump that the recording keeps: eight lines, with times and checksums masked.

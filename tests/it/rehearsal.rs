@@ -12,4 +12,5 @@ mod operator_mode;
 mod own_cluster;
 mod rehearse;
 mod runbook;
+mod verdicts;
 mod verify;

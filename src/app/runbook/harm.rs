@@ -1,122 +1,47 @@
 //! Ends the run of a runbook, and finds the harm that is the runbook's own: what does not happen
 //! when nobody responds, with the reference solution, or without the incident.
 
-use std::cell::LazyCell;
+use std::cell::OnceCell;
 
 use super::Stage;
-use super::report::{Checked, Effects};
+use super::report::{Checked, Effects, Played};
+use super::run::{Damage, Run, Trouble, owner};
+use super::verdict::{Finding, Severity};
 use super::waiting::SETTLING;
 use crate::app::{refuse, rendered};
-use crate::compact::{SortedMap, SortedSet};
-use crate::insight::accounts::simulated;
-use crate::insight::events::message::count;
+use crate::compact::SortedSet;
 use crate::insight::expect::expectation::Check;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::expect::spec::Spec;
-use crate::insight::hazard::Hazard;
-use crate::insight::names;
-use crate::insight::warning::Subject;
-use crate::os::Exit;
-use crate::os::interrupt::{self, Interrupted};
+use crate::os::{Exit, interrupt};
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::rehearsal::script::ScriptLine;
-use crate::report::summary::SummaryTable;
+use crate::report::summary::{Mark, SummaryTable};
 use crate::scenario::{Loaded, Overrides};
-use crate::session::until::Stride;
 use crate::session::{Memory, Session};
-use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
+use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::Peer;
-use crate::sim::ids::ProducerIndex;
-use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::ProcessState;
+use crate::sim::time::SimTime;
 
-const JUDGING: &str = "judging the harm";
-/// A backlog may rise for this long after the runbook, as a group's does while a producer drains.
-const CATCHING_UP: SimSpan = SimSpan::from_seconds(120);
+/// A count may exceed that of a run without the runbook by 1/N, because any command shifts the
+/// timing of an incident's own harm.
+const MARGIN_PARTS: u64 = 10;
 
-/// What is wrong with a service, group or broker at the end of a run.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Trouble {
-    Stopped,
-    Failing,
-    Behind,
-    FillingDisk,
+/// The runbook's run, and the runs without it. Each is played only if a comparison needs it.
+struct Comparison<'a> {
+    run: Run,
+    scenario: Loaded,
+    lines: &'a [Played],
+    handover: &'a Handover,
+    idle: OnceCell<Option<Run>>,
+    solved: OnceCell<Option<Run>>,
+    healthy: OnceCell<Option<Run>>,
 }
 
-/// A clause for each trouble, by the name of who has it.
-type Troubles = SortedMap<(String, Trouble), String>;
-
-/// A finished run.
-struct Run {
-    session: Session,
-    /// The failed and refused records of each service.
-    failures: SortedMap<String, u64>,
-    troubles: Troubles,
-}
-
-impl Run {
-    fn of(mut session: Session, end: SimTime) -> Result<Self, Interrupted> {
-        let before = SimTime::ZERO + end.since(SimTime::ZERO + SETTLING);
-        session.run_to(JUDGING, before.max(session.now()))?;
-        let earlier = failures(&session);
-        session.run_to(JUDGING, end.max(session.now()))?;
-        session.finish();
-
-        let failures = failures(&session);
-        let mut troubles = troubles(&session);
-        for (service, &records) in &failures {
-            if earlier.get(service).is_some_and(|&it| it < records) {
-                let text = failure_text(service, records) + ", and still fails at the end";
-                troubles.insert((service.clone(), Trouble::Failing), text);
-            }
-        }
-        Ok(Self {
-            session,
-            failures,
-            troubles,
-        })
-    }
-
-    fn has_failed(&self, service: &String) -> bool {
-        self.failures.get(service).is_some_and(|&it| it > 0)
-    }
-
-    /// The unsent records of a service, if they are worth a remark.
-    fn never_sent(&self, service: &str) -> Option<u64> {
-        let simulation = self.session.simulation();
-        let instances =
-            applications(simulation).filter(|&it| names::service_of(simulation, it) == service);
-        let account = self.session.accounts().sum(instances);
-        account.is_behind().then_some(account.never_sent)
-    }
-
-    fn outcome(&self, expectation: usize) -> Outcome {
-        self.session.insight().judgements()[expectation].outcome
-    }
-}
-
-/// The producers of applications, and not those of Kafka's tools.
-fn applications(simulation: &Simulation) -> impl Iterator<Item = ProducerIndex> {
-    simulated(simulation).filter(|&it| simulation.config().tool_producers().all(|tool| tool != it))
-}
-
-fn failures(session: &Session) -> SortedMap<String, u64> {
-    let simulation = session.simulation();
-    let mut failures = SortedMap::new();
-    for producer in applications(simulation) {
-        let account = session.accounts().producer(producer);
-        let service = names::service_of(simulation, producer).to_owned();
-        *failures.entry(service).or_default() += account.failed + account.dropped;
-    }
-    failures
-}
-
-fn failure_text(service: &str, records: u64) -> String {
-    format!(
-        "`{service}` had {} failed or refused",
-        count(records, "record")
-    )
+/// Whether a count is clearly above the one that happens `anyway`.
+const fn exceeds(records: u64, anyway: u64) -> bool {
+    anyway + anyway / MARGIN_PARTS < records
 }
 
 /// A clause for each setting of the runbook whose effect the simulation lacks.
@@ -137,65 +62,6 @@ fn unsimulated(session: &Session) -> Vec<String> {
     keys.into_iter()
         .map(|key| format!("the effect of `{key}` is not simulated"))
         .collect()
-}
-
-/// The service, group or broker that a host belongs to.
-fn owner(host: Peer, session: &Session) -> String {
-    match host {
-        Peer::Producer(it) => names::service_of(session.simulation(), it).to_owned(),
-        _ => session.names().peer_name(host),
-    }
-}
-
-/// The backlogs that rise, and the disks that fill.
-fn threats(session: &Session) -> Troubles {
-    let threats = session
-        .insight()
-        .ending(session.simulation())
-        .into_owned()
-        .threats;
-    let troubles = threats.into_iter().filter_map(|threat| {
-        let host = match threat.subject {
-            Subject::Producer(it) => Peer::Producer(it),
-            Subject::Group(it) => Peer::Group(it),
-            Subject::Broker(it) => Peer::Broker(it),
-            _ => return None,
-        };
-        let trouble = match threat.hazard {
-            Hazard::FillingDisk => Trouble::FillingDisk,
-            _ => Trouble::Behind,
-        };
-        Some(((owner(host, session), trouble), threat.text))
-    });
-    troubles.collect()
-}
-
-/// The [`threats`], the services that are stopped, and the brokers that are down with replicas.
-fn troubles(session: &Session) -> Troubles {
-    let simulation = session.simulation();
-    let mut troubles = threats(session);
-
-    let mut has_instance = SortedMap::<&str, bool>::new();
-    for producer in applications(simulation) {
-        let service = names::service_of(simulation, producer);
-        *has_instance.entry(service).or_default() |=
-            simulation.producer(producer).state != ProcessState::Exited;
-    }
-    for (service, _) in has_instance.into_iter().filter(|&(_, runs)| !runs) {
-        let text = format!("`{service}` is left stopped");
-        troubles.insert((service.to_owned(), Trouble::Stopped), text);
-    }
-
-    let partitions = session.insight().partitions();
-    for broker in simulation.config().broker_indices() {
-        let has_replicas = partitions.iter().any(|it| it.replicas.contains(&broker));
-        if has_replicas && simulation.is_stopping_or_down(broker) {
-            let id = owner(Peer::Broker(broker), session);
-            let text = format!("broker {id} is left down, and still has replicas");
-            troubles.insert((id, Trouble::Stopped), text);
-        }
-    }
-    troubles
 }
 
 /// Whether an expectation is a user's limit, and no description of what the fault does.
@@ -222,11 +88,7 @@ fn contained(session: &Session, handover: &Handover) -> Vec<String> {
 }
 
 /// The runbook's run after it has had time to settle, and the scenario that ends with it.
-fn finished(mut played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
-    let is_calm = |it: &Session| threats(it).keys().all(|it| it.1 != Trouble::Behind);
-    let latest = played.now() + CATCHING_UP;
-    played.advance_until(JUDGING, latest, Stride::Every(SETTLING), &is_calm)?;
-
+fn finished(played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
     let end = (played.now() + SETTLING).min(played.end());
     if !stage.scenario.specs.iter().any(is_limit) {
         return Ok((Run::of(played, end)?, stage.scenario.clone()));
@@ -243,97 +105,235 @@ fn finished(mut played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
     Ok((Run::of(played.rerun_in(scenario.clone()), end)?, scenario))
 }
 
-/// The user's limits. `happens_anyway` tells whether a replay without the runbook passes a test.
-fn checked(
-    run: &Run,
-    scenario: &Loaded,
-    happens_anyway: impl Fn(&dyn Fn(&Run) -> bool) -> bool,
-) -> Vec<Checked> {
-    let judgements = run.session.insight().judgements();
-    let limits = (0..judgements.len()).filter(|&it| is_limit(&scenario.specs[it]));
-    let expectations = limits.map(|index| {
-        let judgement = &judgements[index];
-        let is_as_bad =
-            |it: &Run| [judgement.outcome, Outcome::Failed].contains(&it.outcome(index));
-        Checked {
-            name: judgement.name.clone(),
-            outcome: judgement.outcome,
-            observed: judgement.observed.clone(),
-            is_caused_by_runbook: judgement.outcome != Outcome::Held && !happens_anyway(&is_as_bad),
-        }
-    });
-    expectations.collect()
-}
-
-/// With `is_strict`, failed records are harm even if the service has recovered.
-pub(super) fn effects(
-    played: Session,
-    stage: &Stage,
-    handover: &Handover,
-    is_strict: bool,
-) -> Result<Effects, Exit> {
-    let mode = played.mode();
-    let contained = contained(&played, handover);
-    let (run, scenario) = finished(played, stage)?;
-    let end = run.session.now();
-
-    let replay = |scenario: &Loaded, lines: &[ScriptLine]| {
+impl Comparison<'_> {
+    fn replay(&self, scenario: &Loaded, lines: &[ScriptLine]) -> Option<Run> {
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
-        session.set_mode(mode);
+        session.set_mode(self.run.session.mode());
         if !lines.is_empty() {
             session.play_lines(lines).ok()?;
         }
-        Run::of(session, end).ok()
-    };
-    let solution = &scenario.playbook.solution.lines;
-    let idle = LazyCell::new(|| replay(&scenario, &[]));
-    let solved = LazyCell::new(|| (!solution.is_empty()).then(|| replay(&scenario, solution))?);
-    // An incident can hide what is wrong with a cluster at all times, such as a disk that fills.
-    let healthy = LazyCell::new(|| {
-        (!scenario.setup.timeline.is_empty()).then(|| replay(&scenario.without_timeline(), &[]))?
-    });
-    let happens_anyway = |happens: &dyn Fn(&Run) -> bool| {
-        idle.as_ref().is_some_and(happens)
-            || solved.as_ref().is_some_and(happens)
-            || healthy.as_ref().is_some_and(happens)
-    };
+        Run::of(session, self.run.session.now()).ok()
+    }
 
-    let expectations = checked(&run, &scenario, happens_anyway);
+    /// The run without the runbook. A runbook that changes nothing needs no replay.
+    fn idle(&self) -> Option<&Run> {
+        if self.run.session.command_log().schedule().is_empty() {
+            return Some(&self.run);
+        }
+        self.idle
+            .get_or_init(|| self.replay(&self.scenario, &[]))
+            .as_ref()
+    }
 
-    let mut troubles = run.troubles.clone();
-    troubles.retain(|key, _| !happens_anyway(&|it| it.troubles.contains_key(key)));
-    let mut remarks = unsimulated(&run.session);
-    for (service, &records) in run
-        .failures
-        .iter()
-        .filter(|(it, _)| !contained.contains(it))
-    {
-        if records > 0 && !happens_anyway(&|it| it.has_failed(service)) {
-            let text = failure_text(service, records);
-            if is_strict {
-                troubles
-                    .entry((service.clone(), Trouble::Failing))
-                    .or_insert(text);
-            } else {
-                remarks.push(text + ", which fails with --strict");
+    fn solved(&self) -> Option<&Run> {
+        let solution = &self.scenario.playbook.solution.lines;
+        solution.first()?;
+        self.solved
+            .get_or_init(|| self.replay(&self.scenario, solution))
+            .as_ref()
+    }
+
+    /// An incident can hide what is wrong with a cluster at all times, such as a disk that fills.
+    fn healthy(&self) -> Option<&Run> {
+        self.scenario.setup.timeline.first()?;
+        let replay = || self.replay(&self.scenario.without_timeline(), &[]);
+        self.healthy.get_or_init(replay).as_ref()
+    }
+
+    fn happens_anyway(&self, happens: impl Fn(&Run) -> bool + Copy) -> bool {
+        self.idle().is_some_and(happens)
+            || self.solved().is_some_and(happens)
+            || self.healthy().is_some_and(happens)
+    }
+
+    /// The line that has harmed a service, group or broker, if only one can have. A change of a
+    /// broker can harm any of them.
+    fn line_of(&self, name: &str) -> Option<usize> {
+        let session = &self.run.session;
+        let affects = |host: Peer| matches!(host, Peer::Broker(_)) || owner(host, session) == name;
+        let mut changed = SortedSet::new();
+        let mut lines = SortedSet::new();
+
+        for (index, entry) in session.command_log().entries().iter().enumerate() {
+            let properties: Vec<_> = entry.impact.changes().map(|it| &it.property).collect();
+            let is_revision =
+                !properties.is_empty() && properties.iter().all(|it| changed.contains(it));
+            let named = entry
+                .meanings
+                .iter()
+                .filter(|it| it.is_change())
+                .flat_map(Meaning::hosts);
+            let reached = properties
+                .iter()
+                .flat_map(|it| it.hosts(session.simulation()));
+            if !is_revision && named.chain(reached).any(affects) {
+                lines.insert(Played::of_entry(self.lines, index));
+            }
+            changed.extend(properties);
+        }
+        lines.first().copied().filter(|_| lines.len() == 1)?
+    }
+
+    /// The user's limits.
+    fn expectations(&self) -> Vec<Checked> {
+        let judgements = self.run.session.insight().judgements();
+        let limits = (0..judgements.len()).filter(|&it| is_limit(&self.scenario.specs[it]));
+        let expectations = limits.map(|index| {
+            let judgement = &judgements[index];
+            let is_as_bad = |other: &Run| {
+                let outcome = other.session.insight().judgements()[index].outcome;
+                [judgement.outcome, Outcome::Failed].contains(&outcome)
+            };
+            Checked {
+                name: judgement.name.clone(),
+                outcome: judgement.outcome,
+                observed: judgement.observed.clone(),
+                is_caused_by_runbook: judgement.outcome != Outcome::Held
+                    && !self.happens_anyway(is_as_bad),
+            }
+        });
+        expectations.collect()
+    }
+
+    /// The troubles and counts that the runbook has caused.
+    fn findings(&self) -> Vec<Finding> {
+        let contained = contained(&self.run.session, self.handover);
+        let mut findings = Vec::new();
+        let mut failing = Vec::new();
+
+        for (key @ (name, trouble), text) in &self.run.troubles {
+            if !contained.contains(name) && !self.happens_anyway(|it| it.troubles.contains_key(key))
+            {
+                findings.push(Finding::effect(Severity::Failure, text).at(self.line_of(name)));
+                failing.extend((*trouble == Trouble::Failing).then_some(name));
             }
         }
-        if let Some(unsent) = run.never_sent(service)
-            && !happens_anyway(&|it| it.never_sent(service).is_some())
-        {
-            let records = count(unsent, "record");
-            remarks.push(format!(
-                "`{service}` never sent {records}, which `min-delivered` can limit"
-            ));
+
+        for (key @ (name, damage), &records) in &self.run.damages {
+            let (severity, is_judged) = match damage {
+                Damage::Lost | Damage::Skipped => {
+                    (Severity::Failure, self.handover.explains_losses)
+                }
+                Damage::Failed => (Severity::Warning, failing.contains(&name)),
+                Damage::NeverSent => (Severity::Warning, false),
+            };
+            let is_as_bad = |other: &Run| {
+                other
+                    .damages
+                    .get(key)
+                    .is_some_and(|&it| !exceeds(records, it))
+            };
+            // The solution may be faster than the runbook, so its counts are no limit.
+            let is_accepted = || self.solved().is_some_and(|it| it.damages.contains_key(key));
+            if !is_judged
+                && !contained.contains(name)
+                && !self.happens_anyway(is_as_bad)
+                && !is_accepted()
+            {
+                let text = damage.text(name, records);
+                findings.push(Finding::effect(severity, text).at(self.line_of(name)));
+            }
         }
+        findings
     }
-    troubles.retain(|(name, _), _| !contained.contains(name));
+
+    /// Marks the summary's problems that maintenance has not caused, and returns the others.
+    fn attribute(&self, summary: &mut SummaryTable) -> Vec<Finding> {
+        let other = OnceCell::new();
+        let mut findings = Vec::new();
+        for row in summary
+            .rows
+            .iter_mut()
+            .filter(|it| it.mark == Some(Mark::Problem))
+        {
+            let other = other.get_or_init(|| self.idle().map(Run::summary).unwrap_or_default());
+            if other
+                .rows
+                .iter()
+                .any(|it| it.kind == row.kind && it.mark == row.mark)
+            {
+                row.introduce("a problem without the runbook too");
+            } else {
+                let text = format!(
+                    "the runbook affects {}: {}",
+                    <&str>::from(row.kind).to_lowercase(),
+                    row.text()
+                );
+                findings.push(Finding::effect(Severity::Note, text));
+            }
+        }
+        findings
+    }
+}
+
+fn of_expectation(checked: &Checked) -> Finding {
+    let Checked { name, observed, .. } = checked;
+    let (severity, verb) = match checked.outcome {
+        Outcome::Failed => (Severity::Failure, "fails"),
+        _ => (Severity::Open, "is inconclusive"),
+    };
+    Finding::effect(severity, format!("the expectation \"{name}\" {verb}"))
+        .advising(format!("Observed: {observed}."))
+}
+
+/// What the whole run shows, and the findings about it that the handover does not have.
+pub(super) fn effects(
+    played: Session,
+    stage: &Stage,
+    lines: &[Played],
+    handover: &Handover,
+) -> Result<(Effects, Vec<Finding>), Exit> {
+    let mut notes = played
+        .survey()
+        .map(|it| it.open_risks())
+        .unwrap_or_default();
+    notes.extend(unsimulated(&played));
+
+    let (run, scenario) = finished(played, stage)?;
+    let comparison = Comparison {
+        run,
+        scenario,
+        lines,
+        handover,
+        idle: OnceCell::new(),
+        solved: OnceCell::new(),
+        healthy: OnceCell::new(),
+    };
+    let expectations = comparison.expectations();
+    let broken = expectations.iter().filter(|it| it.is_caused_by_runbook);
+    let mut findings: Vec<_> = broken.map(of_expectation).collect();
+    findings.extend(comparison.findings());
+
+    let mut summary = comparison.run.summary();
+    if comparison.scenario.playbook.victory.is_empty() {
+        let problems = comparison.attribute(&mut summary);
+        let is_explained =
+            !findings.is_empty() || handover.loss().is_some() || handover.withheld > 0;
+        findings.extend(problems.into_iter().filter(|_| !is_explained));
+    }
+    findings.extend(
+        notes
+            .into_iter()
+            .map(|it| Finding::effect(Severity::Note, it)),
+    );
     interrupt::check()?;
 
-    Ok(Effects {
-        summary: SummaryTable::of(&run.session, &run.session.run_summary()),
-        expectations,
-        troubles: troubles.into_values().collect(),
-        remarks,
-    })
+    Ok((
+        Effects {
+            summary,
+            expectations,
+        },
+        findings,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_count_is_the_runbooks_from_a_tenth_above_that_of_another_run() {
+        assert!(exceeds(1, 0) && !exceeds(0, 0));
+        assert!(exceeds(111, 100) && !exceeds(110, 100));
+    }
 }

@@ -1,18 +1,16 @@
-//! The player of `kdrill runbook`: runs a runbook's commands in order, then judges each line and
-//! whether the incident was resolved.
+//! The player of `kdrill runbook`: runs a runbook's commands in order, and gives each its status.
 
-use super::report::{Incident, Played, Report, Status};
-use super::waiting::{self, SETTLING, Wait};
-use super::{RunbookOptions, Stage, harm};
+use super::report::{Played, Report, Status};
+use super::waiting::{self, Waiting};
+use super::{RunbookOptions, Stage, ending};
 use crate::app::refuse;
 use crate::command::{self, Missing, Problem, Resembles};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-use crate::rehearsal::handover::Handover;
-use crate::rehearsal::{Rehearsal, Verdict};
+
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment, with_placeholders};
 use crate::secrets::TooMany;
-use crate::session::until::Stride;
+
 use crate::session::{Memory, Session};
 use crate::shell::intent::only_reads;
 use crate::sim::config::Peer;
@@ -21,11 +19,17 @@ use crate::text::pattern::pattern;
 
 /// Time between the commands of one step, unless the pause is shorter.
 pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
-/// After the last command, a resolved incident has this long to meet its goals again.
-const RECOVERY: SimSpan = SimSpan::from_seconds(120);
-const STRIDE: SimSpan = SimSpan::from_seconds(1);
 /// Bytes of one command's output that the report keeps.
 const OUTPUT_MAX: usize = 16 << 10;
+
+/// The code block or paragraph that is being played.
+#[derive(Default)]
+struct Block {
+    /// Its first line.
+    step: usize,
+    /// The line at which `exit` or `set -e` has ended it.
+    exit: Option<usize>,
+}
 
 struct Player {
     session: Session,
@@ -42,13 +46,11 @@ pub(super) fn play(
 ) -> Result<Report, Exit> {
     let scenario = stage.scenario.clone();
     let is_judged = !scenario.playbook.victory.is_empty();
-    let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
-    let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + SETTLING;
-    let delay = options.at.unwrap_or(settled).min(scenario.config.duration);
+    let delay = stage.start(options.at);
     let mut session = if is_judged {
         Session::open(scenario, Memory::ForwardsOnly)
     } else {
-        Session::for_maintenance(scenario, SimTime::ZERO + delay)
+        Session::for_maintenance(scenario, SimTime::ZERO + delay, Memory::ForwardsOnly)
     };
     session.set_mode(options.mode);
     session.test_runbook();
@@ -66,53 +68,26 @@ pub(super) fn play(
     };
 
     if is_judged && options.at.is_none() {
-        player.wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
+        player
+            .session
+            .wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
     } else {
-        player.wait(delay)?;
+        player.session.pass(delay)?;
     }
     let start = player.session.now();
     let page = page(&player.session);
     player.faulty_host = faulty_host(&player.session);
-    let mut lines = player.play_all(&runbook, options.pause)?;
-    if is_judged {
-        player.await_lasting_verdict()?;
-    } else {
-        let mut waits = waiting::AFTER_MAINTENANCE.iter();
-        waits.try_for_each(|it| player.wait_until(it))?;
-    }
+    let lines = player.play_all(&runbook, options.pause)?;
 
-    let handover = player
-        .session
-        .survey()
-        .map(|it| player.session.handover(&it))
-        .unwrap_or_default();
-    interrupt::check()?;
-    let incident = is_judged.then(|| player.judge(&lines, &handover));
-    player.review(&mut lines, &handover);
-    let effects = harm::effects(player.session, stage, &handover, options.strict)?;
-
-    let scenario = &stage.scenario;
-    let mut report = Report {
-        format: 1,
-        runbook: runbook.path.display().to_string(),
-        scenario: scenario.name.clone(),
-        title: scenario.title.clone(),
-        seed: scenario.config.seed,
-        mode: format!("{:?}", options.mode).to_lowercase(),
+    let report = Report {
         is_strict: options.strict,
         start_seconds: start.as_seconds(),
         page,
         assumed_host: player.faulty_host.filter(|_| player.has_assumed_host),
         lines,
-        incident,
-        handover,
-        effects,
-        harm: Vec::new(),
-        exit_code: 0,
+        ..Report::default()
     };
-    report.harm = report.harms();
-    report.exit_code = report.exit().code();
-    Ok(report)
+    ending::complete(report, &runbook, player.session, stage)
 }
 
 /// The host of the first broker that has a fault of its own.
@@ -132,31 +107,12 @@ fn page(session: &Session) -> Option<String> {
 }
 
 impl Player {
-    fn wait(&mut self, span: SimSpan) -> Result<(), Interrupted> {
-        let left = self.session.end().since(self.session.now());
-        self.wait_for(self.session.now() + span.min(left), |_| false)
-    }
-
-    fn wait_for(
-        &mut self,
-        latest: SimTime,
-        is_met: impl Fn(&Session) -> bool,
-    ) -> Result<(), Interrupted> {
-        let stride = Stride::Every(self.session.scenario().config.sample.min(STRIDE));
-        self.session
-            .advance_until("playing", latest, stride, &is_met)
-    }
-
-    fn wait_until(&mut self, wait: &Wait) -> Result<(), Interrupted> {
-        self.wait_for(self.session.now() + wait.limit, wait.until)
-    }
-
     /// Lets a `watch` run until it has nothing more to show.
     fn watch(&mut self, line: &mut Played) -> Result<(), Interrupted> {
         let reads = &self.session.command_log().entries()[line.actions.clone()];
         for wait in waiting::of_watch(&self.session, reads) {
-            self.wait_until(wait)?;
-            self.wait(TYPING)?;
+            self.session.wait_until(wait)?;
+            self.session.pass(TYPING)?;
             if let Some(output) = self.session.renew_watch() {
                 line.output = shortened(output);
             }
@@ -186,6 +142,7 @@ impl Player {
         let mut lines = Vec::new();
         let mut section = None;
         let mut step = None;
+        let mut block = Block::default();
         for entry in &runbook.entries {
             if matches!(entry.kind, Kind::Heading(_)) {
                 section = Some(&entry.text);
@@ -194,18 +151,34 @@ impl Player {
                 continue;
             };
             let mut line = unplayed(entry, command, section);
+            if block.step != command.step {
+                self.session.begin_block();
+                block = Block {
+                    step: command.step,
+                    exit: None,
+                };
+            }
+            if let Some(exit) = block.exit {
+                line.status = Status::Skipped;
+                line.message = Some(format!("line {exit} has ended the script"));
+                line.flags.clear();
+            }
+
             if line.status == Status::NotReached {
                 if !is_assignment(&command.input) {
                     let is_same_step = step.replace(command.step) == Some(command.step);
                     if is_same_step {
-                        self.wait(TYPING.min(pause))?;
+                        self.session.pass(TYPING.min(pause))?;
                     } else {
-                        self.wait(pause)?;
-                        self.wait_until(&waiting::OWN_ACTIONS)?;
+                        self.session.pass(pause)?;
+                        self.session.wait_until(&waiting::OWN_ACTIONS)?;
                     }
                 }
                 if !self.session.is_over() {
                     self.play_one(&command.input, &mut line, &lines);
+                    let caveats = self.session.input_caveats();
+                    block.exit = caveats.has_exited.then_some(line.line);
+                    follow_retries(&mut lines, &caveats.accepted, line.line);
                     self.watch(&mut line)?;
                     interrupt::check()?;
                 }
@@ -280,120 +253,22 @@ impl Player {
             }
         };
         line.actions = before..self.session.command_log().entries().len();
+        let caveats = self.session.input_caveats();
+        line.has_blind_guard = caveats.has_blind_guard;
+        line.refused.clone_from(&caveats.refused);
     }
+}
 
-    /// Waits for the verdict. Commands after a victory must leave its goals met.
-    fn await_verdict(&mut self) -> Result<(), Interrupted> {
-        self.wait_until(&waiting::OWN_ACTIONS)?;
-        let has_recovered = self
-            .session
-            .rehearsal()
-            .and_then(Rehearsal::recovery)
-            .is_some();
-        if has_recovered || self.session.verdict() != Verdict::UnderWay {
-            self.wait(SETTLING)?;
-            self.wait_for(self.session.now() + RECOVERY, |it| {
-                it.rehearsal()
-                    .is_some_and(|it| it.unmet_goals().next().is_none())
-            })?;
-        }
-        self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
-        if self.session.end() <= self.session.now() {
-            self.session.finish();
-        }
-        Ok(())
-    }
-
-    /// A restart hides a broker's fault only until that broker gets its leaders back.
-    fn await_lasting_verdict(&mut self) -> Result<(), Interrupted> {
-        self.await_verdict()?;
-
-        let survey = self.session.survey();
-        let has_fault = survey.is_some_and(|it| it.handover(&[]).has_open_fault());
-        let is_won = matches!(self.session.verdict(), Verdict::Won { .. });
-        if is_won && has_fault && !(waiting::PREFERRED_LEADERS.until)(&self.session) {
-            self.wait_until(&waiting::PREFERRED_LEADERS)?;
-            self.await_verdict()?;
-        }
-        Ok(())
-    }
-
-    /// Masks each line, and gives it its row of the handover.
-    fn review(&mut self, lines: &mut [Played], handover: &Handover) {
-        let secrets = self.session.secrets().clone();
-        for line in lines {
-            // A later command may have shown that an earlier value is a credential.
-            let texts = [&mut line.command, &mut line.output].into_iter();
-            for text in texts
-                .chain(&mut line.message)
-                .chain(&mut line.section)
-                .chain(&mut line.flags)
-            {
-                *text = secrets.mask(text);
-            }
-            let mut rows = handover.rows().iter().filter(|row| {
-                row.standing.points() > 0 && row.entries.iter().any(|it| line.actions.contains(it))
-            });
-            line.mistake = rows.next().map(|it| it.standing);
-            let entries = &self.session.command_log().entries()[line.actions.clone()];
-            line.is_needless_disruption = line.mistake.is_some()
-                && entries
-                    .iter()
-                    .flat_map(|it| &it.meanings)
-                    .any(|it| it.is_disruptive);
-        }
-    }
-
-    fn judge(&self, lines: &[Played], handover: &Handover) -> Incident {
-        let loss = handover.loss();
-        let session = &self.session;
-        let deadline = session
-            .rehearsal()
-            .map_or(session.end(), Rehearsal::deadline);
-        let unmet = session
-            .rehearsal()
-            .into_iter()
-            .flat_map(Rehearsal::unmet_goals);
-        let unmet_goals: Vec<_> = unmet.map(str::to_owned).collect();
-        let recovery = session.rehearsal().and_then(Rehearsal::recovery);
-        let (since, text) = match recovery.map(|it| it.since) {
-            _ if loss.is_some() => (
-                None,
-                format!("not resolved: {}", loss.as_deref().unwrap_or_default()),
-            ),
-            Some(since) if unmet_goals.is_empty() => (
-                Some(since),
-                format!("resolved at {since}; the deadline was {deadline}"),
-            ),
-
-            Some(since) => (
-                None,
-                format!("resolved at {since}, but broken again afterwards"),
-            ),
-            _ if unmet_goals.is_empty() => (
-                None,
-                format!("resolved only after the deadline of {deadline}"),
-            ),
-            _ => (
-                None,
-                format!("not resolved as played, by the deadline of {deadline}"),
-            ),
-        };
-        let unplayed = lines.iter().find(|it| it.may_hide_change());
-        let undecided = unplayed
-            .filter(|_| since.is_none() && loss.is_none())
-            .map(|line| match line.status {
-                Status::Unsupported => format!("line {} is unsupported", line.line),
-                _ => format!("line {} needs a value", line.line),
-            })
-            .map(|it| it + ", and might resolve it");
-        Incident {
-            undecided,
-            is_resolved: since.is_some(),
-            text,
-            resolved_seconds: since.map(SimTime::as_seconds),
-            deadline_seconds: deadline.as_seconds(),
-            unmet_goals,
+/// Clears the failure of each earlier line whose refused commands have now all been `accepted`.
+fn follow_retries(earlier: &mut [Played], accepted: &[String], retry: usize) {
+    for line in earlier.iter_mut().filter(|it| !it.refused.is_empty()) {
+        line.refused.retain(|it| !accepted.contains(it));
+        if line.refused.is_empty() {
+            line.status = Status::Worked;
+            line.message = Some(format!(
+                "it was refused, but line {retry} repeats it with success"
+            ));
+            line.depends_on = None;
         }
     }
 }
@@ -407,7 +282,7 @@ fn variable_flag(name: &str) -> String {
     format!("--var {name}=VALUE")
 }
 
-fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
+pub(super) fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
     let flags = command.missing.iter().map(|it| variable_flag(it));
     let flags: Vec<_> = flags.filter(|_| command.skip.is_none()).collect();
     let (status, message) = match (command.skip, flags.join(" ")) {
@@ -429,6 +304,8 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         only_reads: is_assignment(&command.input)
             || only_reads(&with_placeholders(&command.input, "x")),
         depends_on: None,
+        has_blind_guard: false,
+        refused: Vec::new(),
         actions: 0..0,
     }
 }
@@ -471,7 +348,7 @@ fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<us
     Some(unplayed.rfind(might_prevent)?.line)
 }
 
-fn explained(problem: &Problem) -> (Status, Option<String>) {
+pub(super) fn explained(problem: &Problem) -> (Status, Option<String>) {
     use command::Kind::{Failed, NeedsValue, Outdated, Rejected, UnknownCommand, Unsupported};
     let status = match problem.kind {
         Failed | Rejected | UnknownCommand(Resembles::KafkaTool) => Status::Failed,

@@ -4,22 +4,104 @@ use quick_junit::{TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
 use super::report::{Incident, Played, Report, Status};
-use crate::compact::push_new;
+use super::verdict::{Decision, Finding, Severity, line_numbers};
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
+
 use crate::report::summary::Style;
-use crate::text::strings::{append, escaped};
+use crate::shell::GUARD_WARNING;
+use crate::text::strings::{append, capitalized, escaped, one_line};
 use crate::text::wrap;
 
 const COLUMNS: usize = 80;
 /// Columns before a command: its line number and its status.
 const MARGIN: usize = 20;
 
-pub(super) fn text(report: &Report, shows_output: bool) -> String {
-    let start = match &report.page {
-        Some(alert) => format!("after the page {alert}"),
-        None => "without a page".to_owned(),
+/// The most findings that the opening for a terminal lists.
+const FINDINGS_MAX: usize = 3;
+
+/// About one screen: the verdict, the summary and what to change.
+pub(super) fn brief(report: &Report, more: &str) -> String {
+    let mut text = head(report);
+    paragraph(&mut text, 0, &verdict_line(report));
+    text.extend(["\n", &report.effects.summary.brief_text(Style::default())]);
+    text += &changes(report, FINDINGS_MAX);
+    text.push('\n');
+    paragraph(&mut text, 0, &format!("{} {more}", command_counts(report)));
+    text
+}
+
+fn verdict_line(report: &Report) -> String {
+    let verdict = &report.verdict;
+    let has_warning = report
+        .findings
+        .iter()
+        .any(|it| it.severity == Severity::Warning);
+    let link = if verdict.result == Decision::Passed && has_warning {
+        "but"
+    } else {
+        "because"
+    };
+    format!("Verdict: {}, {link} {}.", verdict.result, verdict.reason)
+}
+
+/// The first findings, each below the command that it is about.
+fn changes(report: &Report, shown_max: usize) -> String {
+    let mut text = match report.findings.first().map(|it| it.severity) {
+        None => return String::new(),
+        Some(Severity::Note) => "\n".to_owned(),
+        Some(_) => "\nWhat to change\n".to_owned(),
+    };
+
+    let mut previous = None;
+    for finding in report.findings.iter().take(shown_max) {
+        let line = report.lines.iter().find(|it| Some(it.line) == finding.line);
+        if let Some(line) = line.filter(|_| previous != finding.line) {
+            let heading = shown(&format!(
+                "- Line {}: {}",
+                line.line,
+                one_line(&line.command)
+            ));
+            let is_long = heading.chars().count() > COLUMNS;
+            text.extend(heading.chars().take(COLUMNS - usize::from(is_long)));
+            text.push_str(if is_long { "…\n" } else { "\n" });
+        }
+        previous = finding.line;
+
+        let label = if line.is_some() { "" } else { "- " };
+        wrap::labelled(&mut text, label, 2..COLUMNS, &shown(&sentences(finding)));
+        if let Some(command) = &finding.undo {
+            // A command stays on one line, so that it can be copied.
+            append(&mut text, format_args!("  Undo: {}\n", shown(command)));
+        }
+    }
+    if let Some(more @ 1..) = report.findings.len().checked_sub(shown_max) {
+        append(&mut text, format_args!("- and {more} more\n"));
+    }
+    text
+}
+
+fn sentences(finding: &Finding) -> String {
+    let label = match finding.severity {
+        Severity::Failure => "Failure",
+        Severity::Open => "Open",
+        Severity::Warning => "Warning",
+        Severity::Note => "Note",
+    };
+    let advice = finding
+        .advice
+        .as_deref()
+        .map(capitalized)
+        .unwrap_or_default();
+    format!("{label}: {}. {advice}", finding.text)
+}
+
+fn head(report: &Report) -> String {
+    let start = match (&report.page, &report.incident) {
+        (Some(alert), _) => format!("after the page {alert}"),
+        (None, Some(_)) => "without a page".to_owned(),
+        (None, None) => "as planned maintenance".to_owned(),
     };
     let mut text = String::new();
     let head = format!(
@@ -39,6 +121,12 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         );
         paragraph(&mut text, 0, &note);
     }
+    text + "\n"
+}
+
+/// The whole report. Its verdict is not wrapped, so that a script finds it on one line.
+pub(super) fn text(report: &Report, shows_output: bool) -> String {
+    let mut text = head(report) + &shown(&verdict_line(report)) + "\n";
     let mut section = None;
     for line in &report.lines {
         if section.replace(&line.section) != Some(&line.section) {
@@ -64,13 +152,9 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         }
     }
     text.extend(["\n", &effects(report), "\n", &handover(report)]);
-    let counts = Status::VARIANTS.iter().filter_map(|&status| {
-        let count = report.lines.iter().filter(|it| it.status == status).count();
-        (count > 0).then(|| format!("{count} {status}"))
-    });
+    text += &changes(report, usize::MAX);
     text.push('\n');
-    let counts = counts.collect::<Vec<_>>().join(", ");
-    paragraph(&mut text, 0, &format!("Commands: {counts}."));
+    paragraph(&mut text, 0, &command_counts(report));
     let needless = report.lines.iter().filter(|it| it.is_needless_disruption);
     let needless: Vec<_> = needless.map(|it| format!("line {}", it.line)).collect();
     // The purpose of maintenance is unknown.
@@ -78,13 +162,21 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
         let lines = needless.join(", ");
         paragraph(&mut text, 0, &format!("Needless disruptions: {lines}."));
     }
-    let verdict = report.incident.as_ref().map_or_else(
-        || "not judged, because the scenario has no [[victory]]".to_owned(),
-        verdict,
-    );
+    let verdict = report
+        .incident
+        .as_ref()
+        .map_or_else(|| "none; this is planned maintenance".to_owned(), verdict);
     paragraph(&mut text, 0, &format!("Incident: {verdict}."));
     paragraph(&mut text, 0, &format!("Harm: {}.", harm(report)));
     text + &unplayed(report)
+}
+
+fn command_counts(report: &Report) -> String {
+    let counts = Status::VARIANTS.iter().filter_map(|&status| {
+        let count = report.lines.iter().filter(|it| it.status == status).count();
+        (count > 0).then(|| format!("{count} {status}"))
+    });
+    format!("Commands: {}.", counts.collect::<Vec<_>>().join(", "))
 }
 
 /// The summary, and the user's expectations.
@@ -109,14 +201,7 @@ fn effects(report: &Report) -> String {
 fn harm(report: &Report) -> String {
     let found = report.harm.join("; ");
     let unplayed = report.lines.iter().find(|it| it.may_hide_change());
-    let mut remarks = report.effects.remarks.clone();
-    if report.lines.iter().any(|it| it.mistake.is_some()) {
-        remarks.push("the handover has changes that cost points".to_owned());
-    }
-    if report.handover.has_open_fault() && report.incident.as_ref().is_some_and(|it| it.is_resolved)
-    {
-        remarks.push("a fault is neither repaired nor handed over".to_owned());
-    }
+    let remarks = &report.remarks;
 
     match (report.safety(), unplayed.map(|it| it.line)) {
         (Outcome::Held, _) if remarks.is_empty() => "none".to_owned(),
@@ -135,14 +220,6 @@ fn harm(report: &Report) -> String {
 
 /// The lines that were not played, by status, and the options that would play some of them.
 fn unplayed(report: &Report) -> String {
-    let numbers = |is_listed: &dyn Fn(&Played) -> bool| {
-        let listed = report.lines.iter().filter(|it| is_listed(it));
-        match &listed.map(|it| it.line.to_string()).collect::<Vec<_>>()[..] {
-            [] => None,
-            [one] => Some(format!("line {one}")),
-            all => Some(format!("lines {}", all.join(", "))),
-        }
-    };
     let mut text = String::new();
     let statuses = [
         Status::NeedsValue,
@@ -151,38 +228,28 @@ fn unplayed(report: &Report) -> String {
         Status::NotReached,
     ];
     let groups = statuses.into_iter().filter_map(|status| {
-        Some(format!(
-            "{} ({status})",
-            numbers(&|it| it.status == status)?
-        ))
+        let lines = line_numbers(report.lines.iter().filter(|it| it.status == status))?;
+        Some(format!("{lines} ({status})"))
     });
     if let Some(groups) = groups.reduce(|all, next| format!("{all}; {next}")) {
         paragraph(&mut text, 0, &format!("Not played: {groups}."));
     }
-    if let Some(lines) = numbers(&|it| !it.flags.is_empty()) {
-        let mut flags = Vec::new();
-        for flag in report.lines.iter().flat_map(|it| &it.flags) {
-            push_new(&mut flags, flag.as_str());
-        }
-        paragraph(
-            &mut text,
-            0,
-            &format!("To play {lines}, add {}", flags.join(" ")),
-        );
+    if let Some(flags) = report.missing_flags() {
+        paragraph(&mut text, 0, &flags);
     }
     text
 }
 
 pub(super) fn junit(report: &Report) -> String {
-    let one_line = |message: &str| escaped(&message.replace('\n', "; "));
+    let joined = |message: &str| escaped(&message.replace('\n', "; "));
     let name = escaped(&report.runbook);
     let mut suite = TestSuite::new(format!("{name} against {}", escaped(&report.scenario)));
     suite.add_test_cases(report.lines.iter().map(|line| {
         let message = format!("{}: {}", line.status, notes(line, report).join("; "));
         let status = match line.status {
-            _ if report.is_failure(line) => failure(&one_line(&message)),
+            _ if report.is_failure(line) => failure(&joined(&message)),
             Status::Worked => TestCaseStatus::success(),
-            _ => skipped(&one_line(&message)),
+            _ => skipped(&joined(&message)),
         };
         let command = line.command.replace("\\\n", " ");
         let command = command.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -199,9 +266,9 @@ pub(super) fn junit(report: &Report) -> String {
         let status = if incident.is_resolved {
             TestCaseStatus::success()
         } else if incident.undecided.is_some() {
-            skipped(&one_line(&verdict(incident)))
+            skipped(&joined(&verdict(incident)))
         } else {
-            failure(&one_line(&verdict(incident)))
+            failure(&joined(&verdict(incident)))
         };
         let mut case = test_case(&name, "the incident is resolved", status);
         case.set_system_out(handover(report));
@@ -210,11 +277,18 @@ pub(super) fn junit(report: &Report) -> String {
 
     let status = match report.safety() {
         Outcome::Held => TestCaseStatus::success(),
-        Outcome::Failed => failure(&one_line(&harm(report))),
-        _ => skipped(&one_line(&harm(report))),
+        Outcome::Failed => failure(&joined(&harm(report))),
+        _ => skipped(&joined(&harm(report))),
     };
     let mut case = test_case(&name, "the runbook does no harm", status);
-    case.set_system_out([effects(report), handover(report)].join("\n"));
+    case.set_system_out(
+        [
+            shown(&verdict_line(report)),
+            effects(report),
+            handover(report),
+        ]
+        .join("\n"),
+    );
     suite.add_test_case(case);
     document("kdrill runbook", vec![suite])
 }
@@ -223,11 +297,21 @@ fn notes(line: &Played, report: &Report) -> Vec<String> {
     let mistake = line.mistake.map(|it| {
         if it.is_needless() && report.incident.is_some() {
             format!("{it}: resolving the incident does not require it")
+        } else if it.is_needless() {
+            "see the handover".to_owned()
         } else {
             format!("{it}: see the handover")
         }
     });
-    line.message.clone().into_iter().chain(mistake).collect()
+    let guard = line
+        .has_blind_guard
+        .then(|| format!("warning: {GUARD_WARNING}"));
+    line.message
+        .clone()
+        .into_iter()
+        .chain(guard)
+        .chain(mistake)
+        .collect()
 }
 
 fn handover(report: &Report) -> String {

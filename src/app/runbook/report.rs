@@ -1,15 +1,15 @@
-//! The result of `kdrill runbook`, and its exit code.
+//! The result of `kdrill runbook`, as its JSON report has it.
 
 use std::ops::Range;
 
 use serde::{Serialize, Serializer};
 
+use super::verdict::{Finding, Severity, Verdict};
 use crate::insight::expect::judge::Outcome;
-use crate::os::Exit;
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::report::summary::SummaryTable;
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub(super) struct Report {
     pub(super) format: u32,
     pub(super) runbook: String,
@@ -31,20 +31,20 @@ pub(super) struct Report {
     pub(super) effects: Effects,
     /// A clause for each harm that the runbook has done.
     pub(super) harm: Vec<String>,
+    /// A clause for each effect that fails nothing, and for each setting that went untested.
+    pub(super) remarks: Vec<String>,
+    /// The worst first.
+    pub(super) findings: Vec<Finding>,
+    pub(super) verdict: Verdict,
     pub(super) exit_code: u8,
 }
 
 /// What the whole run shows.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub(super) struct Effects {
     #[serde(serialize_with = "summary_rows")]
     pub(super) summary: SummaryTable,
     pub(super) expectations: Vec<Checked>,
-    /// A clause for each service, group or broker that is in trouble because of the runbook.
-    #[serde(skip)]
-    pub(super) troubles: Vec<String>,
-    /// A clause for each of its costs that fails nothing, and for each setting that went untested.
-    pub(super) remarks: Vec<String>,
 }
 
 /// One of the user's expectations.
@@ -71,6 +71,7 @@ fn outcome_word<S: Serializer>(outcome: &Outcome, serializer: S) -> Result<S::Ok
 }
 
 #[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Played {
     pub(super) line: usize,
     /// The nearest heading above the command.
@@ -91,6 +92,12 @@ pub(super) struct Played {
     pub(super) only_reads: bool,
     /// For a refused command: an earlier line that was not played, and may be the cause.
     pub(super) depends_on: Option<usize>,
+    /// Whether it tests the status of a tool that exits with 0 after a refusal.
+    #[serde(skip)]
+    pub(super) has_blind_guard: bool,
+    /// The refused commands that make it fail, and that a later line may still repeat.
+    #[serde(skip)]
+    pub(super) refused: Vec<String>,
     /// The command's indices in the command log.
     #[serde(skip)]
     pub(super) actions: Range<usize>,
@@ -124,78 +131,36 @@ pub(super) struct Incident {
 }
 
 impl Played {
+    /// The number of the line that has given the command with this log index.
+    pub(super) fn of_entry(lines: &[Self], entry: usize) -> Option<usize> {
+        Some(lines.iter().find(|it| it.actions.contains(&entry))?.line)
+    }
+
+    pub(super) fn has_any(&self, entries: &[usize]) -> bool {
+        entries.iter().any(|it| self.actions.contains(it))
+    }
+
+    pub(super) const fn is_unplayed(&self) -> bool {
+        matches!(self.status, Status::Unsupported | Status::NeedsValue)
+    }
+
     /// Whether it was not played, and might have changed something.
     pub(super) const fn may_hide_change(&self) -> bool {
-        matches!(self.status, Status::Unsupported | Status::NeedsValue) && !self.only_reads
+        self.is_unplayed() && !self.only_reads
     }
 }
 
 impl Report {
     pub(super) fn is_failure(&self, line: &Played) -> bool {
-        matches!(line.status, Status::Failed | Status::Outdated)
-            || line.mistake == Some(Standing::LostRecords)
+        let is_own = |it: &Finding| it.severity == Severity::Failure && it.line == Some(line.line);
+        self.findings.iter().any(is_own)
             || line.mistake == Some(Standing::Outage) && !self.follows_unplayed(line)
             || self.is_strict && (line.status == Status::Unsupported || line.mistake.is_some())
     }
 
     /// Such a line may be the wait that makes this one safe.
-    fn follows_unplayed(&self, line: &Played) -> bool {
+    pub(super) fn follows_unplayed(&self, line: &Played) -> bool {
         let mut earlier = self.lines.iter().filter(|it| it.line < line.line);
         earlier.any(Played::may_hide_change)
-    }
-
-    fn expectations_with(&self, outcome: Outcome) -> impl Iterator<Item = &Checked> {
-        let all = self.effects.expectations.iter();
-        all.filter(move |it| it.is_caused_by_runbook && it.outcome == outcome)
-    }
-
-    pub(super) fn harms(&self) -> Vec<String> {
-        let outage = self.handover.outage().map(str::to_owned);
-        let broken = self.expectations_with(Outcome::Failed);
-        let broken = broken.map(|it| format!("the expectation \"{}\" fails", it.name));
-        let troubles = self.effects.troubles.iter().cloned();
-        let lost = self.handover.loss().into_iter();
-        lost.chain(outage).chain(broken).chain(troubles).collect()
-    }
-
-    /// Whether the runbook does no harm. An unplayed line might prevent any but a loss of records,
-    /// or do harm of its own.
-    pub(super) fn safety(&self) -> Outcome {
-        let is_harmful = |line: &Played| {
-            line.mistake.is_some_and(|it| it <= Standing::Outage) && self.is_failure(line)
-        };
-        if self.lines.iter().any(is_harmful) {
-            Outcome::Failed
-        } else if self.lines.iter().any(Played::may_hide_change) {
-            Outcome::Inconclusive
-        } else if !self.harm.is_empty() {
-            Outcome::Failed
-        } else if self.expectations_with(Outcome::Inconclusive).count() > 0 {
-            Outcome::Inconclusive
-        } else {
-            Outcome::Held
-        }
-    }
-
-    pub(super) fn exit(&self) -> Exit {
-        let safety = self.safety();
-        let unresolved = self.incident.as_ref().filter(|it| !it.is_resolved);
-        let has_failed = safety == Outcome::Failed
-            || unresolved.is_some_and(|incident| incident.undecided.is_none())
-            || self.lines.iter().any(|line| self.is_failure(line));
-
-        let is_open = |line: &Played| {
-            line.depends_on.is_some() || (line.status == Status::NotReached && !line.only_reads)
-        };
-        if has_failed {
-            Exit::Failed
-        } else if safety == Outcome::Inconclusive
-            || self.lines.iter().any(is_open)
-            || self.lines.iter().all(|it| it.status != Status::Worked)
-        {
-            Exit::Inconclusive
-        } else {
-            Exit::Held
-        }
     }
 }

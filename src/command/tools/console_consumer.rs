@@ -259,7 +259,7 @@ impl Query for Consume {
             &mut stderr,
             format_args!("Processed a total of {count} messages\n"),
         );
-        Ok(Reply { stdout, stderr })
+        Ok(Reply::new(stdout, stderr))
     }
 
     fn is_admin_request(&self) -> bool {

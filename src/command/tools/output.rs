@@ -5,6 +5,7 @@ mod compat;
 use crate::command::{Bootstrap, CommandProblem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::property::PRODUCER_BYTE_RATE;
 use crate::sim::command::{Command, Inquiry};
 
 use super::configs::{output as configs, quotas};
@@ -87,8 +88,12 @@ pub(crate) fn run(
         .map_err(|text| failure(&text, line))
 }
 
+/// A second line of the tool's error becomes the hint.
 fn failure(text: &str, line: &str) -> CommandProblem {
-    CommandProblem::on_line(text.trim_end(), line)
+    match text.trim_end().split_once('\n') {
+        Some((message, rest)) => CommandProblem::on_line(message, line).hint(rest),
+        None => CommandProblem::on_line(text.trim_end(), line),
+    }
 }
 
 /// Fails with Kafka's exception if the tool needs a broker and none responds.
@@ -117,6 +122,10 @@ fn command_result(command: &Command, simulation: &Simulation) -> Option<Result<S
         Command::SetBroker { .. } | Command::SetTopic { .. } => {
             configs::altered(command, simulation)
         }
+        Command::SetQuota {
+            entity,
+            producer_byte_rate: None,
+        } => Err(quotas::check_deleted(entity, &[PRODUCER_BYTE_RATE], simulation).err()?),
         Command::ResetOffsets(reset) => groups::planned(reset, simulation),
         Command::DeleteOffsets { group, scope } => {
             groups::deleted_offsets(*group, scope, simulation)

@@ -282,14 +282,25 @@ pub(crate) fn outcome(reassign: &Reassign, simulation: &Simulation) -> Result<St
     if let Some(failure) = simulation.reassign_failure(reassign) {
         return Err(failure.message);
     }
+    // The tool lists partitions by topic and number, whatever their order in the plan.
+    let sorted = |plan: &[Placement]| {
+        let mut plan = plan.to_vec();
+        plan.stable_sort_by_key(|it| {
+            (
+                topic_name(simulation, it.partition.topic),
+                it.partition.number,
+            )
+        });
+        plan
+    };
     Ok(match reassign {
         Reassign::Execute {
             plan,
             throttle_bytes_per_second,
             ..
-        } => executed(plan, *throttle_bytes_per_second, simulation),
-        Reassign::Verify { plan, throttles } => verified(plan, *throttles, simulation),
-        Reassign::Cancel { plan, throttles } => cancelled(plan, *throttles, simulation),
+        } => executed(&sorted(plan), *throttle_bytes_per_second, simulation),
+        Reassign::Verify { plan, throttles } => verified(&sorted(plan), *throttles, simulation),
+        Reassign::Cancel { plan, throttles } => cancelled(&sorted(plan), *throttles, simulation),
     })
 }
 
@@ -317,8 +328,7 @@ pub(crate) fn list(simulation: &Simulation) -> String {
 
 fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) -> String {
     let config = simulation.config();
-    let mut views = views(plan, simulation);
-    views.stable_sort_by_key(|view| (config.partition_name(view.name()), view.number));
+    let views = views(plan, simulation);
     let current = plan_json(views.iter().map(|it| current_json(it, simulation)));
     let mut text = format!(
         "Current partition replica assignment\n\n{current}\n\n\

@@ -168,7 +168,10 @@ pub(super) fn output(
     let trial = Trial::run(operation, tool, simulation)?;
     let mut reply = match tool.report {
         Report::Console => console_producer::report(tool, &trial).into(),
-        Report::Kcat => kcat::report(&trial).into(),
+        Report::Kcat => Reply {
+            status: u8::from(!trial.failures.is_empty()),
+            ..kcat::report(&trial).into()
+        },
         Report::Performance { interval, .. } => perf_test::report(tool, &trial, interval),
     };
     if matches!(tool.report, Report::Performance { prints_metrics, .. } if prints_metrics) {

@@ -108,7 +108,7 @@ measures! {
     Lag "lag" "lag" Count LESS 100.0;
     /// It stands for lag between runs that end at different times. It counts from the consumers'
     /// positions, so it does not depend on the time since their last commit.
-    Unread "lag" "lag" Count LESS 100.0;
+    Unread "lag" "unread" Count LESS 100.0;
     /// The largest lag so far.
     PeakLag "lag_peak" "peak lag" Count LESS 100.0;
     /// The longest time that a transaction was open, or has been so far.

@@ -4,6 +4,9 @@
 use crate::rehearsal::handover::Handover;
 use crate::text::columns::Columns;
 use crate::text::strings::{append, escaped};
+use crate::text::wrap;
+
+const COLUMNS: usize = 80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -135,6 +138,19 @@ impl Page {
             .lines()
             .map(|(role, text)| [role.mark(), &text, "\n"].concat());
         lines.collect()
+    }
+
+    /// [`Self::plain`] within 80 columns, with an empty line only before a heading.
+    pub(super) fn compact(&self) -> String {
+        let mut text = String::new();
+        for (role, line) in self.lines() {
+            match role {
+                Role::Code => append(&mut text, format_args!("{line}\n")),
+                Role::Heading => append(&mut text, format_args!("\n{line}\n")),
+                _ => wrap::labelled(&mut text, role.mark(), role.mark().len()..COLUMNS, &line),
+            }
+        }
+        text
     }
 
     pub(crate) fn markdown(&self) -> String {

@@ -3,11 +3,16 @@
 
 use super::page::{Page, Role};
 use super::{Debrief, Moment};
+use crate::compact::Sort;
 use crate::rehearsal::clock::Clock;
-use crate::rehearsal::handover::code;
+use crate::rehearsal::handover::{Row, Standing, code};
+use crate::rehearsal::playbook::Twist;
 use crate::rehearsal::{Review, score};
 use crate::text::number::{count, signed_count};
 
+const MORE: &str = "`--verbose` or `--debrief FILE` gives the whole debrief.";
+/// The most unmet goals that the opening names.
+const UNMET_MAX: usize = 3;
 /// The most warnings that are listed.
 const WARNINGS_MAX: usize = 12;
 /// The most changes that are listed for each run of the comparison.
@@ -16,19 +21,29 @@ const CHANGES_MAX: usize = 4;
 impl Page {
     /// The whole debrief.
     pub(crate) fn of(debrief: &Debrief, review: Option<&Review>) -> Self {
-        let mut page = Self::summary(debrief, review);
+        let summary = review.map_or(&[][..], |it| &it.wording.summary);
+        let mut page = Self::opening(debrief, review, summary);
+        page.cause(debrief, review);
+        page.replay(review);
         details(debrief, review, &mut page);
         page
     }
 
-    /// The text printed on exit: the details, unless they have been shown, and then the summary.
-    pub(crate) fn exit_text(review: &Review, was_shown: bool) -> String {
-        let mut page = Self::default();
-        if !was_shown {
-            details(&review.debrief, Some(review), &mut page);
-            page.space();
+    /// The opening alone, for a terminal.
+    pub(crate) fn brief(review: &Review) -> String {
+        let summary = review.wording.brief_summary.lines().map(str::to_owned);
+        let summary: Vec<_> = summary.collect();
+        let mut page = Self::opening(&review.debrief, Some(review), &summary);
+        let twist = review.twist.as_ref().map_or("", |it| &it.description);
+        let causes = [&review.debrief.cause, twist]
+            .map(|it| it.split_inclusive(". ").next().unwrap_or_default().trim());
+        if !causes[0].is_empty() {
+            page.heading("Root cause");
+            page.paragraph(causes.join(" ").replace('\n', " ").trim_end());
         }
-        page.plain() + &Self::summary(&review.debrief, Some(review)).plain()
+        page.replay(Some(review));
+        page.paragraph(MORE);
+        page.compact()
     }
 
     /// Lists the lines of a script that failed, if there are any.
@@ -38,8 +53,8 @@ impl Page {
         }
     }
 
-    /// The verdict, the score and the cause.
-    fn summary(debrief: &Debrief, review: Option<&Review>) -> Self {
+    /// The verdict, the score, what to change and the run's `summary`.
+    fn opening(debrief: &Debrief, review: Option<&Review>, summary: &[String]) -> Self {
         let mut page = Self::default();
         page.push(Role::Title, format!("Debrief: {}", debrief.title));
         page.paragraph(review.map_or(&debrief.verdict_text, |it| &it.wording.verdict));
@@ -50,42 +65,57 @@ impl Page {
         let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
         let name = code(&debrief.scenario);
         let seed = debrief.seed;
-        let twist = review.and_then(|it| it.twist.as_ref());
-        let twist = twist.filter(|it| !it.description.is_empty());
+        let twist = described_twist(review);
         let with = twist.map_or_else(String::new, |it| format!(" with {}", code(&it.name)));
         page.paragraph(format!(
             "Scenario {name}{with}, seed {seed}{mode}. {score}."
         ));
-        for item in &debrief.costs {
-            page.item(format!("−{}: {}", item.points, item.what));
+        if let Some(line) = review.and_then(diagnosis) {
+            page.paragraph(line);
         }
-        if let Some(review) = review {
-            assessment(review, &mut page);
+
+        let changes = changes(debrief, review);
+        if !changes.is_empty() {
+            list("What to change", &changes, &mut page);
         }
-        if !debrief.cause.is_empty() {
-            page.heading("Root cause");
-        }
-        for line in debrief.cause.lines() {
-            page.push(Role::Text, line);
-        }
-        if let Some(twist) = twist {
-            page.heading(&format!("Twist: {}", twist.name));
-            if review.is_some_and(|it| it.wording.ended_before_twist) {
-                page.paragraph("You stopped before it had played out. In a full attempt:");
-            }
-            page.push(Role::Text, &twist.description);
-        }
-        if let Some(command) = review.and_then(|it| it.replay.as_ref()) {
-            page.paragraph(format!("Replay: {}", code(command)));
-        }
+        page.verbatim("Summary", summary);
         page
     }
+
+    fn cause(&mut self, debrief: &Debrief, review: Option<&Review>) {
+        if !debrief.cause.is_empty() {
+            self.heading("Root cause");
+        }
+        for line in debrief.cause.lines() {
+            self.push(Role::Text, line);
+        }
+
+        if let Some(twist) = described_twist(review) {
+            self.heading(&format!("Twist: {}", twist.name));
+            if review.is_some_and(|it| it.wording.ended_before_twist) {
+                self.paragraph("You stopped before it had played out. In a full attempt:");
+            }
+            self.push(Role::Text, &twist.description);
+        }
+    }
+
+    fn replay(&mut self, review: Option<&Review>) {
+        if let Some(command) = review.and_then(|it| it.replay.as_ref()) {
+            self.paragraph(format!("Replay: {}", code(command)));
+        }
+    }
+}
+
+fn described_twist(review: Option<&Review>) -> Option<&Twist> {
+    review?
+        .twist
+        .as_ref()
+        .filter(|it| !it.description.is_empty())
 }
 
 fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     let clock = review.map_or(Clock(None), |it| it.wording.clock);
     if let Some(review) = review {
-        page.verbatim("Summary", &review.wording.summary);
         page.handover(&review.handover);
         comparison(review, page);
         review.focus.iter().for_each(|it| page.paragraph(it));
@@ -93,7 +123,7 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     times(debrief, clock, page);
     goals(debrief, review, clock, page);
 
-    damage(debrief, review.map_or(0, |it| it.unavoidable), page);
+    damage(debrief, review, page);
     let actions = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
     let actions =
         actions.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
@@ -107,11 +137,35 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     page.verbatim("Common fix that does not work", &debrief.trap);
 }
 
-fn assessment(review: &Review, page: &mut Page) {
-    // A scored win already lists its mistakes among the deductions.
-    if review.debrief.costs.is_empty() {
-        review.mistakes.iter().for_each(|it| page.item(it));
+/// The goals that a lost attempt has missed, and the mistakes.
+fn changes(debrief: &Debrief, review: Option<&Review>) -> Vec<String> {
+    let unmet = debrief.goals.iter().filter(|it| !it.is_reached);
+    let mut changes: Vec<_> = unmet
+        .map(|it| format!("Goal not met: {}", it.name))
+        .collect();
+    if let Some(more @ 2..) = changes.len().checked_sub(UNMET_MAX) {
+        changes.truncate(UNMET_MAX);
+        changes.push(format!("and {more} more goals"));
     }
+
+    let mut costs: Vec<_> = debrief.costs.iter().collect();
+    costs.stable_sort_by_key(|it| std::cmp::Reverse(it.points));
+    changes.extend(
+        costs
+            .iter()
+            .map(|it| format!("−{}: {}", it.points, it.what)),
+    );
+    // A scored win already lists its mistakes among the deductions.
+    if let Some(review) = review.filter(|_| debrief.costs.is_empty()) {
+        let rows = review.handover.rows().iter();
+        let obstructions = rows.filter(|it| it.standing == Standing::Obstruction);
+        changes.extend(obstructions.map(Row::cause));
+        changes.extend_from_slice(&review.mistakes);
+    }
+    changes
+}
+
+fn diagnosis(review: &Review) -> Option<String> {
     let diagnosis = &review.diagnosis;
     let named = diagnosis.named.as_deref().unwrap_or("none");
     let cause = diagnosis.accepted.join(" or ");
@@ -120,9 +174,9 @@ fn assessment(review: &Review, page: &mut Page) {
         Some(false) if diagnosis.is_near => format!(" (near). The cause was {cause}"),
         Some(false) => format!(". The cause was {cause}"),
         None if diagnosis.named.is_some() => String::new(),
-        None => return,
+        None => return None,
     };
-    page.paragraph(format!("Diagnosis: {named}{judgement}."));
+    Some(format!("Diagnosis: {named}{judgement}."))
 }
 
 fn comparison(review: &Review, page: &mut Page) {
@@ -259,7 +313,9 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
     }
 }
 
-fn damage(debrief: &Debrief, unavoidable: u64, page: &mut Page) {
+fn damage(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
+    let unavoidable = review.map_or(0, |it| it.unavoidable);
+    let withheld = review.map_or(0, |it| it.handover.withheld);
     let records = &debrief.records;
     let lines = [
         ("sent", records.sent),
@@ -275,6 +331,9 @@ fn damage(debrief: &Debrief, unavoidable: u64, page: &mut Page) {
     ];
     let mut rows = vec![["Outcome", "Records"].map(str::to_owned)];
     rows.extend(lines.map(|(what, records)| [what.to_owned(), count(records)]));
+    if withheld > 0 {
+        rows.push(["kept from being sent".to_owned(), count(withheld)]);
+    }
     page.heading("Records");
     page.table(&rows);
     let Some(budget) = &debrief.budget else {

@@ -24,6 +24,10 @@ use crate::text::pattern::is_in;
 /// The settings whose weaker values can lose an acknowledged record.
 const REPLICATION: &str = "acks min.insync.replicas unclean.leader.election.enable";
 
+pub(crate) const NEW_PARTITIONS_ADVICE: &str = "A group finds new partitions only after \
+    `metadata.max.age.ms`, and then begins at their end. Restart the consumers before the \
+    producers, or set `auto.offset.reset=earliest`.";
+
 /// A way in which a command can cost records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Risk {
@@ -33,6 +37,8 @@ pub(crate) enum Risk {
     /// Acknowledged, and in no log.
     Lost,
     Skipped(GroupIndex),
+    /// Written to an added partition before the group found it and began at its end.
+    SkippedAtStart(GroupIndex),
     /// Consumed again after a rewind.
     Repeated(GroupIndex),
     /// Unacknowledged, in the buffer of a producer that exits.
@@ -88,6 +94,13 @@ impl Risk {
             }
             Step::Command(Command::DeleteOffsets { group, .. } | Command::DeleteGroup(group)) => {
                 of_reset(group, None)
+            }
+            Step::Command(
+                Command::AddPartitions { topic, .. } | Command::PlacePartitions { topic, .. },
+            ) => {
+                let reads = |&it: &GroupIndex| topics_of(Peer::Group(it), config).contains(&topic);
+                let groups = config.group_indices().filter(reads);
+                groups.map(Self::SkippedAtStart).collect()
             }
             Step::Command(
                 Command::ElectLeaders {
@@ -150,6 +163,12 @@ impl Risk {
             Self::Expired(topic) => sum(topic, |it| it.records_in.saturating_sub(it.records_kept)),
             Self::Lost => insight.ledger().total().acknowledged_lost,
             Self::Skipped(group) => of_group(group, |it| it.skipped),
+            Self::SkippedAtStart(group) => {
+                let partitions = simulation.group(group).partitions.into_iter();
+                partitions
+                    .map(|it| simulation.skipped(group, it.partition).at_start)
+                    .sum()
+            }
             Self::Repeated(group) => of_group(group, |it| it.repeated),
             Self::Abandoned(producer) => insight.ledger().of(producer).abandoned_absent,
         }
@@ -202,6 +221,11 @@ impl Risk {
         }
     }
 
+    /// Whether acknowledged records are destroyed or skipped.
+    pub(super) const fn is_loss(self) -> bool {
+        !matches!(self, Self::Abandoned(_) | Self::Repeated(_))
+    }
+
     /// Whether acknowledged records are gone for good.
     pub(crate) const fn is_final(self) -> bool {
         matches!(self, Self::Deleted(_) | Self::Expired(_) | Self::Lost)
@@ -236,7 +260,7 @@ impl Harm {
                     _ if !is_counted(entry, risk) => 0,
                     Risk::Deleted(_) => before,
                     // Another reset can take it back.
-                    Risk::Skipped(_) | Risk::Repeated(_) => {
+                    Risk::Skipped(_) | Risk::SkippedAtStart(_) | Risk::Repeated(_) => {
                         after().min(*now).saturating_sub(before)
                     }
                     _ => after().saturating_sub(before).max(purged),
@@ -277,6 +301,10 @@ impl Harm {
                 count(self.records, "acknowledged record")
             ),
             Risk::Skipped(it) => format!("group {} skipped {records}", names::group(config, it)),
+            Risk::SkippedAtStart(it) => format!(
+                "group {} skipped {records} of the new partitions",
+                names::group(config, it)
+            ),
             Risk::Repeated(it) => {
                 format!("group {} reads {records} again", names::group(config, it))
             }

@@ -16,7 +16,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 
-const MIN_ISR: &str = "min.insync.replicas";
+pub(super) const MIN_ISR: &str = "min.insync.replicas";
 /// A broker that runs, but is not in sync this long after its restart, has another fault.
 const CATCH_UP: SimSpan = SimSpan::from_seconds(120);
 /// The further points for all partitions below their minimum, and again for all offline.
@@ -84,8 +84,8 @@ struct Cluster<'a> {
 }
 
 impl Rehearsal {
-    /// Takes a sample, and the commands of the `interval` before it.
-    pub(in crate::rehearsal) fn watch_outages(
+    /// Takes a sample of outages and pauses, and the commands of the `interval` before it.
+    pub(in crate::rehearsal) fn watch_operator(
         &mut self,
         entries: &[Entry],
         interval: SimSpan,
@@ -104,8 +104,10 @@ impl Rehearsal {
 
         for (index, entry) in (self.taken..).zip(entries) {
             self.outages.add(index, entry, cluster);
+            self.pauses.add(index, entry, healthy);
         }
         self.outages.sample(interval, cluster);
+        self.pauses.sample(simulation);
     }
 }
 

@@ -3,10 +3,11 @@
 mod restarts;
 
 use super::effects::{Effect, THROTTLED};
-use super::harm::{Harm, Risk};
+use super::harm::{Harm, NEW_PARTITIONS_ADVICE, Risk};
+use super::row::Scoring;
 use super::rule::Rule;
 use super::wording::Form;
-use super::{Handover, Row, Standing, Survey, wording};
+use super::{Handover, Row, Standing, Survey, code, wording};
 use crate::compact::push_new;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
@@ -16,42 +17,84 @@ use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
 
+/// What a replay without a command has shown.
+#[derive(Clone, Debug)]
+pub(crate) enum Proof {
+    /// The recovery comes later, or not at all.
+    SpeedsRecovery,
+    /// More records are lost, duplicated, reordered or skipped.
+    ProtectsData,
+    /// The goal with this name is met, which the attempt has missed.
+    ObstructsGoal(String),
+}
+
 struct Builder<'a> {
     survey: &'a Survey<'a>,
     rule: Rule<'a>,
-    /// The commands without which a replay recovers later, or not at all.
-    helpful: &'a [usize],
+    proofs: &'a [(usize, Proof)],
     rows: Vec<Row>,
 }
 
 impl Survey<'_> {
-    /// `helpful` has the log indexes of the commands that replays
-    /// have shown to speed up the recovery.
-    pub(crate) fn handover(&self, helpful: &[usize]) -> Handover {
+    /// Each of the `proofs` follows the log index of its command.
+    pub(crate) fn handover(&self, proofs: &[(usize, Proof)]) -> Handover {
         let mut builder = Builder {
             survey: self,
             rule: Rule::new(self),
-            helpful,
+            proofs,
             rows: Vec::new(),
         };
-        builder.add_harms();
+        let harms = Harm::of(self.entries, self.simulation, self.insight, |_, _| true);
+        builder.add_harms(&harms);
         for (index, entry) in self.entries.iter().enumerate() {
             let steps = entry.operation.iter().flat_map(|it| &it.steps);
             for (step, effects) in steps.zip(&entry.impact.effects) {
                 builder.add_step(index, step, effects);
             }
         }
+        let withheld = builder.add_pauses();
+        builder.add_obstructions();
         builder.add_forbidden();
         builder.add_outage();
         for fault in self.faults() {
             builder.add_fault(&fault);
         }
         builder.add_loose_ends();
-        Handover::new(builder.rows, self.entries)
+        let scoring = match self.rehearsal.recovery {
+            _ if self.playbook().is_maintenance => Scoring::Maintenance,
+            None => Scoring::Provisional,
+            Some(_) => Scoring::Final,
+        };
+        Handover {
+            withheld,
+            explains_losses: harms.iter().any(|it| it.risk.is_loss()),
+            ..Handover::new(builder.rows, self.entries, scoring)
+        }
     }
 }
 
 impl Builder<'_> {
+    /// The standing of a command's difference, once the replays are taken into account.
+    fn revised(&self, entry: usize, standing: Standing) -> Standing {
+        use Standing::{Containment, DiscardedRecords, Disruption, Unrelated, UnsentRecords};
+
+        let proof = self.proofs.iter().find(|it| it.0 == entry);
+        let is_single = self.survey.entries[entry].impact.is_single_change();
+        match (proof.map(|it| &it.1), standing) {
+            (Some(Proof::SpeedsRecovery), Disruption | Unrelated) if is_single => {
+                Standing::Mitigation
+            }
+            (Some(Proof::SpeedsRecovery), Disruption | Unrelated) => Standing::Untested,
+            (Some(Proof::ProtectsData), UnsentRecords | DiscardedRecords | Disruption) => {
+                Standing::Protection
+            }
+            (Some(Proof::ObstructsGoal(_)), Containment) => Standing::Obstruction,
+            // The purpose of maintenance is unknown.
+            (_, Unrelated) if self.survey.playbook().is_maintenance => Standing::Remark,
+            _ => standing,
+        }
+    }
+
     /// Adds a difference to the row of its command, or else of its subject.
     fn add(
         &mut self,
@@ -61,18 +104,7 @@ impl Builder<'_> {
         text: String,
     ) -> &mut Row {
         let entries = self.survey.entries;
-        let command = entry.map(|it| &entries[it]);
-        let is_helpful =
-            standing.is_needless() && entry.is_some_and(|it| self.helpful.contains(&it));
-        let standing = match command.filter(|_| is_helpful) {
-            Some(it) if it.impact.is_single_change() => Standing::Mitigation,
-            Some(_) => Standing::Untested,
-            // The purpose of maintenance is unknown.
-            None if standing == Standing::Unrelated && self.survey.playbook().is_maintenance => {
-                Standing::Remark
-            }
-            None => standing,
-        };
+        let standing = entry.map_or(standing, |it| self.revised(it, standing));
         let is_blanket = entry.is_some_and(|it| self.is_blanket(it));
         let subject = if is_blanket {
             PropertyOwner::Cluster
@@ -94,7 +126,7 @@ impl Builder<'_> {
         let row = &mut self.rows[index];
         row.entries.extend(entry);
         row.is_certain |= is_blanket;
-        row.has_recovered = self.survey.rehearsal.recovery.is_some();
+
         push_new(&mut row.differences, text);
         row
     }
@@ -119,12 +151,10 @@ impl Builder<'_> {
         row
     }
 
-    fn add_harms(&mut self) {
+    fn add_harms(&mut self, harms: &[Harm]) {
         let survey = self.survey;
         let config = survey.config();
-        for harm in Harm::of(survey.entries, survey.simulation, survey.insight, |_, _| {
-            true
-        }) {
+        for harm in harms {
             let entry = &survey.entries[harm.entry];
             // Unlike a release or a stop, restarting a process that works contains nothing.
             let is_bare_restart = entry
@@ -153,14 +183,19 @@ impl Builder<'_> {
             };
             let part = match harm.risk {
                 Risk::Deleted(it) | Risk::Expired(it) => PropertyOwner::Topic(it),
-                Risk::Skipped(it) | Risk::Repeated(it) => PropertyOwner::Host(Peer::Group(it)),
+                Risk::Skipped(it) | Risk::SkippedAtStart(it) | Risk::Repeated(it) => {
+                    PropertyOwner::Host(Peer::Group(it))
+                }
                 Risk::Abandoned(it) => PropertyOwner::Host(Peer::Producer(it)),
                 Risk::Lost => PropertyOwner::Cluster,
             };
             let row = self.add(Some(harm.entry), standing, part, harm.text(config));
             row.is_lasting |= !matches!(harm.risk, Risk::Repeated(_));
-            if let Risk::Skipped(group) = harm.risk {
+            if let Risk::Skipped(group) | Risk::SkippedAtStart(group) = harm.risk {
                 row.undo.extend(wording::rewind(group, survey.simulation));
+            }
+            if matches!(harm.risk, Risk::SkippedAtStart(_)) {
+                row.advice = Some(NEW_PARTITIONS_ADVICE);
             }
         }
     }
@@ -168,7 +203,7 @@ impl Builder<'_> {
     fn add_step(&mut self, index: usize, step: &Step, effects: &[Effect]) {
         let survey = self.survey;
         let entry = &survey.entries[index];
-        let mut is_judged = false;
+        let mut is_judged = self.add_kill(index, step);
         for Effect {
             property,
             before,
@@ -219,6 +254,73 @@ impl Builder<'_> {
         } else if !is_judged {
             for meaning in step.meanings(survey.config()) {
                 self.add_disruption(index, &meaning);
+            }
+        }
+    }
+
+    /// Charges for killing a broker that could have shut down, and returns whether the step does.
+    fn add_kill(&mut self, index: usize, step: &Step) -> bool {
+        let Some(broker) = self.rule.needless_kill(step, &self.survey.entries[index]) else {
+            return false;
+        };
+        let part = PropertyOwner::Host(Peer::Broker(broker));
+        let text = format!("{} was killed", wording::part(part, self.survey.config()));
+        self.add(Some(index), Standing::UncleanStop, part, text);
+        true
+    }
+
+    /// Charges for holding back producers that do not cause the incident, and returns the records
+    /// that count against the operator.
+    fn add_pauses(&mut self) -> u64 {
+        let survey = self.survey;
+        let mut withheld = 0;
+        // The run may have gone on after its verdict.
+        for pause in survey
+            .rehearsal
+            .pauses
+            .0
+            .iter()
+            .filter(|it| it.entry < survey.entries.len())
+        {
+            let host = Peer::Producer(pause.producer);
+            if self.rule.is_culprit(host, &survey.entries[pause.entry]) {
+                continue;
+            }
+
+            for row in self
+                .rows
+                .iter_mut()
+                .filter(|it| it.entries.contains(&pause.entry))
+            {
+                row.is_certain = true;
+            }
+            if pause.withheld() > 0 {
+                let text = pause.text(survey.config());
+                let row = self.add(
+                    Some(pause.entry),
+                    Standing::UnsentRecords,
+                    PropertyOwner::Host(host),
+                    text,
+                );
+                row.is_lasting |= !pause.is_over;
+                if row.standing == Standing::UnsentRecords {
+                    withheld += pause.withheld();
+                }
+            }
+        }
+        withheld
+    }
+
+    fn add_obstructions(&mut self) {
+        for (entry, proof) in self.proofs {
+            if let Proof::ObstructsGoal(goal) = proof {
+                let text = format!("the goal \"{goal}\" is met only without this");
+                self.add(
+                    Some(*entry),
+                    Standing::Obstruction,
+                    PropertyOwner::Cluster,
+                    text,
+                );
             }
         }
     }
@@ -441,7 +543,7 @@ impl Builder<'_> {
             .filter(|it| matches!(it, Property::Setting(_, key) if key.contains(THROTTLED)))
         {
             if survey.writer(property).is_none() {
-                self.add_difference(last_move, Standing::Remark, property);
+                self.add_difference(last_move, Standing::Throttle, property);
             }
         }
         // An alert from before the recovery only lags behind, or repeats another row.
@@ -462,7 +564,8 @@ impl Builder<'_> {
             .entries
             .iter()
             .filter(|it| it.is_in_progress(survey.state.at) && !survey.log.is_taken_over(it));
-        for text in firing.chain(pending.map(|it| format!("`{}` is in progress", it.quoted()))) {
+        for text in firing.chain(pending.map(|it| format!("{} is in progress", code(it.quoted()))))
+        {
             self.add(None, Standing::Unfinished, PropertyOwner::Cluster, text)
                 .is_lasting = true;
         }

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 use std::mem::discriminant;
 
 use super::effects::{Effect, THROTTLED};
+use super::outage::MIN_ISR;
 use super::state::{topics_of, whole};
 use super::{Standing, Survey, safety};
 use crate::compact::SortedSet;
@@ -14,6 +15,7 @@ use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::view::PartitionView;
 
 pub(super) struct Rule<'a> {
     survey: &'a Survey<'a>,
@@ -113,12 +115,16 @@ impl<'a> Rule<'a> {
             && self.survey.rehearsal.recovery.is_none_or(|it| it.is_undone)
         {
             Standing::Unrelated
-        } else if self.is_needless_kill(step, entry) {
+        } else if self.needless_kill(step, entry).is_some() {
             Standing::Disruption
         } else if self.is_containment(property, value, step, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {
             Standing::Fix
+        } else if self.leaves_no_spare_replica(property, value) {
+            Standing::NoSpareReplica
+        } else if self.is_intended_throttle(property, value) {
+            Standing::Throttle
         } else if self.is_safer(property, value) {
             Standing::Safer
         } else if self.is_related(property) {
@@ -192,11 +198,11 @@ impl<'a> Rule<'a> {
             && known.any(|it| matches!(it, Property::Setting(_, own) if own == key))
     }
 
-    /// Whether it kills a broker that could have shut down in a controlled way, because only its
-    /// links to clients have a fault.
-    fn is_needless_kill(&self, step: &Step, entry: &Entry) -> bool {
+    /// The broker that a step kills although it could have shut down in a controlled way, because
+    /// at most its links to clients have a fault.
+    pub(super) fn needless_kill(&self, step: &Step, entry: &Entry) -> Option<BrokerIndex> {
         let &Step::Command(Command::Broker(broker, BrokerFault::Kill { .. })) = step else {
-            return false;
+            return None;
         };
         let is_client = |host| matches!(whole(host), Peer::Producer(_) | Peer::Group(_));
         let spares_broker = |fault: &Property| match *fault {
@@ -205,8 +211,41 @@ impl<'a> Rule<'a> {
                 .hosts(self.survey.simulation)
                 .contains(&Peer::Broker(broker)),
         };
-        entry.impact.faults.iter().all(spares_broker)
-            && self.survey.playbook().prescribed().all(|it| it != step)
+        let is_needless = entry.impact.faults.iter().all(spares_broker)
+            && self.survey.playbook().prescribed().all(|it| it != step);
+        is_needless.then_some(broker)
+    }
+
+    /// Whether it creates a topic, or raises a minimum, so that a partition needs all its replicas.
+    /// A single broker can have no spare.
+    fn leaves_no_spare_replica(&self, property: &Property, value: &Value) -> bool {
+        let survey = self.survey;
+        let is_raised =
+            safety::compare(property, value, &survey.healthy) == Some(Ordering::Greater);
+        let applies = match property {
+            Property::Setting(_, key) => key == MIN_ISR && is_raised,
+            Property::Partitions(_) => *survey.healthy.get(property) == Value::Unset,
+            _ => false,
+        };
+        let needs_all = |partition: &PartitionView| {
+            let owners = [
+                PropertyOwner::Cluster,
+                PropertyOwner::Topic(partition.topic),
+            ];
+            owners.contains(&property.part()) && partition.replicas.len() <= partition.min_isr
+        };
+        applies
+            && survey.config().brokers.len() > 1
+            && survey.insight.partitions().iter().any(needs_all)
+    }
+
+    /// Whether it throttles replication for a reassignment, or for any purpose in maintenance.
+    fn is_intended_throttle(&self, property: &Property, value: &Value) -> bool {
+        let survey = self.survey;
+        matches!(property, Property::Setting(_, key) if key.contains(THROTTLED))
+            && *value != Value::Unset
+            && (survey.playbook().is_maintenance
+                || survey.entries.iter().any(|it| it.has_verb(Verb::Reassign)))
     }
 
     /// Whether it stops, throttles or rolls back a culprit, or moves work off a faulty broker.
@@ -324,7 +363,7 @@ impl<'a> Rule<'a> {
                 .any(|it| matches!(it.property, Property::Heap(_))),
             // With all replicas required, any restart stops the writes.
             (&Property::Setting(PropertyOwner::Topic(topic), ref key), Value::Text(least), _)
-                if key == "min.insync.replicas" =>
+                if key == MIN_ISR =>
             {
                 let mut partitions = survey.simulation.described_partitions(topic).into_iter();
                 is_stronger

@@ -197,6 +197,13 @@ impl State {
         self.values.get(property).unwrap_or(&Value::Unset)
     }
 
+    /// Whether the producer existed then. Every producer has an effective `acks`.
+    pub(super) fn has_producer(&self, producer: ProducerIndex) -> bool {
+        let owner = PropertyOwner::Host(Peer::Producer(producer));
+        self.values
+            .contains_key(&Property::Setting(owner, "acks".to_owned()))
+    }
+
     /// [`Self::get`] without inherited values.
     pub(super) fn own(&self, property: &Property) -> &Value {
         if self.inherited.contains(property) {

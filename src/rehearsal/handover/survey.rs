@@ -4,11 +4,13 @@ use std::cmp::Ordering;
 
 use super::effects::{self, Effect};
 use super::harm::{Exposure, Risk};
+use super::pauses::Limit;
 use super::rule::is_application;
 use super::state::{State, whole};
 use super::{safety, wording};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::Insight;
+use crate::insight::events::message::count;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::log::{CommandLog, Entry};
 use crate::rehearsal::playbook::Playbook;
@@ -16,7 +18,7 @@ use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::{Config, Peer};
-use crate::sim::ids::{BrokerIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
 use crate::sim::time::SimTime;
 
 /// What a command changes, and what it found. It is taken when the command is given.
@@ -25,6 +27,7 @@ pub(crate) struct Impact {
     /// By step.
     pub(super) effects: Vec<Vec<Effect>>,
     pub(super) exposures: Vec<Exposure>,
+    pub(super) limits: Vec<(ProducerIndex, Limit)>,
     /// The faults that were open.
     pub(super) faults: Vec<Property>,
     /// The brokers that were stopping, down or missing from an ISR.
@@ -256,6 +259,11 @@ impl<'a> Survey<'a> {
             }
             impact.effects.push(effects);
         }
+
+        let limits = impact
+            .changes()
+            .filter_map(|it| Limit::of(it, self.simulation));
+        impact.limits = limits.collect();
         impact
     }
 
@@ -379,6 +387,33 @@ impl<'a> Survey<'a> {
             self.healthy.get(property),
             self.config(),
         )
+    }
+
+    /// A clause for each risk that is left at the end, and that is no mistake: a quota that the
+    /// operator has tightened, and partitions whose spare replicas are out of sync.
+    pub(crate) fn open_risks(&self) -> Vec<String> {
+        let is_tightened = |property: &&Property| {
+            let is_lower = match (self.state.get(property), self.healthy.get(property)) {
+                (Value::Number(now), Value::Number(before)) => now < before,
+                (_, before) => *before == Value::Unset,
+            };
+            matches!(property, Property::Quota(..)) && is_lower && self.writer(property).is_some()
+        };
+        let quotas = self.differences().filter(is_tightened);
+        let mut risks: Vec<_> = quotas
+            .map(|it| format!("{}, and can throttle that client", self.describe(it)))
+            .collect();
+
+        let partitions = self.insight.partitions().iter();
+        let exposed =
+            partitions.filter(|it| it.isr.len() <= it.min_isr && it.min_isr < it.replicas.len());
+        if let exposed @ 1.. = exposed.count() {
+            risks.push(format!(
+                "no spare replica is in sync for {}, so another broker's stop is an outage",
+                count(exposed as u64, "partition")
+            ));
+        }
+        risks
     }
 
     /// The partition whose replicas these are, if it is being reassigned.

@@ -392,7 +392,8 @@ pub(super) fn rewind(group: GroupIndex, simulation: &Simulation) -> Vec<String> 
         let Some(covered) = simulation.covered_by(group, partition) else {
             continue;
         };
-        let offset = covered.gaps.first().map_or(covered.next, |it| it.start);
+        let first_skipped = simulation.skipped(group, partition).ranges().next();
+        let offset = first_skipped.map_or(covered.next, |it| it.start);
         let TopicPartition { topic, number } = partition.name();
         let scope = format!(
             "--group {name} --topic {}:{number}",

@@ -3,7 +3,7 @@
 use anstyle::AnsiColor;
 
 use super::sparkline::CELLS;
-use super::{Mark, SummaryTable};
+use super::{Mark, Row, SummaryTable};
 use crate::report::text::COLUMNS;
 use crate::text::strings::{append, escaped};
 use crate::text::{number, wrap};
@@ -43,7 +43,23 @@ impl SummaryTable {
         self.text_within(COLUMNS, style)
     }
 
+    /// The table for a report of one screen. Only a row with a problem has a second line.
+    pub(crate) fn brief_text(&self, style: Style) -> String {
+        let lines_max = |row: &Row| {
+            if row.mark == Some(Mark::Problem) {
+                2
+            } else {
+                1
+            }
+        };
+        self.draw(COLUMNS, style, lines_max)
+    }
+
     pub(super) fn text_within(&self, columns: usize, style: Style) -> String {
+        self.draw(columns, style, |_| usize::MAX)
+    }
+
+    fn draw(&self, columns: usize, style: Style, lines_max: fn(&Row) -> usize) -> String {
         let bars = if style.is_ascii {
             ['_', '.', ':', '-', '=', '+', '*', '#']
         } else {
@@ -63,7 +79,8 @@ impl SummaryTable {
             let mut head = format!(
                 "  {paint}{mark}{paint:#} {name:NAME_COLUMNS$}{paint}{sparkline:CELLS$}{paint:#}  "
             );
-            for line in lines(&row.clauses, columns - TEXT_START) {
+            let lines = lines(&row.clauses, columns - TEXT_START);
+            for line in lines.iter().take(lines_max(row)) {
                 append(&mut text, format_args!("{head:TEXT_START$}{line}\n"));
                 head.clear();
             }

@@ -38,6 +38,7 @@ const BROKERS: u64 = 6;
 /// Two or three Java producers, a transactional service and a librdkafka producer.
 const SERVICES_MAX: usize = 5;
 
+/// With a day's retention, no disk fills.
 const CLUSTER: &str = r#"
 [cluster]
 link = { rtt = "1ms", bandwidth = "1Gbit/s" }
@@ -45,6 +46,7 @@ disk-size = "500GB"
 disk-used = "310GB"
 heap-size = "6GB"
 heap-used = "2GB"
+config."log.retention.ms" = 86400000
 
 [prometheus]
 scrape-interval = "5s"

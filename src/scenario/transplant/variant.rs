@@ -22,8 +22,9 @@ const GAME_BEGINS: SimTime = SimTime::from_seconds(120);
 const BRIEFING: &str = "Several teams share and change this cluster. Restore service, and name the \
     cause. Producers need acknowledgements within a second at their usual rate, and groups must \
     keep up. A client that floods a topic or fences another may be throttled or stopped, unless it \
-    is that topic's only producer. Do not lose or duplicate records, or move keys. Leave every \
-    broker in sync and leading its partitions, or escalate what you cannot repair.";
+    is that topic's only producer, or only has a wrong setting. Do not lose or duplicate records, \
+    or move keys. Leave every broker in sync and leading its partitions, or escalate what you \
+    cannot repair.";
 
 /// Changes `root`, which has the incident's part of the scenario in the victims' names.
 pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Victims) -> Table {

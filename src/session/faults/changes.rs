@@ -4,6 +4,7 @@
 use super::{Fault, Remainder};
 use crate::compact::Sort;
 use crate::insight::names;
+use crate::rehearsal::log::Entry;
 use crate::remedy::Remedy;
 use crate::secrets::masked;
 use crate::session::Session;
@@ -12,6 +13,7 @@ use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, Produc
 use crate::sim::config::{Config, LoadConfig, Peer, ProducerConfig, RATE_MAX, Rate, RateStep};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
+use crate::text::pattern::is_in;
 
 /// A rate schedule with more steps than this is a pattern, and none of them is marked.
 const RATE_STEPS_MAX: usize = 4;
@@ -64,13 +66,20 @@ impl Session {
 
     /// Only what the user has typed, for a rehearsal that hides its faults.
     pub(crate) fn typed_changes(&self) -> Vec<Change> {
-        let times = self.change_times();
-        let typed = self.command_log().schedule().iter();
-        let change = |line: String, at| Change::instant(at, labels_of_line(&line));
-        typed
-            .filter(|it| times.contains(&it.at))
-            .map(|it| change(masked(&it.line), it.at))
-            .collect()
+        let config = self.simulation.config();
+        let entries = self.command_log().entries().iter();
+        let own = entries.filter(|it| it.team().is_none() && !it.scheduled.is_empty());
+        let change = |entry: &Entry| {
+            let labels = match entry.operation.as_ref().map(|it| &it.steps[..]) {
+                Some([step]) => labels(step, config),
+                _ => None,
+            };
+            Change::instant(
+                entry.at,
+                labels.unwrap_or_else(|| labels_of_line(&masked(&entry.line))),
+            )
+        };
+        own.map(change).collect()
     }
 
     pub(super) fn change_of(&self, fault: &Fault) -> Change {
@@ -213,10 +222,32 @@ fn rate(micro_records_per_second: u64) -> String {
 /// A command line, and its first three, two and one words. One setting does not stand for several.
 fn labels_of_line(line: &str) -> Vec<String> {
     let words: Vec<_> = line.split(' ').collect();
+    if let Some(tool) = words[0].strip_prefix("kafka-") {
+        let tool = tool.trim_end_matches(".sh");
+        return vec![line.to_owned(), gist(&words[1..]), tool.to_owned()];
+    }
+
     let counts = [words.len(), 3, 2, 1].map(|it| it.min(words.len()));
     let is_fair = |&count: &usize| count == words.len() || !words[count - 1].contains('=');
     let counts = counts.into_iter().filter(is_fair);
     counts.map(|it| words[..it].join(" ")).collect()
+}
+
+/// What the arguments of one of Kafka's tools change, such as `orders retention.ms=1000`.
+fn gist(arguments: &[&str]) -> String {
+    const IGNORED_OPTIONS: &str = "--bootstrap-server --bootstrap-controller --entity-type";
+    const IGNORED_FLAGS: &str = "--alter --execute --add-config --entity-name --topic --group";
+
+    let mut words = Vec::new();
+    let mut arguments = arguments.iter();
+    while let Some(word) = arguments.next() {
+        if is_in(word, IGNORED_OPTIONS) {
+            arguments.next();
+        } else if !is_in(word, IGNORED_FLAGS) {
+            words.push(word.trim_start_matches('-'));
+        }
+    }
+    words.join(" ")
 }
 
 /// A subject with its state, such as `broker 2 down`, and the state alone.

@@ -1,7 +1,9 @@
-//! A session's handover, with the replays that decide whether a doubtful change was needed.
+//! A session's handover, with the replays that decide what a doubtful change has done.
 
+use crate::insight::accounts::simulated;
+use crate::insight::comparison::{Measure, Summary};
 use crate::rehearsal::Rehearsal;
-use crate::rehearsal::handover::{Handover, Row, Survey};
+use crate::rehearsal::handover::{Handover, Proof, Row, Standing, Survey};
 use crate::rehearsal::log::{Entry, Scheduled};
 use crate::session::Session;
 use crate::session::until::Stride;
@@ -37,15 +39,89 @@ impl Session {
         survey.map(|it| self.handover(&it)).unwrap_or_default()
     }
 
-    /// Takes a few replays if a win has changes that the rule cannot relate to the fault.
+    /// Takes a few replays if there are changes that the rule cannot judge.
     pub(crate) fn handover(&self, survey: &Survey<'_>) -> Handover {
         let mut handover = survey.handover(&[]);
-        let helpful = self.helpful(&handover);
-        if !helpful.is_empty() {
-            handover = survey.handover(&helpful);
+        let helpful = self.helpful(&handover).into_iter();
+        let mut proofs: Vec<_> = helpful.map(|it| (it, Proof::SpeedsRecovery)).collect();
+
+        let parts = handover.parts().iter();
+        let tested = parts.filter_map(|it| Some((it, self.test_of(it)?)));
+        for (part, test) in tested.take(DOUBTFUL_MAX) {
+            let replay = self.replay_without(&self.commands_of(part));
+            if let Some(proof) = replay.and_then(|it| test(self, &it)) {
+                proofs.extend(part.entries.iter().map(|&it| (it, proof.clone())));
+            }
+        }
+
+        if !proofs.is_empty() {
+            handover = survey.handover(&proofs);
         }
         handover.mask(&self.shell.secrets);
         handover
+    }
+
+    /// How to compare the run with a replay without a part's command, if that can change its
+    /// standing: for a pause that has ended, and for a containment that lasts to a missed deadline.
+    fn test_of(&self, part: &Row) -> Option<fn(&Self, &Self) -> Option<Proof>> {
+        let is_too_late = |it: &Rehearsal| it.recovery().is_none() && it.deadline() <= self.now();
+        match (part.standing, part.is_lasting) {
+            (Standing::UnsentRecords, false) => Some(Self::protected_data),
+            (Standing::Containment, true) if self.rehearsal().is_some_and(is_too_late) => {
+                Some(Self::obstructed_goal)
+            }
+            _ => None,
+        }
+    }
+
+    /// The counts that a pause of a producer can keep down. A record that fails is no worse than
+    /// one that is never sent.
+    fn harm_to_data(&self) -> [u64; 4] {
+        let accounts = self.accounts();
+        let records = accounts.sum(simulated(&self.simulation));
+        let groups = self.insight.groups().iter();
+        let summary = Summary::of(&self.simulation, &self.insight);
+        [
+            records.lost,
+            records.duplicated,
+            records.reordered + summary.value(Measure::OutOfOrder).unwrap_or(0.0) as u64,
+            groups.map(|it| accounts.offsets_skipped(it)).sum(),
+        ]
+    }
+
+    fn protected_data(&self, replay: &Self) -> Option<Proof> {
+        let mut counts = self.harm_to_data().into_iter().zip(replay.harm_to_data());
+        let is_protected = counts.any(|(own, without)| own < without);
+        is_protected.then_some(Proof::ProtectsData)
+    }
+
+    fn obstructed_goal(&self, replay: &Self) -> Option<Proof> {
+        let unmet_anyway: Vec<_> = replay.rehearsal()?.unmet_goals().collect();
+        let goal = self
+            .rehearsal()?
+            .unmet_goals()
+            .find(|it| !unmet_anyway.contains(it))?;
+        Some(Proof::ObstructsGoal(goal.to_owned()))
+    }
+
+    fn commands_of(&self, row: &Row) -> Vec<Scheduled> {
+        let entries = self.command_log().entries();
+        let scheduled = row.entries.iter().flat_map(|&it| &entries[it].scheduled);
+        scheduled.cloned().collect()
+    }
+
+    fn trial_without(&self, commands: &[Scheduled]) -> Self {
+        let mut replay = self.rerun();
+        replay.reduce_to_trial();
+        replay.omit(commands);
+        replay
+    }
+
+    /// The run up to now without these commands; `None` if the replay is interrupted.
+    fn replay_without(&self, commands: &[Scheduled]) -> Option<Self> {
+        let mut replay = self.trial_without(commands);
+        replay.run_to("testing a change", self.now()).ok()?;
+        Some(replay)
     }
 
     /// The log indexes of the doubtful commands that the recovery needed.
@@ -54,13 +130,7 @@ impl Session {
             return Vec::new();
         };
         let latest = recovery.at + GAIN_MIN;
-        let entries = self.command_log().entries();
-        let commands = |row: &Row| {
-            row.entries
-                .iter()
-                .flat_map(|&it| entries[it].scheduled.clone())
-                .collect::<Vec<_>>()
-        };
+        let commands = |row| self.commands_of(row);
         let doubtful: Vec<_> = handover
             .doubtful()
             .filter(|it| commands(it).iter().any(|it| it.at <= recovery.since))
@@ -85,9 +155,7 @@ impl Session {
 
     /// An interrupted replay shows no need, and so counts as a recovery.
     fn recovers_without(&self, commands: &[Scheduled], latest: SimTime) -> bool {
-        let mut replay = self.rerun();
-        replay.reduce_to_trial();
-        replay.omit(commands);
+        let mut replay = self.trial_without(commands);
         let has_recovered = |it: &Self| it.rehearsal().and_then(Rehearsal::recovery).is_some();
         let played =
             replay.advance_until("testing a change", latest, Stride::Samples, &has_recovered);

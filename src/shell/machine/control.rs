@@ -4,84 +4,141 @@ use std::sync::Arc;
 
 use brush_parser::ast::{
     self, AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,
+    SeparatorOperator,
 };
 
-use super::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
+use super::{DEFINITIONS_MAX, Handling, Machine, Status, Stop, unsupported};
 use crate::shell::{expand, support, work};
+
+/// How one pass through a part of a loop ends.
+enum Pass {
+    Done(u8),
+    Continued,
+    Left,
+}
+
+/// Whether `set -e` applies to a pipeline as a whole. In a group, a loop or an `if`, it applies
+/// only to the commands inside.
+fn ends_script_on_error(pipeline: &ast::Pipeline) -> bool {
+    match &pipeline.seq[..] {
+        _ if pipeline.bang => false,
+        [Command::Compound(compound, _)] => matches!(compound, CompoundCommand::Subshell(_)),
+        _ => true,
+    }
+}
 
 impl Machine<'_> {
     pub(in crate::shell) fn list(&mut self, list: &CompoundList) -> Status {
+        self.sequence(list, Handling::Unhandled)
+    }
+
+    fn condition(&mut self, list: &CompoundList) -> Status {
+        self.tested(|it| it.sequence(list, Handling::Handled))
+    }
+
+    /// A background job runs at once, and has the status 0.
+    fn sequence(&mut self, list: &CompoundList, handling: Handling) -> Status {
         let mut status = 0;
-        for item in &list.0 {
-            let result = self.and_or(&item.0);
-            status = self.survive(result)?;
+        for ast::CompoundListItem(commands, separator) in &list.0 {
+            status = match separator {
+                SeparatorOperator::Sequence => self.and_or(commands, handling)?,
+                SeparatorOperator::Async => {
+                    self.subshell(|it| it.and_or(commands, handling))?;
+                    0
+                }
+            };
+            self.state.status = status;
         }
         Ok(status)
     }
 
-    fn holds(&mut self, condition: &CompoundList) -> Result<bool, Stop> {
-        let mut status = 0;
-        for item in &condition.0 {
-            let result = self.and_or(&item.0);
-            status = self.tolerate(result)?;
-        }
-        Ok(status == 0)
-    }
-
-    fn and_or(&mut self, list: &ast::AndOrList) -> Status {
-        let mut result = self.pipeline(&list.first);
-        for next in &list.additional {
-            match next {
-                AndOr::And(pipeline) if matches!(result, Ok(0)) => result = self.pipeline(pipeline),
-                AndOr::Or(pipeline) if matches!(result, Ok(1..) | Err(Stop::Failed(_))) => {
-                    self.tolerate(result)?;
-                    result = self.pipeline(pipeline);
-                }
-                _ => {}
+    fn and_or(&mut self, list: &ast::AndOrList, handling: Handling) -> Status {
+        let mut status = self.operand(&list.first, &list.additional, handling)?;
+        for (index, next) in list.additional.iter().enumerate() {
+            if let (AndOr::And(pipeline), 0) | (AndOr::Or(pipeline), 1..) = (next, status) {
+                status = self.operand(pipeline, &list.additional[index + 1..], handling)?;
             }
         }
-        result
+        Ok(status)
     }
 
-    fn pipeline(&mut self, pipeline: &ast::Pipeline) -> Status {
+    /// Runs one pipeline of an and-or list. `rest` is the part of the list after it.
+    fn operand(&mut self, pipeline: &ast::Pipeline, rest: &[AndOr], handling: Handling) -> Status {
+        let has_fallback = rest.iter().any(|it| matches!(it, AndOr::Or(_)));
+        let handling = if has_fallback || pipeline.bang {
+            Handling::Handled
+        } else {
+            handling
+        };
+        if pipeline.bang || !rest.is_empty() {
+            return self.tested(|it| it.pipeline(pipeline, handling));
+        }
+
+        let status = self.pipeline(pipeline, handling)?;
+        if ends_script_on_error(pipeline) {
+            return self.exit_on_error(status);
+        }
+        Ok(status)
+    }
+
+    fn pipeline(&mut self, pipeline: &ast::Pipeline, handling: Handling) -> Status {
         let host = self.state.host.clone();
-        let mut result = self.stages(&pipeline.seq);
+        let failures = self.failures.len();
+        let mut result = self.stages(&pipeline.seq, handling);
         if pipeline.bang {
-            result = self.tolerate(result).map(|it| u8::from(it == 0));
+            result = result.map(|it| u8::from(it == 0));
         }
         self.state.status = *result.as_ref().unwrap_or(&1);
+        let has_worked = result.is_ok() && self.failures.len() <= failures;
+
         // The outermost pipeline is the last to set this.
         if let Some(followed) = &mut self.followed {
             let stages: Vec<_> = pipeline.seq.iter().map(ToString::to_string).collect();
             followed.text = stages.join(" | ");
             followed.host = host;
             if self.depth == 0 {
-                self.state.watch = self.followed.take().filter(|_| result.is_ok());
+                self.state.watch = self.followed.take().filter(|_| has_worked);
             }
         }
         result
     }
 
-    fn stages(&mut self, stages: &[Command]) -> Status {
-        let Some((last, earlier)) = stages.split_last() else {
-            return Ok(0);
+    /// Each of several stages runs in a subshell, also after one that has failed.
+    fn stages(&mut self, stages: &[Command], handling: Handling) -> Status {
+        let run = |machine: &mut Self, stage| {
+            let result = machine.command(stage);
+            machine.survive(result, handling)
         };
-        if earlier.is_empty() {
-            return self.command(last);
-        }
+        let (last, earlier) = match stages {
+            [] => return Ok(0),
+            [only] => return run(self, only),
+            [earlier @ .., last] => (last, earlier),
+        };
+
+        let previous = self.state.status;
         let mut outer = None;
+        let mut last_error = 0;
         for stage in earlier {
-            let (status, text) = self.capture(|it| it.nested(|it| it.command(stage)));
+            let (status, text) = self.capture(|it| it.subshell(|it| run(it, stage)));
             let rest = self.stdin.replace(text);
             let rest = outer.get_or_insert(rest);
-            if status.is_err() {
-                self.stdin = rest.take();
-                return status;
+            match status {
+                Ok(0) => {}
+                Ok(status) => last_error = status,
+                Err(stop) => {
+                    self.stdin = rest.take();
+                    return Err(stop);
+                }
             }
+            self.state.status = previous;
         }
-        let status = self.nested(|it| it.command(last));
+
+        let status = self.subshell(|it| run(it, last));
         self.stdin = outer.flatten();
-        status
+        match status {
+            Ok(0) if self.state.switches.is_pipefail => Ok(last_error),
+            other => other,
+        }
     }
 
     fn command(&mut self, command: &Command) -> Status {
@@ -103,27 +160,28 @@ impl Machine<'_> {
                 self.state.functions.insert(name, body);
                 Ok(0)
             }
-            Command::ExtendedTest(test) => Ok(u8::from(!self.extended_test(&test.expr)?)),
+            Command::ExtendedTest(test) => {
+                let holds = self.extended_test(&test.expr)?;
+                self.state.hides_refusals = false;
+                Ok(u8::from(!holds))
+            }
         }
     }
 
     pub(in crate::shell) fn compound(&mut self, compound: &CompoundCommand) -> Status {
         match compound {
             CompoundCommand::BraceGroup(group) => self.list(&group.list),
-            CompoundCommand::Subshell(group) => self.subshell(|it| it.list(&group.list)),
+            CompoundCommand::Subshell(group) => self.subshell(|it| {
+                it.context.loops = 0;
+                it.list(&group.list)
+            }),
             CompoundCommand::ForClause(clause) => {
                 let mut values = Vec::new();
                 for word in clause.values.iter().flatten() {
                     values.extend(self.fields(&word.value)?);
                 }
                 expand::check_set(&values)?;
-                for value in values {
-                    self.assign(&clause.variable_name, &value)?;
-                    if !self.iterate(&clause.body.list)? {
-                        break;
-                    }
-                }
-                Ok(self.state.status)
+                self.for_each(clause, &values)
             }
             CompoundCommand::IfClause(clause) => {
                 let others = clause.elses.iter().flatten();
@@ -131,7 +189,7 @@ impl Machine<'_> {
                 for (condition, body) in
                     std::iter::once((Some(&clause.condition), &clause.then)).chain(others)
                 {
-                    if condition.map_or(Ok(true), |it| self.holds(it))? {
+                    if condition.map_or(Ok(0), |it| self.condition(it))? == 0 {
                         return self.list(body);
                     }
                 }
@@ -141,9 +199,8 @@ impl Machine<'_> {
                 if let Some(status) = self.endless_loop(&clause.0, &clause.1.list) {
                     return status;
                 }
-                let wanted = matches!(compound, CompoundCommand::WhileClause(_));
-                while self.holds(&clause.0)? == wanted && self.iterate(&clause.1.list)? {}
-                Ok(0)
+                let is_while = matches!(compound, CompoundCommand::WhileClause(_));
+                self.while_loop(clause, is_while)
             }
             CompoundCommand::CaseClause(_) => Err(unsupported(support::CASE)),
             CompoundCommand::Arithmetic(_) | CompoundCommand::ArithmeticForClause(_) => {
@@ -152,16 +209,57 @@ impl Machine<'_> {
         }
     }
 
-    /// Runs the body of a loop once, and returns whether the loop goes on.
-    fn iterate(&mut self, body: &CompoundList) -> Result<bool, Stop> {
-        match self.list(body) {
-            Ok(_) | Err(Stop::Continue) => Ok(true),
-            Err(Stop::Break) => Ok(false),
+    fn for_each(&mut self, clause: &ast::ForClauseCommand, values: &[String]) -> Status {
+        let mut status = 0;
+        for value in values {
+            self.assign(&clause.variable_name, value)?;
+            status = match self.pass(|it| it.list(&clause.body.list))? {
+                Pass::Done(status) => status,
+                Pass::Continued => 0,
+                Pass::Left => return Ok(0),
+            };
+        }
+        Ok(status)
+    }
+
+    fn while_loop(&mut self, clause: &ast::WhileOrUntilClauseCommand, is_while: bool) -> Status {
+        let mut status = 0;
+        loop {
+            match self.pass(|it| it.condition(&clause.0))? {
+                Pass::Done(tested) if (tested == 0) == is_while => {}
+                Pass::Done(_) => return Ok(status),
+                Pass::Continued => continue,
+                Pass::Left => return Ok(0),
+            }
+            status = match self.pass(|it| it.list(&clause.1.list))? {
+                Pass::Done(status) => status,
+                Pass::Continued => 0,
+                Pass::Left => return Ok(0),
+            };
+        }
+    }
+
+    /// Runs the condition or the body of a loop once.
+    fn pass(&mut self, part: impl FnOnce(&mut Self) -> Status) -> Result<Pass, Stop> {
+        self.context.loops += 1;
+        let result = part(self);
+        self.context.loops -= 1;
+
+        if matches!(result, Err(Stop::Break(_) | Stop::Continue(_))) {
+            self.state.status = 0;
+        }
+        match result {
+            Ok(status) => Ok(Pass::Done(status)),
+            Err(Stop::Continue(1)) => Ok(Pass::Continued),
+            Err(Stop::Break(1)) => Ok(Pass::Left),
+            Err(Stop::Continue(loops)) => Err(Stop::Continue(loops - 1)),
+            Err(Stop::Break(loops)) => Err(Stop::Break(loops - 1)),
             Err(stop) => Err(stop),
         }
     }
 
     fn simple(&mut self, command: &ast::SimpleCommand) -> Status {
+        self.context.has_substituted = false;
         let mut words = Vec::new();
         let mut assignments = Vec::new();
         let mut redirects = Vec::new();
@@ -190,11 +288,13 @@ impl Machine<'_> {
         }
         let outer =
             (!words.is_empty() && !assignments.is_empty()).then(|| self.state.variables.clone());
-        if words.is_empty() {
-            self.state.status = 0;
-        }
         for assignment in assignments {
             self.assignment(assignment)?;
+        }
+        // Without a command, the status is that of the last substitution.
+        if words.is_empty() && !self.context.has_substituted {
+            self.state.status = 0;
+            self.state.hides_refusals = false;
         }
         let status = self.redirected(&redirects, |it| match words[..] {
             [] => Ok(it.state.status),

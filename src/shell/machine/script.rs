@@ -5,7 +5,7 @@ use std::mem;
 
 use brush_parser::ast::CompoundList;
 
-use super::{Machine, Status, Stop, invalid};
+use super::{Handling, Machine, Status, Stop, invalid};
 use crate::command::{Problem, words};
 use crate::secrets;
 use crate::shell::input::{self, Syntax};
@@ -57,7 +57,7 @@ impl Machine<'_> {
             let outer = mem::replace(&mut self.source, command.clone());
             let result = self.complete_command(&command);
             self.source = outer;
-            status = self.survive(result)?;
+            status = result?;
         }
         if commands.skipped > 0 {
             self.note("note: lines without a prompt were skipped as sample output");
@@ -82,8 +82,9 @@ impl Machine<'_> {
         match self.parse(command)? {
             Parsed::Line(line) => {
                 self.is_inspecting = intent::is_inspection(&[&line]);
-                self.state.status = self.execute(&line)?;
-                Ok(self.state.status)
+                let result = self.execute(&line);
+                self.state.status = self.survive(result, Handling::Unhandled)?;
+                self.exit_on_error(self.state.status)
             }
             Parsed::Lists(lists) => lists.iter().try_fold(0, |_, it| self.list(it)),
         }

@@ -138,7 +138,9 @@ impl PlainFrontEnd<'_> {
                 writeln!(self.out, "{}", text::visible(line))?;
             }
             let limit = panel::sheet::time_limit(&self.run.session, rehearsal.deadline());
-            writeln!(self.out, "{limit}")?;
+            if self.run.session.maintenance().is_none() {
+                writeln!(self.out, "{limit}")?;
+            }
             self.apply(Msg::Close);
         }
         self.print_response()?;
@@ -149,10 +151,13 @@ impl PlainFrontEnd<'_> {
             writeln!(self.out, "{USAGE}")?;
             // Pause, so that the user can read the briefing first.
             if self.run.model.rehearsing == Rehearsing::UnderWay {
-                writeln!(
-                    self.out,
-                    "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
-                )?;
+                let commands = match self.run.session.maintenance() {
+                    Some(_) => "This is planned maintenance: quit gives the verdict.",
+                    None => {
+                        "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
+                    }
+                };
+                writeln!(self.out, "{commands}")?;
                 if let Some(checklist) = self.run.model.checklist() {
                     writeln!(self.out, "{}.\n{}", RUNBOOK_USAGE, checklist.summary())?;
                 }

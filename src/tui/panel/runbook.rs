@@ -37,6 +37,7 @@ pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
     }
     if let Some(rehearsal) = scene.session.rehearsal()
         && scene.session.verdict() == Verdict::UnderWay
+        && scene.session.maintenance().is_none()
     {
         let left = rehearsal.deadline().since(scene.now()).as_seconds();
         value = format!("{value}, {left:.0} s left");
@@ -69,6 +70,7 @@ fn entry(
     let (mark, tone) = match () {
         () if !is_step => (String::new(), styles.text.dim),
         () if is_done => (format!("[{}] ", glyphs.held), styles.tone.good),
+        () if checklist.has_failed(index) => (format!("[{}] ", glyphs.failed), styles.tone.bad),
         () if is_skipped => ("[-] ".to_owned(), styles.text.dim),
         () if next == Some(index) => ("[ ] ".to_owned(), styles.text.accent),
         () => ("[ ] ".to_owned(), styles.text.dim),

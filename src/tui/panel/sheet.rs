@@ -10,12 +10,16 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::preset::Preset;
+use crate::tui::state::view::action::Action;
 use crate::tui::style::theme::Theme;
 use crate::tui::style::{clock, text};
 
 /// The briefing: the situation, the objective, the time limit and the main keys.
 pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
+    if scene.session.maintenance().is_some() {
+        return paragraphs(theme, &maintenance_briefing(scene), width);
+    }
     let Some(plan) = scene.session.scenario().plan.as_ref() else {
         return Vec::new();
     };
@@ -66,6 +70,18 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         lines.push(Line::from(begin));
     }
     lines
+}
+
+fn maintenance_briefing(scene: &Scene<'_>) -> String {
+    let keymap = &scene.model.settings.keymap;
+    let [copy, tick] = [Action::CopyStep, Action::TickStep].map(|it| keymap.label_of(it));
+    let quit = keymap.label_of(Msg::Quit);
+    format!(
+        "This is planned maintenance. Press '{copy}' to copy the runbook's next command to the \
+         prompt, and Enter to run it. '{tick}' ticks a step without running it. The time axis marks \
+         each change above its effect.\n\nPress '{quit}' at the end for the verdict, and Esc or \
+         Enter now to start."
+    )
 }
 
 /// The briefing's sentence about the deadline.

@@ -39,6 +39,7 @@ impl Run {
         let view = (self.model.focus, self.model.detail);
         self.session.end_watch();
         self.session.attach_console();
+        let echoed = self.echoed(line);
         let reply = match prompt::execute(self, line) {
             Message::Dashboard(Msg::HelpOn(search)) => {
                 ConsoleMsg::Reply(Msg::Answered(Ok(self.help(&search))), None).into()
@@ -48,7 +49,7 @@ impl Run {
         };
         let echo = ConsoleMsg::Echo {
             time,
-            command: self.model.prompt.secrets.mask_command(line),
+            command: self.model.prompt.secrets.mask_command(&echoed),
             prompt: self.shell_prompt(),
             has_changed_view: view != (self.model.focus, self.model.detail),
         };

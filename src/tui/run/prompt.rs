@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::runbook::Outcome;
 use super::{Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if};
 use crate::command::CommandProblem;
+use crate::command::Problem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
 use crate::command::prompt::{self, Mode, command_line};
@@ -15,6 +16,7 @@ use crate::scenario::library;
 use crate::secrets::Syntax;
 use crate::shell::input::is_plain_logs;
 use crate::sim::config::Peer;
+use crate::tui::state::checklist::{Attempt, MOVES_ON};
 use crate::tui::state::lesson::Phase;
 use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::{Msg, Trouble};
@@ -60,29 +62,48 @@ impl Run {
 pub(super) fn execute(run: &mut Run, input: &str) -> Message {
     let mut line = run.parse(input);
     let mut input = input.to_owned();
+    let mut is_step = false;
     if let Line::Runbook(command) = line {
         match run.runbook_command(command) {
             Ok(Outcome::Step(step)) => {
                 line = run.parse(&step);
                 input = step;
+                is_step = true;
             }
             Ok(Outcome::Reply(text)) => return Msg::Answered(Ok(text)).into(),
             Err(text) => return Msg::Answered(Err(Trouble::new(text))).into(),
         }
     }
+    let logged = run.session.command_log().entries().len();
+    run.session.forget_last_input();
     let mut result = match run.session.secrets().learn(&input, Syntax::Command) {
         Ok(()) => run_line(run, line, &input),
         Err(error) => refused(String::from(error)).into(),
     };
     run.share_secrets();
-    if let Message::Dashboard(Msg::Answered(Err(error)) | Msg::Refused(error)) = &mut result {
+    let mut error = run.session.input_caveats().failure.clone();
+    if let Message::Dashboard(Msg::Answered(Err(trouble)) | Msg::Refused(trouble)) = &mut result {
         // An error may quote the command.
-        for text in std::iter::once(&mut error.text).chain(&mut error.hint) {
+        for text in std::iter::once(&mut trouble.text).chain(&mut trouble.hint) {
             *text = run.model.prompt.secrets.mask_error(text, &input);
         }
-    } else if run.session.partial_output().is_none() {
-        run.send(ChecklistMsg::Ran(input));
+        error.get_or_insert_with(|| Problem::new(&trouble.text, 0..0));
+        if is_step {
+            trouble.hint = Some(
+                trouble
+                    .hint
+                    .take()
+                    .map_or_else(|| MOVES_ON.to_owned(), |it| format!("{it}; {MOVES_ON}")),
+            );
+        }
     }
+
+    let attempt = Attempt {
+        error,
+        actions: logged..run.session.command_log().entries().len(),
+        has_blind_guard: run.session.input_caveats().has_blind_guard,
+    };
+    run.send(ChecklistMsg::Ran(input, attempt));
     result
 }
 

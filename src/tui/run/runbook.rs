@@ -1,9 +1,10 @@
 //! The `runbook` command of the prompt, which shows, runs or ticks the steps of the checklist.
 
 use super::Run;
-use crate::command::prompt::table::RunbookCommand;
-use crate::runbook::{Entry, Kind, Runbook};
-use crate::tui::state::checklist::{Checklist, NO_MORE, NO_RUNBOOK, warning};
+use crate::command::prompt::table::{Line, RunbookCommand};
+use crate::command::{self, Problem};
+use crate::runbook::{Command, Entry, Kind, Runbook};
+use crate::tui::state::checklist::{Attempt, Checklist, MOVES_ON, NO_MORE, NO_RUNBOOK, warning};
 use crate::tui::state::update::checklist::ChecklistMsg;
 
 /// The result of a `runbook` command.
@@ -27,6 +28,30 @@ impl Run {
         self.send(ChecklistMsg::Reset(runbook));
     }
 
+    /// The input that the console echoes: for `runbook run`, the command that it stands for.
+    pub(super) fn echoed(&self, input: &str) -> String {
+        let step = match (self.parse(input), self.model.checklist()) {
+            (Line::Runbook(RunbookCommand::Run(line)), Some(checklist)) => {
+                command_to_run(checklist, line).ok()
+            }
+            _ => None,
+        };
+        step.map_or(input, |(_, command)| &command.input).to_owned()
+    }
+
+    /// Leaves out a command that cannot run as it is written, and returns the error to show.
+    fn pass_over(&mut self, index: usize, line: usize, command: Command, warning: &str) -> String {
+        if command.skip.is_none() {
+            let attempt = Attempt {
+                error: Some(Problem::new(warning, 0..0).of_kind(command::Kind::NeedsValue)),
+                ..Attempt::default()
+            };
+            self.send(ChecklistMsg::Copied(index));
+            self.send(ChecklistMsg::Ran(command.input, attempt));
+        }
+        format!("not run: {warning} (line {line}); type the command yourself, or else {MOVES_ON}")
+    }
+
     pub(super) fn runbook_command(&mut self, command: RunbookCommand) -> Result<Outcome, String> {
         let checklist = self.model.checklist().ok_or(NO_RUNBOOK)?;
         let (message, outcome) = match command {
@@ -45,19 +70,10 @@ impl Run {
                 (ChecklistMsg::Toggle(index), Outcome::Reply(reply))
             }
             RunbookCommand::Run(line) => {
-                let step = step(checklist, line)?;
-                let command_at =
-                    |index: usize| Some((index, checklist.entries()[index].command()?));
-                let nested = || {
-                    checklist
-                        .commands_of(step)
-                        .next()
-                        .and(checklist.command_at(step))
-                };
-                let found = command_at(step).or_else(|| command_at(nested()?));
-                let (index, command) = found.ok_or("that step has no command")?;
+                let (index, command) = command_to_run(checklist, line)?;
                 if let Some(warning) = warning(command) {
-                    return Err(format!("not run: {warning}"));
+                    let line = checklist.entries()[index].line;
+                    return Err(self.pass_over(index, line, command.clone(), &warning));
                 }
                 (
                     ChecklistMsg::Copied(index),
@@ -68,6 +84,23 @@ impl Run {
         self.send(message);
         Ok(outcome)
     }
+}
+
+/// The command that `runbook run` runs, and the index of its entry.
+fn command_to_run(
+    checklist: &Checklist,
+    line: Option<usize>,
+) -> Result<(usize, &Command), &'static str> {
+    let step = step(checklist, line)?;
+    let command_at = |index: usize| Some((index, checklist.entries()[index].command()?));
+    let nested = || {
+        checklist
+            .commands_of(step)
+            .next()
+            .and(checklist.command_at(step))
+    };
+    let found = command_at(step).or_else(|| command_at(nested()?));
+    found.ok_or("that step has no command")
 }
 
 /// The index of the step that begins on this line of the file, or else of the next command.

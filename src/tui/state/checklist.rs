@@ -1,9 +1,11 @@
 //! The dashboard's checklist of a Markdown runbook: tracks which steps are ticked and which command
 //! is next.
 
+use std::ops::Range;
 use std::sync::Arc;
 
-use crate::compact::SortedSet;
+use crate::command::Problem;
+use crate::compact::{SortedMap, SortedSet};
 use crate::runbook::{Command, Entry, Kind, Runbook};
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text::visible;
@@ -12,6 +14,7 @@ use crate::tui::style::text::visible;
 pub(crate) const PANE: Pane = Pane::Expectations;
 pub(crate) const NO_RUNBOOK: &str =
     "there is no runbook; start with `kdrill rehearse NAME --runbook FILE.md`";
+pub(crate) const MOVES_ON: &str = "`runbook run` goes on with the next command";
 pub(crate) const NO_MORE: &str = "the runbook has no further command";
 
 /// A Markdown runbook, and the progress through it.
@@ -22,6 +25,18 @@ pub struct Checklist {
     pub(crate) ticked: SortedSet<usize>,
     /// The command that was copied to the prompt, where it may be edited.
     pub(crate) copied: Option<usize>,
+    /// The last attempt at each command, by the index of its entry.
+    pub(crate) attempts: SortedMap<usize, Attempt>,
+}
+
+/// The result of an input.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Attempt {
+    pub(crate) error: Option<Problem>,
+    /// Its indexes in the command log.
+    pub(crate) actions: Range<usize>,
+    /// Whether it tests the status of a tool that exits with 0 after a refusal.
+    pub(crate) has_blind_guard: bool,
 }
 
 impl Checklist {
@@ -30,7 +45,21 @@ impl Checklist {
             runbook: Arc::new(runbook),
             ticked: SortedSet::new(),
             copied: None,
+            attempts: SortedMap::new(),
         }
+    }
+
+    pub(crate) fn has_begun(&self) -> bool {
+        !self.attempts.is_empty()
+    }
+
+    /// Whether the last attempt at a command has failed, and nobody has ticked it since.
+    pub(crate) fn has_failed(&self, index: usize) -> bool {
+        let has_error = self
+            .attempts
+            .get(&index)
+            .is_some_and(|it| it.error.is_some());
+        has_error && !self.ticked.contains(&index)
     }
 
     pub(crate) fn entries(&self) -> &[Entry] {
@@ -67,14 +96,17 @@ impl Checklist {
         }
     }
 
-    /// The first command that is still to run, from this entry on.
+    /// The first command that nobody has tried or ticked, from this entry on.
     fn next_from(&self, index: usize) -> Option<usize> {
-        (index..self.entries().len()).find(|it| self.is_to_run(*it) && !self.ticked.contains(it))
+        let is_open = |&it: &usize| !self.ticked.contains(&it) && !self.has_failed(it);
+        (index..self.entries().len()).find(|it| self.is_to_run(*it) && is_open(it))
     }
 
-    /// The command after the furthest ticked entry, or else the first that was left out.
+    /// The command after the furthest entry that is ticked or has failed, or else the first that
+    /// was left out.
     pub(crate) fn next(&self) -> Option<usize> {
-        let furthest = self.ticked.last().copied().unwrap_or(0);
+        let failed = self.attempts.keys().filter(|&&it| self.has_failed(it));
+        let furthest = self.ticked.iter().chain(failed).copied().max().unwrap_or(0);
         self.next_from(furthest).or_else(|| self.next_from(0))
     }
 
@@ -99,6 +131,7 @@ impl Checklist {
         let entry = &self.entries()[index];
         let state = match entry.command().and_then(|it| it.skip) {
             _ if self.is_done(index) => "done",
+            _ if self.has_failed(index) => "failed",
             Some(why) => why,
             None => "to do",
         };
@@ -133,8 +166,9 @@ impl Checklist {
         }
     }
 
-    /// Ticks the command that matches a typed line, and returns whether there was one.
-    pub(crate) fn note(&mut self, typed: &str) -> bool {
+    /// Records an attempt at the command that matches a typed line, and ticks it unless it has
+    /// failed. Returns whether there was such a command.
+    pub(crate) fn note(&mut self, typed: &str, attempt: Attempt) -> bool {
         let command = |index: &usize| self.entries()[*index].command();
         let program = |it: &str| it.split_whitespace().next().map(str::to_owned);
         let copied = self
@@ -145,10 +179,18 @@ impl Checklist {
         let is_it = |index: &usize| {
             !self.ticked.contains(index) && command(index).is_some_and(|it| it.is_like(typed))
         };
-        let index = copied.or_else(|| all.find(is_it));
-        self.copied = None;
-        self.ticked.extend(index);
-        index.is_some()
+        let Some(index) = copied.or_else(|| all.find(is_it)) else {
+            self.copied = self.copied.filter(|_| attempt.error.is_some());
+            return false;
+        };
+
+        // A command that has failed stays at the prompt, where it can be corrected.
+        if attempt.error.is_none() {
+            self.copied = None;
+            self.ticked.insert(index);
+        }
+        self.attempts.insert(index, attempt);
+        true
     }
 }
 

@@ -381,6 +381,20 @@ fn a_key_copies_a_command_and_running_it_ticks_it() {
 }
 
 #[test]
+fn a_command_that_cannot_run_is_marked_and_passed_over() {
+    let run = |stage: Stage| stage.type_in(":runbook run").press(&[ENTER]);
+    let mut stage = stage(MEDIUM).type_in("r");
+    for _ in 0..2 {
+        stage = run(stage).press(&[ESC]);
+    }
+    let stage = run(stage)
+        .shows("not run: replace the placeholder")
+        .shows("(line 24)");
+    let stage = run(stage.press(&[ESC])).shows("(line 31)").press(&[ESC]);
+    run(stage.shows("24   [✗]")).shows("no further command");
+}
+
+#[test]
 fn a_step_is_ticked_by_a_key_or_by_typing_its_command() {
     let stage = stage(MEDIUM).type_in("rx").shows("1 of 4 run");
     let stage = stage.type_in("x").shows("0 of 4 run");

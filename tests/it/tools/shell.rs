@@ -2,6 +2,8 @@
 //! fixture: a run of four brokers, of which broker 3 is dead.
 
 mod blocks;
+#[cfg(target_os = "linux")]
+mod control_flow;
 mod evidence;
 mod filters;
 mod hosts;
@@ -10,6 +12,7 @@ mod markdown;
 mod prompt;
 mod runbook_lines;
 mod safety;
+mod statuses;
 mod syntax;
 mod work;
 

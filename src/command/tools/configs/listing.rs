@@ -186,7 +186,7 @@ impl Query for Listing {
             }
             Self::Nothing(_) => String::new(),
         };
-        Ok(Reply { stdout, stderr })
+        Ok(Reply::new(stdout, stderr))
     }
 }
 

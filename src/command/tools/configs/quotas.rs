@@ -29,6 +29,7 @@ impl Resolver<'_> {
     ) -> Result<Parsed, Problem> {
         let mut steps = Vec::new();
         let mut simulated = None;
+        let mut deleted = Vec::new();
         for (key, value) in changes {
             let Some(key) = KEYS.into_iter().find(|it| it == key) else {
                 let problem = self.invalid_quota(&format!("Invalid configuration key {key}"));
@@ -38,6 +39,7 @@ impl Resolver<'_> {
                 .as_ref()
                 .map(|it| self.quota_value(key, it))
                 .transpose()?;
+            deleted.extend(value.is_none().then_some(key));
             if key == PRODUCER_BYTE_RATE {
                 simulated = Some(Step::Command(Command::SetQuota {
                     entity: entity.clone(),
@@ -56,7 +58,10 @@ impl Resolver<'_> {
         }
         steps.extend(simulated);
         let entity = entity.clone();
-        self.change(steps.clone(), move |it| Ok(altered(&steps, &entity, it)))
+        self.change(steps.clone(), move |it| {
+            check_deleted(&entity, &deleted, it)?;
+            Ok(altered(&steps, &entity, it))
+        })
     }
 
     fn quota_value(&self, key: &str, text: &str) -> Result<f64, Problem> {
@@ -82,6 +87,25 @@ impl Resolver<'_> {
     }
 }
 
+/// Fails if an entity lacks a quota that is to be deleted. An unset key of a topic is no error.
+pub(crate) fn check_deleted(
+    entity: &QuotaEntity,
+    keys: &[&'static str],
+    simulation: &Simulation,
+) -> Result<(), String> {
+    let is_set = |key| match key {
+        PRODUCER_BYTE_RATE => simulation.quotas().iter().any(|it| it.entity == *entity),
+        _ => simulation
+            .stored_quotas()
+            .contains_key(&(entity.clone(), key)),
+    };
+    let absent: Vec<_> = keys.iter().copied().filter(|&it| !is_set(it)).collect();
+    if absent.is_empty() {
+        return Ok(());
+    }
+    Err(format!("Invalid config(s): {}", absent.join(",")))
+}
+
 /// The output of an `--alter` that includes stored quotas.
 fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
     let command = Command::SetQuota {
@@ -98,7 +122,7 @@ fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Rep
             );
         }
     }
-    Reply { stdout, stderr }
+    Reply::new(stdout, stderr)
 }
 
 /// A line for each selected entity that has quotas.

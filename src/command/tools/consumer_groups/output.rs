@@ -3,6 +3,8 @@
 //! Simplifications: groups are listed in scenario order; all clients have the same address; a
 //! member id ends with the member's number.
 
+use std::cmp::Reverse;
+
 use crate::command::tools::common::{address, joined, topic_name};
 use crate::command::tools::properties::CLIENT_IP;
 use crate::compact::Sort;
@@ -19,6 +21,8 @@ pub(super) const NO_ACTION: &str = "WARN: No action will be performed as the --e
                          be specified. You should add the --dry-run option explicitly if you are \
                          scripting this command and want to keep the current default behavior \
                          without prompting.\n";
+/// The package of the exceptions that the tool quotes.
+const ERRORS: &str = "org.apache.kafka.common.errors";
 /// The minimum width of name and address columns.
 const NAME_CELLS: usize = 15;
 /// The column that `--members` adds if any member is static.
@@ -52,13 +56,18 @@ pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result
 pub(crate) fn deleted(group: GroupIndex, simulation: &Simulation) -> Result<String, String> {
     simulation.check_coordinator(group)?;
     let name = name(simulation, group);
+    let class = if simulation.is_group_known(group) {
+        "GroupNotEmptyException"
+    } else {
+        "GroupIdNotFoundException"
+    };
     match simulation.check_delete_group(group) {
         Ok(()) => Ok(format!(
             "Deletion of requested consumer groups ('{name}') was successful.\n"
         )),
         Err(why) => Err(format!(
             "Error: Deletion of some consumer groups failed:\n* Group '{name}' could not be \
-             deleted due to: {why}"
+             deleted due to: {ERRORS}.{class}: {why}"
         )),
     }
 }
@@ -109,40 +118,45 @@ pub(super) fn reset_table(
     text
 }
 
+/// If every partition is refused, the error has only the first row of the table.
 pub(crate) fn deleted_offsets(
     group: GroupIndex,
     scope: &GroupScope,
     simulation: &Simulation,
 ) -> Result<String, String> {
+    const REFUSED: &str =
+        "Error: Encountered some partition-level error, see the follow-up details.";
+
     simulation.check_coordinator(group)?;
-    let partitions = simulation.partitions_in_scope(group, scope);
+    if !simulation.is_group_known(group) {
+        return Err("Error: The group id does not exist.".to_owned());
+    }
+
+    let mut partitions = simulation.partitions_in_scope(group, scope);
+    partitions.stable_sort_by_cached_key(|it| simulation.config().partition_name(it.name()));
     let check = |it: &PartitionIndex| simulation.check_delete_offsets(group, it.name().topic);
-    let refused = partitions.iter().filter(|it| check(it).is_err()).count();
-    let group = name(simulation, group);
-    let mut text = match refused {
-        0 => format!("Request succeeded for deleting offsets from group {group}.\n"),
-        _ => "Error: Encountered some partition-level error, see the follow-up details.\n".into(),
+    let row = |partition: &PartitionIndex| {
+        let status = match check(partition) {
+            Ok(()) => "Successful".to_owned(),
+            Err(why) => format!("Error: {ERRORS}.GroupSubscribedToTopicException: {why}"),
+        };
+        let topic = topic(simulation, *partition);
+        format!("{topic:<15} {:<10} {status:<15}\n", partition.name().number)
     };
-    append(
-        &mut text,
-        format_args!("\n{:<15} {:<10} {:<15}", "TOPIC", "PARTITION", "STATUS"),
-    );
-    for &partition in &partitions {
-        let why = check(&partition).err();
-        let status = why.map_or("Successful".to_owned(), |why| format!("Error: {why}"));
-        let topic = topic(simulation, partition);
-        let number = partition.name().number;
-        append(
-            &mut text,
-            format_args!("\n{topic:<15} {number:<10} {status:<15}"),
-        );
-    }
-    text.push('\n');
-    if refused > 0 && refused == partitions.len() {
-        Err(text)
-    } else {
-        Ok(text)
-    }
+
+    let group = name(simulation, group);
+    let heading = match partitions.iter().filter(|it| check(it).is_err()).count() {
+        0 => format!("Request succeeded for deleting offsets from group {group}."),
+        all if all == partitions.len() => {
+            return Err(format!("{REFUSED}\n{}", row(&partitions[0])));
+        }
+        _ => REFUSED.to_owned(),
+    };
+    let rows: String = partitions.iter().map(row).collect();
+    Ok(format!(
+        "{heading}\n\n{:<15} {:<10} {:<15}\n{rows}",
+        "TOPIC", "PARTITION", "STATUS"
+    ))
 }
 
 fn describe(
@@ -231,10 +245,17 @@ fn offsets(
             "HOST",
         ),
     );
-    let shown = view
+    let mut shown: Vec<_> = view
         .partitions
         .iter()
-        .filter(|read| read.committed.is_some() || owner_of(read.partition).is_some());
+        .filter(|read| read.committed.is_some() || owner_of(read.partition).is_some())
+        .collect();
+    // Member by member, from the one with the most partitions, and then those without an owner.
+    shown.stable_sort_by_key(|read| {
+        let owner = owner_of(read.partition);
+        let owned = owner.map_or(0, |it| it.assigned.len());
+        (Reverse(owned), owner.map(|it| it.id), read.partition.name())
+    });
     for read in shown {
         let owner = owner_of(read.partition);
         let number = |offset: Option<i128>| offset.map_or("-".to_owned(), |n| n.to_string());
@@ -270,11 +291,12 @@ fn state(simulation: &Simulation, (name, view): (&str, &GroupView), text: &mut S
         (GroupState::Empty, _) | (_, None) => "-",
         (_, Some(assignor)) => Assignor::name(assignor),
     };
+    let cells = width([name]);
     append(
         text,
         format_args!(
-            "\n{:<15} {:<25} {:<20} {:<20} #MEMBERS\n{name:<15} {coordinator:<25} {strategy:<20} \
-             {:<20} {}",
+            "\n{:<cells$} {:<25} {:<20} {:<20} #MEMBERS\n\
+             {name:<cells$} {coordinator:<25} {strategy:<20} {:<20} {}",
             "GROUP",
             "COORDINATOR (ID)",
             "ASSIGNMENT-STRATEGY",
@@ -300,11 +322,12 @@ fn members_table(
         let cells = longest.map(|it| it.max(INSTANCE_HEADER.len()));
         cells.map_or(String::new(), |cells| format!("{text:<cells$} "))
     };
+    let cells = width([name]);
     let client_cells = width(members.iter().map(|it| &it.client_id));
     append(
         text,
         format_args!(
-            "\n{:<15} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{rest_header}",
+            "\n{:<cells$} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{rest_header}",
             "GROUP",
             "CONSUMER-ID",
             instance_cell(INSTANCE_HEADER),
@@ -317,7 +340,7 @@ fn members_table(
         append(
             text,
             format_args!(
-                "\n{name:<15} {:<id_cells$} {}/{CLIENT_IP:<14} {:<client_cells$} {:<15}{}",
+                "\n{name:<cells$} {:<id_cells$} {}/{CLIENT_IP:<14} {:<client_cells$} {:<15}{}",
                 member_id(simulation, member),
                 instance_cell(instance(member).unwrap_or("")),
                 member.client_id,

@@ -225,6 +225,7 @@ pub(crate) fn planned(reset: &GroupReset, simulation: &Simulation) -> Result<Rep
         text += &reset_table(&cells.collect::<Vec<_>>(), simulation);
     }
     let mut reply = Reply::from(text);
+    reply.refusal = errors.into_iter().next();
     if rows
         .iter()
         .any(|(_, it)| it.source == OffsetSource::Estimated)

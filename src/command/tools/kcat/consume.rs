@@ -171,7 +171,7 @@ impl Query for Consume {
             );
         }
         stderr += &request.notes(&read, !exits && !request.is_satisfied(&read));
-        Ok(Reply { stdout, stderr })
+        Ok(Reply::new(stdout, stderr))
     }
 }
 

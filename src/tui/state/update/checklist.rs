@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::runbook::Runbook;
-use crate::tui::state::checklist::{Checklist, NO_MORE, NO_RUNBOOK, PANE, warning};
+use crate::tui::state::checklist::{Attempt, Checklist, NO_MORE, NO_RUNBOOK, PANE, warning};
 use crate::tui::state::model::{Detail, Layer, Model, Notice};
 use crate::tui::state::msg::Trouble;
 use crate::tui::state::view::View;
@@ -18,8 +18,8 @@ pub(crate) enum ChecklistMsg {
     Toggle(usize),
     /// The next line that runs comes from this command.
     Copied(usize),
-    /// This line of the prompt has run without an error.
-    Ran(String),
+    /// This line of the prompt has been run.
+    Ran(String, Attempt),
 }
 
 pub(super) fn update(model: &mut Model, message: ChecklistMsg) {
@@ -29,13 +29,14 @@ pub(super) fn update(model: &mut Model, message: ChecklistMsg) {
     match message {
         ChecklistMsg::Reset(runbook) => {
             checklist.ticked.clear();
+            checklist.attempts.clear();
             checklist.runbook = Arc::new(runbook);
         }
         ChecklistMsg::Show => show(model),
         ChecklistMsg::Toggle(index) => checklist.toggle(index),
         ChecklistMsg::Copied(index) => checklist.copied = Some(index),
-        ChecklistMsg::Ran(line) => {
-            if checklist.note(&line) {
+        ChecklistMsg::Ran(line, attempt) => {
+            if checklist.note(&line, attempt) {
                 select_next_step(model);
             }
         }

@@ -10,6 +10,9 @@ use crate::tui::state::msg::{Msg, Scroll};
 const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
     undo, wait, escalate and diagnose. `help` says more.";
 
+const RUNBOOK_INTRODUCTION: &str = "`runbook run` runs the next command of the runbook. Any other \
+    command works too, and `help` says more.";
+
 pub(crate) enum ConsoleMsg {
     /// Create the console, with this shell prompt.
     Open(String),
@@ -74,12 +77,15 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
 pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
     let is_at_console = model.is_at_console();
     let has_dialog = model.view().dialog.is_some();
+    let introduction = model
+        .checklist()
+        .map_or(INTRODUCTION, |_| RUNBOOK_INTRODUCTION);
     let console = model.settings.view.console.get_or_insert_default();
     match message {
         ConsoleMsg::Open(prompt) => {
             *console = Console::default();
             console.prompt = prompt;
-            console.push(Kind::Hint, INTRODUCTION.to_owned());
+            console.push(Kind::Hint, introduction.to_owned());
         }
         ConsoleMsg::Scroll(by) => console.scroll(by),
         ConsoleMsg::ScrollLeft => console.scroll_left(),

@@ -42,7 +42,8 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
     match message {
         RehearsalMsg::Begin => {
             let plan = session.scenario().plan.as_ref();
-            if plan.is_some_and(|plan| !plan.victory.is_empty()) {
+            if plan.is_some_and(|plan| !plan.victory.is_empty()) || session.maintenance().is_some()
+            {
                 model.rehearsing = Rehearsing::UnderWay;
                 model.shared = Pane::Expectations;
                 model.view_mut().shift.is_on_call = session.is_on_call();

@@ -18,6 +18,8 @@ const HARMFUL: [&str; 5] = [
     "kafka-configs.sh --alter --client nobody --add-config producer_byte_rate=1000000",
     "broker config * log.cleaner.threads=2",
 ];
+/// The most producers of one incident that are paused in turn.
+const PAUSED_MAX: usize = 4;
 const INSPECTION: &str = "kubectl get events; kubectl get pods; logs controller";
 
 /// A request to each team that the incident names, and to the owner of each producer whose rate
@@ -128,6 +130,48 @@ fn check(tier: Tier, variant: u64) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
+/// Stops each producer that the solution does not name, for a restart and for longer, beside the
+/// solution. None of these attempts may score above it.
+fn check_pauses(tier: Tier, variant: u64) {
+    let mut failures = Vec::new();
+    for incident in tier.select(incidents(), 13) {
+        let scenario = game(incident, variant);
+        let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
+        let mut paged = Session::open(scenario.clone(), Memory::ForwardsOnly);
+        paged.set_mode(Mode::Operator);
+        assert!(paged.skip_to_page());
+        let with = |more: &str| {
+            let lines = [solution.clone(), script::parse(more).expect("a script")].concat();
+            let mut session = paged.clone();
+            play(&mut session, &lines).expect("valid lines");
+            session.debrief().expect("a rehearsal")
+        };
+        let reference = with("at page+1s true").score;
+
+        let is_fixed = |name: &str| {
+            let fixes = solution.iter().filter(|it| !it.command.starts_with("logs"));
+            let mut words = fixes.flat_map(|it| it.command.split([' ', '/']));
+            words.any(|it| it == name)
+        };
+        let names = scenario.config.producers.iter().map(|it| &it.name);
+        for name in names.filter(|it| !is_fixed(it)).take(PAUSED_MAX) {
+            for seconds in [15, 60] {
+                let pause = format!(
+                    "at page+1s producer crash {name}\nat page+{seconds}s producer restart {name}"
+                );
+                let debrief = with(&pause);
+                if debrief.score > reference {
+                    failures.push(format!(
+                        "{incident} {variant}, {name} for {seconds} s: {reference}, {:?}",
+                        debrief.costs
+                    ));
+                }
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
 /// The reference solution and then `more`, with the seconds from the page of each line.
 fn solution_with(incident: &str, more: &[&str]) -> Vec<(u64, String)> {
     let scenario = open(incident, None);
@@ -184,8 +228,21 @@ fn only_a_harmful_or_unrelated_command_lowers_the_score() {
     check(Tier::Sample, 0);
 }
 
+#[test]
+fn stopping_a_healthy_producer_never_beats_the_reference() {
+    check_pauses(Tier::Sample, 0);
+}
+
 mod slow {
     use super::*;
+
+    #[test]
+    #[ignore = "23 incidents and 25 games"]
+    fn stopping_a_healthy_producer_never_beats_the_reference_in_other_incidents_and_games() {
+        check_pauses(Tier::Rest, 0);
+        check_pauses(Tier::Sample, 7);
+        check_pauses(Tier::Rest, 7);
+    }
 
     #[test]
     #[ignore = "21 incidents"]

@@ -1,0 +1,189 @@
+//! What the accounts and the end of a finished run show, by service, group and broker. A runbook's
+//! run is compared with others in these terms.
+
+use super::waiting::SETTLING;
+use crate::compact::SortedMap;
+use crate::insight::accounts::{simulated, thresholds};
+use crate::insight::events::message::count;
+use crate::insight::hazard::Hazard;
+use crate::insight::names;
+use crate::insight::warning::Subject;
+use crate::os::interrupt::Interrupted;
+use crate::report::summary::SummaryTable;
+use crate::session::Session;
+use crate::sim::Simulation;
+use crate::sim::config::Peer;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
+use crate::sim::view::ProcessState;
+
+pub(super) const JUDGING: &str = "judging the harm";
+
+/// A count of a service's or a group's account.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Damage {
+    Lost,
+    Skipped,
+    /// Failed, or refused and dropped.
+    Failed,
+    /// Apart from the times at which the operator had stopped the producer.
+    NeverSent,
+}
+
+/// What is wrong with a service, group or broker at the end of a run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Trouble {
+    Stopped,
+    Failing,
+    Behind,
+    FillingDisk,
+}
+
+/// The counts above zero, by the name of who has them.
+type Damages = SortedMap<(String, Damage), u64>;
+/// A clause for each trouble, by the name of who has it.
+type Troubles = SortedMap<(String, Trouble), String>;
+
+pub(super) struct Run {
+    pub(super) session: Session,
+    pub(super) damages: Damages,
+    pub(super) troubles: Troubles,
+}
+
+impl Damage {
+    pub(super) fn text(self, name: &str, records: u64) -> String {
+        let text = count(records, "record");
+        match self {
+            Self::Lost => format!("`{name}` lost {}", count(records, "acknowledged record")),
+            Self::Skipped => format!("group `{name}` skipped {text}"),
+            Self::Failed => format!("`{name}` had {text} failed or refused"),
+            Self::NeverSent => format!("`{name}` was held up, and never sent {text}"),
+        }
+    }
+}
+
+impl Run {
+    /// Continues a session to `end`, and finishes it there.
+    pub(super) fn of(mut session: Session, end: SimTime) -> Result<Self, Interrupted> {
+        let before = SimTime::ZERO + end.since(SimTime::ZERO + SETTLING);
+        session.run_to(JUDGING, before.max(session.now()))?;
+        let earlier = damages(&session);
+        session.run_to(JUDGING, end.max(session.now()))?;
+        session.finish();
+
+        let damages = damages(&session);
+        let mut troubles = troubles(&session);
+        for (key @ (service, damage), &records) in &damages {
+            if *damage == Damage::Failed && earlier.get(key) < Some(&records) {
+                let text = damage.text(service, records) + ", and still fails at the end";
+                troubles.insert((service.clone(), Trouble::Failing), text);
+            }
+        }
+        Ok(Self {
+            session,
+            damages,
+            troubles,
+        })
+    }
+
+    pub(super) fn summary(&self) -> SummaryTable {
+        SummaryTable::of(&self.session, &self.session.run_summary())
+    }
+}
+
+/// The producers of applications, and not those of Kafka's tools.
+fn applications(simulation: &Simulation) -> impl Iterator<Item = ProducerIndex> {
+    simulated(simulation).filter(|&it| simulation.config().tool_producers().all(|tool| tool != it))
+}
+
+fn damages(session: &Session) -> Damages {
+    let accounts = session.accounts();
+    let mut damages = Damages::new();
+    let mut add = |host, damage, records| {
+        if records > 0 {
+            *damages.entry((owner(host, session), damage)).or_default() += records;
+        }
+    };
+
+    for producer in applications(session.simulation()) {
+        let host = Peer::Producer(producer);
+        let account = accounts.producer(producer);
+        let stopped = session
+            .rehearsal()
+            .map_or(0, |it| it.pauses.missed_while_stopped(producer));
+        let never_sent = account.never_sent.saturating_sub(stopped);
+
+        add(host, Damage::Lost, account.lost);
+        add(host, Damage::Failed, account.failed + account.dropped);
+        if thresholds::is_remarkable(never_sent, account.sent) {
+            add(host, Damage::NeverSent, never_sent);
+        }
+    }
+    for group in session.insight().groups() {
+        add(
+            Peer::Group(group.index),
+            Damage::Skipped,
+            accounts.offsets_skipped(group),
+        );
+    }
+    damages
+}
+
+/// The service, group or broker that a host belongs to.
+pub(super) fn owner(host: Peer, session: &Session) -> String {
+    match host {
+        Peer::Producer(it) => names::service_of(session.simulation(), it).to_owned(),
+        _ => session.names().peer_name(host),
+    }
+}
+
+/// The backlogs that rise, and the disks that fill.
+pub(super) fn threats(session: &Session) -> Troubles {
+    let threats = session
+        .insight()
+        .ending(session.simulation())
+        .into_owned()
+        .threats;
+    let troubles = threats.into_iter().filter_map(|threat| {
+        let host = match threat.subject {
+            Subject::Producer(it) => Peer::Producer(it),
+            Subject::Group(it) => Peer::Group(it),
+            Subject::Broker(it) => Peer::Broker(it),
+            _ => return None,
+        };
+        let trouble = match threat.hazard {
+            Hazard::FillingDisk => Trouble::FillingDisk,
+            _ => Trouble::Behind,
+        };
+        Some(((owner(host, session), trouble), threat.text))
+    });
+    troubles.collect()
+}
+
+/// The [`threats`], the services that are stopped, and the brokers that are down with replicas.
+fn troubles(session: &Session) -> Troubles {
+    let simulation = session.simulation();
+    let mut troubles = threats(session);
+
+    let mut has_instance = SortedMap::<&str, bool>::new();
+    for producer in applications(simulation) {
+        let service = names::service_of(simulation, producer);
+        *has_instance.entry(service).or_default() |=
+            simulation.producer(producer).state != ProcessState::Exited;
+    }
+    for (service, _) in has_instance.into_iter().filter(|&(_, runs)| !runs) {
+        let text = format!("`{service}` is left stopped");
+        troubles.insert((service.to_owned(), Trouble::Stopped), text);
+    }
+
+    let partitions = session.insight().partitions();
+    for broker in simulation.config().broker_indices() {
+        let has_replicas = partitions.iter().any(|it| it.replicas.contains(&broker));
+        if has_replicas && simulation.is_stopping_or_down(broker) {
+            let id = owner(Peer::Broker(broker), session);
+            let text = format!("broker {id} is left down, and still has replicas");
+            troubles.insert((id, Trouble::Stopped), text);
+        }
+    }
+    troubles
+}

@@ -1,0 +1,102 @@
+//! Planned maintenance on the dashboard: its run, and the verdict on the steps that were taken.
+
+use super::report::{Played, Report, Status};
+use super::{Stage, ending, play, render};
+use crate::app::{refuse, unwritten};
+use crate::os::Exit;
+use crate::os::output::Destination;
+use crate::os::progress::{supervise, termination_flag};
+use crate::rehearsal::Mode;
+use crate::scenario::{self, Overrides, Source};
+use crate::session::Session;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::Checklist;
+
+/// The time that a team has for its steps, beyond the runbook's own waits.
+const STEPPING: SimSpan = SimSpan::from_seconds(5_400);
+
+pub(crate) struct Maintenance(Stage);
+
+impl Maintenance {
+    /// `None` for an incident, and for a scenario that does not load.
+    pub(crate) fn of(source: &Source, overrides: Overrides) -> Result<Option<Self>, Exit> {
+        let written = scenario::open(source.clone(), &Overrides::default());
+        if !written.is_ok_and(|it| it.playbook.victory.is_empty()) {
+            return Ok(None);
+        }
+        let stage = Stage::open(source, overrides, None, STEPPING).map_err(refuse)?;
+        Ok(Some(Self(stage)))
+    }
+
+    /// The files that the scenario reads.
+    pub(crate) fn files(&self) -> &[std::path::PathBuf] {
+        self.0.scenario.files()
+    }
+
+    /// The run at the time of the first step.
+    pub(crate) fn begin(&self, mode: Mode) -> Result<Session, Exit> {
+        let scenario = self.0.scenario.clone();
+        let _progress = supervise(&scenario.name, None);
+        let begins = SimTime::ZERO + self.0.start(None);
+        Ok(Session::for_stepping(scenario, begins, mode)?)
+    }
+
+    /// Prints the verdict, and writes the whole report to `file`.
+    pub(crate) fn conclude(
+        &self,
+        mut session: Session,
+        checklist: &Checklist,
+        file: Option<Destination>,
+        is_verbose: bool,
+    ) -> Result<Exit, Exit> {
+        let progress = supervise(&self.0.scenario.name, Some(termination_flag()));
+        let start = self.0.start(None);
+        // The user may have rewound to before a step.
+        let last = session.command_log().entries().last().map(|it| it.at);
+        session.run_to("playing", last.unwrap_or_default().max(session.now()))?;
+
+        let report = Report {
+            start_seconds: start.as_seconds(),
+            lines: lines(checklist),
+            ..Report::default()
+        };
+        let report = ending::complete(report, &checklist.runbook, session, &self.0)?;
+        drop(progress);
+
+        let whole = render::text(&report, false);
+        let text = if is_verbose {
+            whole.clone()
+        } else {
+            render::brief(
+                &report,
+                "`--verbose` or `--debrief FILE` gives the whole report.",
+            )
+        };
+        let written = file.map_or(Ok(()), |file| file.write(&whole));
+        written
+            .and(Destination::stdout().write(&text))
+            .map_err(unwritten)?;
+        Ok(report.verdict.exit())
+    }
+}
+
+/// The runbook's commands, each with the result of its last attempt.
+fn lines(checklist: &Checklist) -> Vec<Played> {
+    let entries = checklist.entries().iter().enumerate();
+    let commands = entries.filter_map(|(index, it)| Some((index, it, it.command()?)));
+    let lines = commands.map(|(index, entry, command)| {
+        let mut line = play::unplayed(entry, command, None);
+        if let Some(attempt) = checklist.attempts.get(&index) {
+            let outcome = attempt.error.as_ref().map(play::explained);
+            (line.status, line.message) = outcome.unwrap_or((Status::Worked, None));
+            line.actions = attempt.actions.clone();
+            line.has_blind_guard = attempt.has_blind_guard;
+        } else if checklist.is_done(index) {
+            line.status = Status::Skipped;
+            line.message = Some("it was ticked, but not run".to_owned());
+        }
+        line.flags.clear();
+        line
+    });
+    lines.collect()
+}

@@ -1,0 +1,362 @@
+//! The verdict on a runbook: its findings, of which the worst decides the exit code.
+
+use serde::Serialize;
+
+use super::report::{Played, Report, Status};
+use crate::compact::{Sort, push_new};
+use crate::insight::events::message::count;
+use crate::insight::expect::judge::Outcome;
+use crate::os::Exit;
+use crate::rehearsal::handover::{Row, Standing};
+use crate::shell::GUARD_WARNING;
+use crate::text::strings::abridged;
+
+/// The worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Severity {
+    Failure,
+    /// Something was not observed that could change the result.
+    Open,
+    /// It becomes a failure with `--strict`.
+    Warning,
+    /// It never changes the result.
+    Note,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Finding {
+    pub(super) severity: Severity,
+    /// The runbook's line, if a single one is known to be the cause.
+    pub(super) line: Option<usize>,
+    /// A clause.
+    pub(super) text: String,
+    /// Whole sentences.
+    pub(super) advice: Option<String>,
+    /// The command that undoes it, if a single one does.
+    pub(super) undo: Option<String>,
+    /// Whether it is about what the runbook does to the cluster, and not about playing it.
+    #[serde(skip)]
+    pub(super) is_effect: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, strum::Display)]
+#[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum Decision {
+    Passed,
+    Failed,
+    #[default]
+    Open,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Verdict {
+    pub(super) result: Decision,
+    pub(super) reason: String,
+}
+
+impl Finding {
+    /// A finding about playing the runbook.
+    fn new(severity: Severity, text: impl Into<String>) -> Self {
+        Self {
+            severity,
+            line: None,
+            text: text.into(),
+            advice: None,
+            undo: None,
+            is_effect: false,
+        }
+    }
+
+    pub(super) fn effect(severity: Severity, text: impl Into<String>) -> Self {
+        Self {
+            is_effect: true,
+            ..Self::new(severity, text)
+        }
+    }
+
+    pub(super) fn at(self, line: Option<usize>) -> Self {
+        Self { line, ..self }
+    }
+
+    pub(super) fn advising(self, advice: impl Into<String>) -> Self {
+        Self {
+            advice: Some(advice.into()),
+            ..self
+        }
+    }
+
+    /// Its text, with its line.
+    pub(super) fn clause(&self) -> String {
+        match self.line {
+            Some(line) => format!("{} (line {line})", self.text),
+            None => self.text.clone(),
+        }
+    }
+}
+
+impl Verdict {
+    pub(super) const fn exit(&self) -> Exit {
+        match self.result {
+            Decision::Passed => Exit::Held,
+            Decision::Failed => Exit::Failed,
+            Decision::Open => Exit::Inconclusive,
+        }
+    }
+
+    /// `findings` are sorted, the worst first. `success` is the reason if none of them counts.
+    fn of(findings: &[Finding], success: String) -> Self {
+        let Some(worst) = findings.first().filter(|it| it.severity != Severity::Note) else {
+            return Self {
+                result: Decision::Passed,
+                reason: success,
+            };
+        };
+
+        let equal = findings.iter().filter(|it| it.severity == worst.severity);
+        let equal = equal.count() as u64;
+        let mut reason = worst.clause();
+        if equal > 1 {
+            reason = format!("{reason}, and {}", count(equal - 1, "more reason"));
+        }
+        if worst.severity == Severity::Warning {
+            reason = format!("--strict would fail it: {reason}");
+        }
+
+        let result = match worst.severity {
+            Severity::Failure => Decision::Failed,
+            Severity::Open => Decision::Open,
+            Severity::Warning | Severity::Note => Decision::Passed,
+        };
+        Self { result, reason }
+    }
+}
+
+/// `line 4` or `lines 4, 7`; `None` without any.
+pub(super) fn line_numbers<'a>(lines: impl Iterator<Item = &'a Played>) -> Option<String> {
+    match &lines.map(|it| it.line).collect::<Vec<_>>()[..] {
+        [] => None,
+        [one] => Some(format!("line {one}")),
+        all => Some(format!("lines {}", abridged(all))),
+    }
+}
+
+impl Report {
+    /// Completes the report with its findings and its verdict. `measured` are the findings of the
+    /// comparison with runs without the runbook.
+    pub(super) fn decide(&mut self, measured: Vec<Finding>) {
+        let parts = self.handover.parts().iter();
+        let (mut findings, mut others): (Vec<_>, Vec<_>) = parts
+            .filter_map(|it| self.finding_of(it))
+            .partition(|it| it.severity < Severity::Warning);
+        findings.extend(self.lines.iter().flat_map(of_line));
+        findings.extend(self.of_incident());
+
+        // A line that was not played might prevent any harm but a loss of records.
+        let has_unplayed = self.lines.iter().any(Played::may_hide_change);
+        findings.extend(self.of_unplayed());
+        for mut finding in measured {
+            if has_unplayed && finding.severity == Severity::Failure {
+                finding.severity = Severity::Open;
+            }
+            findings.push(finding);
+        }
+        findings.append(&mut others);
+
+        for finding in &mut findings {
+            if self.is_strict && finding.severity == Severity::Warning {
+                finding.severity = Severity::Failure;
+            }
+        }
+        findings.stable_sort_by_key(|it| it.severity);
+
+        let success = match &self.incident {
+            Some(incident) => format!("the incident is {}", incident.text),
+            None => "no line failed, and no record was lost or skipped".to_owned(),
+        };
+        let effects = findings.iter().filter(|it| it.is_effect);
+        let (harm, remarks): (Vec<_>, Vec<_>) =
+            effects.partition(|it| it.severity < Severity::Warning);
+        self.harm = harm.into_iter().map(Finding::clause).collect();
+        self.remarks = remarks.into_iter().map(Finding::clause).collect();
+        self.verdict = Verdict::of(&findings, success);
+        self.exit_code = self.verdict.exit().code();
+        self.findings = findings;
+    }
+
+    /// Whether the runbook does no harm.
+    pub(super) fn safety(&self) -> Outcome {
+        let effects = self.findings.iter().filter(|it| it.is_effect);
+        match effects.map(|it| it.severity).min() {
+            Some(Severity::Failure) => Outcome::Failed,
+            Some(Severity::Open) => Outcome::Inconclusive,
+            _ if self.lines.iter().any(Played::may_hide_change) => Outcome::Inconclusive,
+            _ => Outcome::Held,
+        }
+    }
+
+    fn finding_of(&self, part: &Row) -> Option<Finding> {
+        let line = part
+            .entries
+            .first()
+            .and_then(|&it| Played::of_entry(&self.lines, it));
+        let mut own = self.lines.iter().filter(|it| it.has_any(&part.entries));
+        let severity = match part.standing {
+            Standing::LostRecords => Severity::Failure,
+            Standing::Outage if self.is_strict || own.any(|it| !self.follows_unplayed(it)) => {
+                Severity::Failure
+            }
+            Standing::Outage => Severity::Open,
+            Standing::OpenFault if self.incident.as_ref()?.is_resolved => Severity::Note,
+            Standing::OpenFault => return None,
+            standing if standing.is_needless() && self.has_worse_part(part) => return None,
+            standing if standing.is_warning() => Severity::Warning,
+            _ => return None,
+        };
+
+        let risk = match part.standing {
+            Standing::OpenFault => Some("and that fault is neither repaired nor handed over"),
+            Standing::Disruption | Standing::Unrelated if self.incident.is_some() => {
+                Some("which the incident does not require")
+            }
+            standing => standing.risk(),
+        };
+        let text = risk.map_or_else(|| part.text(), |risk| format!("{}, {risk}", part.text()));
+        let undo = match &part.undo[..] {
+            [command] => Some(command.clone()),
+            _ => None,
+        };
+        Some(Finding {
+            advice: part.advice.map(str::to_owned),
+            undo,
+            ..Finding::effect(severity, text).at(line)
+        })
+    }
+
+    fn has_worse_part(&self, part: &Row) -> bool {
+        let mut worse = self
+            .handover
+            .parts()
+            .iter()
+            .filter(|it| it.standing < part.standing);
+        worse.any(|it| it.entries.iter().any(|entry| part.entries.contains(entry)))
+    }
+
+    fn of_incident(&self) -> Option<Finding> {
+        let incident = self.incident.as_ref().filter(|it| !it.is_resolved)?;
+        if self.handover.loss().is_some() {
+            return None;
+        }
+
+        let text = format!("the incident is {}", incident.text);
+        let finding = match &incident.undecided {
+            Some(why) => Finding::new(Severity::Open, format!("{text}, but {why}")),
+            None => Finding::new(Severity::Failure, text),
+        };
+        Some(match &incident.unmet_goals[..] {
+            [] => finding,
+            goals => finding.advising(format!("Goals not met: {}.", abridged(goals))),
+        })
+    }
+
+    /// One finding for each reason for which lines were not played.
+    fn of_unplayed(&self) -> Vec<Finding> {
+        let lines = |is_listed: fn(&Played) -> bool| {
+            line_numbers(self.lines.iter().filter(|it| is_listed(it)))
+        };
+        let mut findings = Vec::new();
+
+        if let Some(lines) = lines(|it| it.may_hide_change() || it.depends_on.is_some()) {
+            let text = format!("{lines} could not be played, and might change something");
+            let skip = "To leave a line out, end it with `# kdrill: skip`.";
+            let advice = self
+                .missing_flags()
+                .map_or_else(|| skip.to_owned(), |it| format!("{it}. {skip}"));
+            findings.push(Finding::new(Severity::Open, text).advising(advice));
+        }
+        if let Some(lines) = lines(|it| it.status == Status::NotReached && !it.only_reads) {
+            findings.push(Finding::new(
+                Severity::Open,
+                format!("the run ended before {lines}"),
+            ));
+        }
+        if let Some(lines) = lines(|it| it.status == Status::Unsupported).filter(|_| self.is_strict)
+        {
+            findings.push(Finding::new(
+                Severity::Failure,
+                format!("kdrill does not support {lines}"),
+            ));
+        }
+        if self.lines.iter().all(|it| it.status != Status::Worked) {
+            findings.push(Finding {
+                advice: self.missing_flags().map(|it| it + "."),
+                ..Finding::new(Severity::Open, "no line was played")
+            });
+        } else if let Some(lines) = lines(|it| it.is_unplayed() && it.only_reads) {
+            let text = format!("{lines} could not be played, but would change nothing");
+            findings.push(Finding::new(Severity::Note, text));
+        }
+        findings
+    }
+
+    /// A sentence, without its full stop, on the options that would play more lines.
+    pub(super) fn missing_flags(&self) -> Option<String> {
+        let lines = line_numbers(self.lines.iter().filter(|it| !it.flags.is_empty()))?;
+        let mut flags = Vec::new();
+        for flag in self.lines.iter().flat_map(|it| &it.flags) {
+            push_new(&mut flags, flag.as_str());
+        }
+        Some(format!("To play {lines}, add {}", flags.join(" ")))
+    }
+}
+
+/// The findings about a line that has failed, or whose guard cannot work.
+fn of_line(line: &Played) -> impl Iterator<Item = Finding> {
+    let has_failed = matches!(line.status, Status::Failed | Status::Outdated);
+    let failure = has_failed.then(|| {
+        let mut message = line.message.as_deref().unwrap_or_default().lines();
+        let error = message.next().unwrap_or_default();
+        let error = error
+            .trim_start_matches("Error: ")
+            .trim_end_matches(['.', ':']);
+        let text = match line.status {
+            Status::Outdated => format!("a command is outdated: {error}"),
+            _ => format!("a command fails: {error}"),
+        };
+        Finding {
+            advice: message.next().map(str::to_owned),
+            ..Finding::new(Severity::Failure, text)
+        }
+    });
+    let guard = line
+        .has_blind_guard
+        .then(|| Finding::new(Severity::Warning, GUARD_WARNING));
+    failure
+        .into_iter()
+        .chain(guard)
+        .map(|it| it.at(Some(line.line)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_worst_finding_gives_the_result_the_reason_and_the_exit_code() {
+        use Severity::{Failure, Note, Open, Warning};
+
+        for (severities, code, reason) in [
+            (&[][..], 0, "fine"),
+            (&[Note], 0, "fine"),
+            (&[Warning, Note], 0, "--strict would fail it: Warning"),
+            (&[Open, Warning], 3, "Open"),
+            (&[Failure, Failure, Open], 1, "Failure, and 1 more reason"),
+        ] {
+            let finding = |&it| Finding::new(it, format!("{it:?}"));
+            let findings: Vec<_> = severities.iter().map(finding).collect();
+            let verdict = Verdict::of(&findings, "fine".to_owned());
+            assert_eq!((verdict.exit().code(), &verdict.reason[..]), (code, reason));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Tests the exit statuses that a script sees when a tool fails or refuses.
+
+use super::Shell;
+
+const MISSING: &str = "kafka-topics.sh --describe --topic missing";
+const ABSENT: &str = "kafka-consumer-groups.sh --describe --group absent";
+const GUARD: &str = "a test of its status guards nothing";
+
+impl Shell {
+    /// Everything that an input printed, and whether it failed.
+    fn transcript(&mut self, text: &str) -> (String, bool) {
+        match self.0.command(text) {
+            Ok(output) => (output, false),
+            Err(_) => (self.0.partial_output().unwrap_or_default().to_owned(), true),
+        }
+    }
+}
+
+#[test]
+fn a_pipeline_goes_on_after_a_failed_stage_and_has_the_status_of_its_last() {
+    for (input, end, has_failed) in [
+        (format!("{MISSING} | wc -l; echo $?"), "0\n0\n", true),
+        (
+            format!("set -o pipefail; {MISSING} | cat; echo $?"),
+            "\n1\n",
+            true,
+        ),
+        (
+            format!("if {MISSING} 2>&1 | grep -q missing; then echo absent; fi"),
+            "absent\n",
+            false,
+        ),
+    ] {
+        let (output, is_error) = Shell::new().transcript(&input);
+        assert!(output.ends_with(end), "{input}:\n{output}");
+        assert_eq!(is_error, has_failed, "{input}");
+    }
+}
+
+#[test]
+fn a_refusal_of_the_group_tool_has_the_status_zero_but_still_fails() {
+    let (output, has_failed) = Shell::new().transcript(&format!("{ABSENT} | grep -c Error"));
+    assert_eq!((&output[..], has_failed), ("1\n", true));
+
+    let (output, has_failed) = Shell::new().transcript(&format!("{ABSENT} && echo went on"));
+    assert!(has_failed && output.ends_with("went on\n"), "{output}");
+
+    let (output, _) = Shell::new().transcript("kafka-consumer-groups.sh --describe; echo $?");
+    assert!(output.ends_with("\n1\n"), "{output}");
+}
+
+#[test]
+fn only_a_test_of_the_group_tools_own_status_gets_a_warning() {
+    let list = "kafka-consumer-groups.sh --list";
+    for (input, warns) in [
+        (format!("{list} && echo"), true),
+        (format!("if ! {list}; then echo; fi"), true),
+        (format!("until ssh kafka-1 {list}; do sleep 1; done"), true),
+        (format!("out=$({list}); echo $?"), true),
+        (format!("set -e; {list}"), false),
+        (format!("{list} | grep -q x || echo"), false),
+        (format!("true && {list}"), false),
+        (format!("{list}; true; echo $?"), false),
+    ] {
+        let (output, _) = Shell::new().transcript(&input);
+        assert_eq!(output.contains(GUARD), warns, "{input}:\n{output}");
+    }
+}
