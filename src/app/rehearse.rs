@@ -339,7 +339,7 @@ mod tests {
             "Score: ",
             "- Goal not met: ",
             "Replicas",
-            "Root cause",
+            "Cause: ",
         ] {
             assert!(brief.contains(part), "{brief}");
         }

@@ -217,7 +217,8 @@ impl Machine<'_> {
     }
 
     /// `break` or `continue`, which do nothing outside a loop.
-    fn leave_loops(&self, arguments: &[String], stop: fn(usize) -> Stop) -> Status {
+    fn leave_loops(&mut self, arguments: &[String], stop: fn(usize) -> Stop) -> Status {
+        self.state.status = 0;
         match arguments.first().map_or(Ok(1), |it| it.parse::<usize>()) {
             _ if self.context.loops == 0 => Ok(0),
             Ok(loops @ 1..) => Err(stop(loops.min(self.context.loops))),

@@ -312,7 +312,7 @@ impl<'a> Machine<'a> {
         self.context = context;
         match status {
             Err(Stop::Exit(status) | Stop::Return(status)) => Ok(status),
-            Err(Stop::Break(_) | Stop::Continue(_)) => Ok(0),
+            Err(Stop::Break(_) | Stop::Continue(_)) => Ok(self.state.status),
             other => other,
         }
     }

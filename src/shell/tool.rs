@@ -20,6 +20,7 @@ const CLIENT_FILES: &str = "--command-config --admin.config --consumer.config --
 const ADDRESSES: &str = "--bootstrap-server --bootstrap-controller --zookeeper -b";
 const JSON_FILES: &str = "--reassignment-json-file --topics-to-move-json-file --path-to-json-file \
     --offset-json-file";
+const GROUP_TOOL: &str = "kafka-consumer-groups";
 const ANY_ADDRESS: &str = "localhost:9092";
 
 /// Whether `flag` is in the list, or is an abbreviation that no other flag of Kafka's tools shares.
@@ -41,15 +42,20 @@ pub(super) fn is_tool(name: &str) -> bool {
     name.starts_with("kafka-") || name.starts_with("zookeeper-") || is_in(name, "kcat kafkacat")
 }
 
-/// Whether a line runs `kafka-consumer-groups.sh`, which exits with 1 only for invalid usage.
-fn is_group_tool(line: &str) -> bool {
+fn runs_tool(line: &str, tool: &str) -> bool {
     let program = line.split_whitespace().next().unwrap_or_default();
-    base_name(program).trim_end_matches(".sh") == "kafka-consumer-groups"
+    base_name(program).trim_end_matches(".sh") == tool
 }
 
-/// Whether the cluster would refuse a command whose usage is valid.
-fn is_refusal(problem: &Problem) -> bool {
-    problem.kind == Kind::Rejected || problem.missing == Some(Missing::Name)
+/// Whether the real tool exits with 0 after this error. The group tool exits with 1 only for
+/// invalid usage, and `kafka-configs.sh` describes a missing topic without failing.
+fn exits_with_zero(line: &str, problem: &Problem) -> bool {
+    let has = |words| line.split_whitespace().any(|it| is_in(it, words));
+    let is_unknown = problem.missing == Some(Missing::Name);
+    if runs_tool(line, GROUP_TOOL) {
+        return is_unknown || problem.kind == Kind::Rejected;
+    }
+    is_unknown && runs_tool(line, "kafka-configs") && has("--describe") && has("--topic topics")
 }
 
 /// Quotes and joins words into a line that splits back into them.
@@ -100,10 +106,10 @@ impl Machine<'_> {
 
     /// Runs a line of the grammar and prints its reply.
     pub(super) fn execute(&mut self, line: &str) -> Status {
-        let hides_refusals = is_group_tool(line);
+        let hides_refusals = runs_tool(line, GROUP_TOOL);
         self.state.hides_refusals = hides_refusals;
         let mut reply = match self.ask(line) {
-            Err(Stop::Failed(problem)) if hides_refusals && is_refusal(&problem) => {
+            Err(Stop::Failed(problem)) if exits_with_zero(line, &problem) => {
                 return self.refuse_silently(line, problem);
             }
             result => result?,

@@ -284,7 +284,7 @@ pub fn with_status(comparison: Comparison, recorded: &Value, session: &mut Sessi
     comparison.text(
         "exit status",
         recorded["exit"].to_string(),
-        status.trim_end(),
+        status.lines().last().unwrap_or_default(),
     )
 }
 

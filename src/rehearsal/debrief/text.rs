@@ -21,29 +21,41 @@ const CHANGES_MAX: usize = 4;
 impl Page {
     /// The whole debrief.
     pub(crate) fn of(debrief: &Debrief, review: Option<&Review>) -> Self {
-        let summary = review.map_or(&[][..], |it| &it.wording.summary);
-        let mut page = Self::opening(debrief, review, summary);
-        page.cause(debrief, review);
-        page.replay(review);
-        details(debrief, review, &mut page);
-        page
+        Self::result(debrief, review).followed_by_all(debrief, review)
     }
 
-    /// The opening alone, for a terminal.
+    /// The whole debrief for a screen, whose first page names the cause too.
+    pub(crate) fn for_screen(debrief: &Debrief, review: Option<&Review>) -> Self {
+        let mut page = Self::result(debrief, review);
+        page.short_cause(debrief, review);
+        page.followed_by_all(debrief, review)
+    }
+
+    /// About one screen, for a terminal.
     pub(crate) fn brief(review: &Review) -> String {
-        let summary = review.wording.brief_summary.lines().map(str::to_owned);
-        let summary: Vec<_> = summary.collect();
-        let mut page = Self::opening(&review.debrief, Some(review), &summary);
-        let twist = review.twist.as_ref().map_or("", |it| &it.description);
-        let causes = [&review.debrief.cause, twist]
-            .map(|it| it.split_inclusive(". ").next().unwrap_or_default().trim());
-        if !causes[0].is_empty() {
-            page.heading("Root cause");
-            page.paragraph(causes.join(" ").replace('\n', " ").trim_end());
-        }
+        let debrief = &review.debrief;
+        let summary: Vec<_> = review
+            .wording
+            .brief_summary
+            .lines()
+            .map(str::to_owned)
+            .collect();
+
+        let mut page = Self::result(debrief, Some(review));
+        page.short_cause(debrief, Some(review));
+        page.changes_and_summary(debrief, Some(review), &summary);
         page.replay(Some(review));
         page.paragraph(MORE);
         page.compact()
+    }
+
+    fn followed_by_all(mut self, debrief: &Debrief, review: Option<&Review>) -> Self {
+        let summary = review.map_or(&[][..], |it| &it.wording.summary);
+        self.changes_and_summary(debrief, review, summary);
+        self.cause(debrief, review);
+        self.replay(review);
+        details(debrief, review, &mut self);
+        self
     }
 
     /// Lists the lines of a script that failed, if there are any.
@@ -53,8 +65,8 @@ impl Page {
         }
     }
 
-    /// The verdict, the score, what to change and the run's `summary`.
-    fn opening(debrief: &Debrief, review: Option<&Review>, summary: &[String]) -> Self {
+    /// The verdict, the score and the diagnosis.
+    fn result(debrief: &Debrief, review: Option<&Review>) -> Self {
         let mut page = Self::default();
         page.push(Role::Title, format!("Debrief: {}", debrief.title));
         page.paragraph(review.map_or(&debrief.verdict_text, |it| &it.wording.verdict));
@@ -73,13 +85,33 @@ impl Page {
         if let Some(line) = review.and_then(diagnosis) {
             page.paragraph(line);
         }
+        page
+    }
 
+    /// The first sentences of the cause and of the twist.
+    fn short_cause(&mut self, debrief: &Debrief, review: Option<&Review>) {
+        let twist = described_twist(review).map_or("", |it| &it.description);
+        for (label, text) in [("Cause", debrief.cause.as_str()), ("Twist", twist)] {
+            if let Some(sentence) = text.split_inclusive(". ").next() {
+                self.push(
+                    Role::Text,
+                    format!("{label}: {}", sentence.replace('\n', " ").trim()),
+                );
+            }
+        }
+    }
+
+    fn changes_and_summary(
+        &mut self,
+        debrief: &Debrief,
+        review: Option<&Review>,
+        summary: &[String],
+    ) {
         let changes = changes(debrief, review);
         if !changes.is_empty() {
-            list("What to change", &changes, &mut page);
+            list("What to change", &changes, self);
         }
-        page.verbatim("Summary", summary);
-        page
+        self.verbatim("Summary", summary);
     }
 
     fn cause(&mut self, debrief: &Debrief, review: Option<&Review>) {

@@ -25,8 +25,8 @@ use crate::text::pattern::is_in;
 const REPLICATION: &str = "acks min.insync.replicas unclean.leader.election.enable";
 
 pub(crate) const NEW_PARTITIONS_ADVICE: &str = "A group finds new partitions only after \
-    `metadata.max.age.ms`, and then begins at their end. Restart the consumers before the \
-    producers, or set `auto.offset.reset=earliest`.";
+    `metadata.max.age.ms`, and then begins at their end. Restart the consumers, and let them \
+    rebalance before the producers restart, or set `auto.offset.reset=earliest`.";
 
 /// A way in which a command can cost records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

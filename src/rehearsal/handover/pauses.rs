@@ -87,6 +87,15 @@ impl Pause {
         }
     }
 
+    /// The property that its command has changed.
+    pub(super) fn property(&self) -> Property {
+        let host = Peer::Producer(self.producer);
+        match self.limit {
+            Limit::Stop { .. } => Property::Process(host),
+            Limit::Rate { .. } => Property::Setting(PropertyOwner::Host(host), RATE.to_owned()),
+        }
+    }
+
     /// The records that count against the operator: none during an ordinary restart.
     pub(super) fn withheld(&self) -> u64 {
         let is_stop = matches!(self.limit, Limit::Stop { .. });

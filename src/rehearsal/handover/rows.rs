@@ -302,7 +302,7 @@ impl Builder<'_> {
                     PropertyOwner::Host(host),
                     text,
                 );
-                row.is_lasting |= !pause.is_over;
+                row.is_lasting |= !pause.is_over && survey.is_different(&pause.property());
                 if row.standing == Standing::UnsentRecords {
                     withheld += pause.withheld();
                 }

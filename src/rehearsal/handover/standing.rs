@@ -32,6 +32,7 @@ pub(crate) enum Standing {
     RepeatedRecords,
     /// A topic needs all of its replicas to accept writes.
     #[strum(to_string = "no spare replica")]
+    #[serde(rename = "unrelated")]
     NoSpareReplica,
     /// A broker was killed that could have shut down in a controlled way.
     #[strum(to_string = "unclean stop")]

@@ -13,7 +13,7 @@ use crate::sim::command::deploy::Rollback;
 use crate::sim::command::operation::meaning::{Effect, Meaning};
 use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::property::Property;
-use crate::sim::command::{BrokerFault, Command, ProducerFault};
+use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
@@ -36,21 +36,25 @@ impl Session {
             line: entry.line.clone(),
             operation: Arc::clone(operation),
         };
-        entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
-            Some(scheduled) => scheduled,
-            None if expected == SimSpan::ZERO => vec![at_once()],
-            None if self.undoes_pending_deploy(operation) => vec![Scheduled {
-                at: entry.at + expected,
-                ..at_once()
-            }],
-            None => {
-                let graceful = self.graceful_restart(&entry, operation);
-                vec![self.after(
-                    expected,
-                    graceful.unwrap_or_else(|| Operation::clone(operation)),
-                )]
-            }
-        };
+        let closing = self
+            .graceful_group_restart(operation)
+            .map(|it| vec![self.after(expected, it)]);
+        entry.scheduled =
+            match closing.or_else(|| delay.and_then(|_| self.broker_control(operation))) {
+                Some(scheduled) => scheduled,
+                None if expected == SimSpan::ZERO => vec![at_once()],
+                None if self.undoes_pending_deploy(operation) => vec![Scheduled {
+                    at: entry.at + expected,
+                    ..at_once()
+                }],
+                None => {
+                    let graceful = self.graceful_restart(&entry, operation);
+                    vec![self.after(
+                        expected,
+                        graceful.unwrap_or_else(|| Operation::clone(operation)),
+                    )]
+                }
+            };
         let is_repeated = self.is_pending(&entry);
         self.queue(&mut entry);
         let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
@@ -188,11 +192,35 @@ impl Session {
         if !is_fixed || !can_flush || self.playbook().calls_for(entry.meanings.first()?) {
             return None;
         }
-        command::parse_action(
-            &shell_words::join(["deploy", &self.names.peer_name(host)]),
-            &self.names,
-        )
-        .ok()
+        self.deploy_of(host)
+    }
+
+    /// The deploy that stands for the restart of a working group in maintenance, or after the
+    /// operator has added partitions. Its members leave the group, and do not wait to time out.
+    fn graceful_group_restart(&self, operation: &Operation) -> Option<Operation> {
+        let &Command::Group(group, ConsumerFault::Restart) = operation.command()? else {
+            return None;
+        };
+        self.rehearsal()?;
+
+        let mut earlier = self
+            .command_log()
+            .schedule()
+            .iter()
+            .filter_map(|it| it.operation.command());
+        let is_planned = self.spec.maintenance.is_some() || earlier.any(|it| it.growth().is_some());
+        let mut members = self
+            .simulation
+            .members_of(group)
+            .map(|it| self.simulation.consumer(it));
+        let can_close = members.all(|it| it.state == ProcessState::Running);
+        self.deploy_of(Peer::Group(group))
+            .filter(|_| is_planned && can_close)
+    }
+
+    fn deploy_of(&self, host: Peer) -> Option<Operation> {
+        let line = shell_words::join(["deploy", &self.names.peer_name(host)]);
+        command::parse_action(&line, &self.names).ok()
     }
 
     /// The operations that a service manager performs for `broker stop`, `start` and `restart`;

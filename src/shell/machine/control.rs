@@ -85,10 +85,18 @@ impl Machine<'_> {
         let host = self.state.host.clone();
         let failures = self.failures.len();
         let mut result = self.stages(&pipeline.seq, handling);
-        if pipeline.bang {
-            result = result.map(|it| u8::from(it == 0));
-        }
-        self.state.status = *result.as_ref().unwrap_or(&1);
+        // `break` and `continue` have a status too, which becomes that of their loop.
+        let status = match result {
+            Ok(status) => status,
+            Err(Stop::Break(_) | Stop::Continue(_)) => self.state.status,
+            Err(_) => 1,
+        };
+        self.state.status = if pipeline.bang {
+            u8::from(status == 0)
+        } else {
+            status
+        };
+        result = result.map(|_| self.state.status);
         let has_worked = result.is_ok() && self.failures.len() <= failures;
 
         // The outermost pipeline is the last to set this.
@@ -215,8 +223,8 @@ impl Machine<'_> {
             self.assign(&clause.variable_name, value)?;
             status = match self.pass(|it| it.list(&clause.body.list))? {
                 Pass::Done(status) => status,
-                Pass::Continued => 0,
-                Pass::Left => return Ok(0),
+                Pass::Continued => self.state.status,
+                Pass::Left => return Ok(self.state.status),
             };
         }
         Ok(status)
@@ -229,12 +237,12 @@ impl Machine<'_> {
                 Pass::Done(tested) if (tested == 0) == is_while => {}
                 Pass::Done(_) => return Ok(status),
                 Pass::Continued => continue,
-                Pass::Left => return Ok(0),
+                Pass::Left => return Ok(self.state.status),
             }
             status = match self.pass(|it| it.list(&clause.1.list))? {
                 Pass::Done(status) => status,
-                Pass::Continued => 0,
-                Pass::Left => return Ok(0),
+                Pass::Continued => self.state.status,
+                Pass::Left => return Ok(self.state.status),
             };
         }
     }
@@ -245,9 +253,6 @@ impl Machine<'_> {
         let result = part(self);
         self.context.loops -= 1;
 
-        if matches!(result, Err(Stop::Break(_) | Stop::Continue(_))) {
-            self.state.status = 0;
-        }
         match result {
             Ok(status) => Ok(Pass::Done(status)),
             Err(Stop::Continue(1)) => Ok(Pass::Continued),

@@ -78,9 +78,9 @@ fn maintenance_briefing(scene: &Scene<'_>) -> String {
     let quit = keymap.label_of(Msg::Quit);
     format!(
         "This is planned maintenance. Press '{copy}' to copy the runbook's next command to the \
-         prompt, and Enter to run it. '{tick}' ticks a step without running it. The time axis marks \
-         each change above its effect.\n\nPress '{quit}' at the end for the verdict, and Esc or \
-         Enter now to start."
+         prompt, and Enter to run it. '{tick}' ticks a step without running it. The time axis \
+         marks each change above its effect.\n\nPress '{quit}' at the end for the verdict, and Esc \
+         or Enter now to start."
     )
 }
 
@@ -101,7 +101,7 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
     let review = scene.model.view().shift.review.as_ref();
-    for (role, text) in Page::of(debrief, review).lines() {
+    for (role, text) in Page::for_screen(debrief, review).lines() {
         let style = match role {
             Role::Title | Role::Heading => styles.text.strong,
             _ => styles.text.plain,

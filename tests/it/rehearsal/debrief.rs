@@ -148,7 +148,8 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
     );
     let review = session.review().unwrap().markdown();
     for part in [
-        "−25: discarded records: `kubectl scale deploy/audit --replicas=0`",
+        "−25: unsent records: `kubectl scale deploy/audit --replicas=0`",
+        "producer audit exited with",
         "−15: near diagnosis",
         ": `kcat -L`\n",
         "producer audit is stopped",
@@ -228,12 +229,12 @@ fn stopping_the_client_that_the_fix_changes_is_containment() {
         "solution = [",
         "solution = [\"at page deploy audit linger.ms=1\", ",
     );
-    let needless = ["audit", "shop"].map(|client| {
+    let is_charged = ["audit", "shop"].map(|client| {
         let lines = format!("{START}at page+3s kubectl scale deploy/{client} --replicas=0");
         let costs = graded(&loaded(&text), &script::parse(&lines).unwrap()).costs;
-        costs.iter().any(|it| it.what.contains("needless"))
+        costs.iter().any(|it| it.what.contains("kubectl scale"))
     });
-    assert_eq!(needless, [false, true]);
+    assert_eq!(is_charged, [false, true]);
 }
 
 #[test]

@@ -72,7 +72,7 @@ impl Desk {
 
     #[track_caller]
     fn is_refused(&mut self, line: &str, part: &str) {
-        let text = self.0.command(line).expect_err(line).message;
+        let text = self.0.command(line).expect_err(line).to_string();
         assert!(text.contains(part), "{text}");
     }
 

@@ -134,7 +134,7 @@ fn check(tier: Tier, variant: u64) {
 /// solution. None of these attempts may score above it.
 fn check_pauses(tier: Tier, variant: u64) {
     let mut failures = Vec::new();
-    for incident in tier.select(incidents(), 13) {
+    for incident in &tier.select(incidents(), 13) {
         let scenario = game(incident, variant);
         let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
         let mut paged = Session::open(scenario.clone(), Memory::ForwardsOnly);
