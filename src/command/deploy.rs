@@ -124,7 +124,8 @@ impl Resolver<'_> {
             }
             seen.push(key);
             if key == "group.id" && matches!(target, Target::Group(_)) {
-                return Err(problem("`group.id` cannot change within a run".to_owned()));
+                let problem = problem("`group.id` cannot change within a run".to_owned());
+                return Err(problem.of_kind(Kind::Unsupported));
             }
             let value = shown(key, value);
             if application_keys(&target).iter().any(|it| it.0 == key) {

@@ -42,6 +42,18 @@ impl Session {
         self.spec.maintenance
     }
 
+    /// This run at time zero, without the commands that have these log indexes.
+    pub(crate) fn rerun_without(&self, entries: impl Iterator<Item = usize>) -> Self {
+        let logged = self.command_log().entries();
+        let commands: Vec<_> = entries
+            .filter_map(|it| logged.get(it))
+            .flat_map(|it| it.scheduled.clone())
+            .collect();
+        let mut replay = self.rerun();
+        replay.omit(&commands);
+        replay
+    }
+
     /// Another scenario at time zero, with this run's commands still to come.
     pub(crate) fn rerun_in(&self, scenario: Loaded) -> Self {
         Self::start(self.spec.with_scenario(scenario), Memory::ForwardsOnly)

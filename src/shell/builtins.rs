@@ -287,7 +287,7 @@ impl Machine<'_> {
             self.assign(name, value)?;
             line = rest;
         }
-        Ok(u8::from(text.is_empty()))
+        Ok(u8::from(!text.contains('\n')))
     }
 
     fn manage_files(&mut self, words: &[String]) -> Status {

@@ -3,7 +3,7 @@
 use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
-use super::machine::{Machine, Status, Stop, invalid, unsupported};
+use super::machine::{Machine, Status, Stop, invalid, problem, unsupported};
 use crate::text::pattern::is_in;
 
 pub(super) const UNSUPPORTED: &str =
@@ -68,11 +68,11 @@ impl Machine<'_> {
 
     fn compare(&mut self, operands: &[&str]) -> Result<bool, Stop> {
         let number = |text: &str| {
-            let refusal = |_| invalid(format!("test: `{text}` is not an integer"));
+            let refusal = |_| Stop::Failed(problem(&format!("test: `{text}` is not an integer")));
             text.trim().parse::<i64>().map_err(refusal)
         };
         Ok(match *operands {
-            [] | ["-n"] => false,
+            [] => false,
             ["-z", text] => text.is_empty(),
             [text] | ["-n", text] => !text.is_empty(),
             ["-f" | "-e" | "-r", path] => self.tested_file(path)?.is_some(),

@@ -17,8 +17,8 @@ use crate::text::pattern::is_in;
 pub(super) use grep::matching;
 pub(super) use text::aligned;
 
-const NAMES: &str = "awk gawk cat column cut egrep fgrep grep zgrep head jq less more paste sed sort \
-    tac tail tee tr uniq wc";
+const NAMES: &str = "awk gawk cat column cut egrep fgrep grep zgrep head jq less more paste rg sed \
+    sort tac tail tee tr uniq wc";
 
 pub(super) fn is_filter(name: &str) -> bool {
     is_in(name, NAMES)
@@ -55,7 +55,7 @@ impl Machine<'_> {
             .collect();
         expand::check_set(&checked)?;
         let (text, status) = match name {
-            "grep" | "egrep" | "fgrep" | "zgrep" => {
+            "grep" | "egrep" | "fgrep" | "zgrep" | "rg" => {
                 let mut options = Options::parse(words, grep::OPTIONS)?;
                 let patterns = programs(&mut options, "a pattern")?;
                 grep::run(&options, &patterns, &self.input(&options)?)?

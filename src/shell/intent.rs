@@ -38,13 +38,13 @@ const READ_ACTIONS: &str = "get describe logs events top history status is-activ
     list find-hanging describe-producers --describe --list --generate --dry-run -L -C -Q plan show \
     version view diff log info cluster-info current-context can-i port-forward proxy explain \
     is-enabled is-failed cat df ls images port api-resources api-versions tracking sources -list \
-    -version --version --help";
+    -version --version --help debug execute-command";
 const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove restart delete \
     POST PUT PATCH DELETE -XPOST -XPUT -XPATCH -XDELETE --data apply prune rm kill";
 
 /// Programs that only transform or print text, unless they edit a file in place.
 const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for \
-    cd pwd true open xdg-open man";
+    cd pwd true open xdg-open man rg fgrep nl tac paste comm base64 basename dirname export test [ [[";
 /// Words before a command.
 const PREFIXES: &str = "sudo watch time timeout do done if then else fi while until";
 
@@ -71,7 +71,9 @@ pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
     };
     // A remote command fails before it is dispatched if its host is unknown.
     let programs = if has("ssh exec") { words.len() } else { 1 };
-    !has(CHANGE_ACTIONS) && words.iter().take(programs).any(reads)
+    // A consumer in a named group commits offsets.
+    let commits = has("--group") && words.iter().any(|it| it.contains("kafka-console-consumer"));
+    !has(CHANGE_ACTIONS) && !commits && words.iter().take(programs).any(reads)
 }
 
 /// Whether every command of a whole input is meant only to read.
@@ -89,6 +91,12 @@ pub(crate) fn only_reads(input: &str) -> bool {
             }
         });
     let code = pattern!(r"\d?>&\d|\d?> */dev/null|(?m)(^|\s)#.*").replace_all(&unquoted, "");
+    // A console producer without input waits for what a person types.
+    let is_interactive = pattern!(r"^[^|<;&\n]*kafka-console-producer[^|<;&\n]*$");
+    if is_interactive.is_match(code.trim()) {
+        return true;
+    }
+
     // A file that it writes may be the input of a change.
     !code.contains('>')
         && code

@@ -39,6 +39,8 @@ pub(super) enum Stop {
     Exit(u8),
     /// A substitution has failed, and nothing may run on its output. The failure is recorded.
     Abort,
+    /// The limit of an enclosing `timeout` has passed.
+    TimedOut,
 }
 
 pub(super) type Status = Result<u8, Stop>;
@@ -107,6 +109,8 @@ pub(super) struct Machine<'a> {
     /// The host on which the current pipeline has asked to follow a log.
     pub(super) followed: Option<Watch>,
     pub(super) context: Context,
+    /// The earliest limit of the enclosing `timeout` commands.
+    pub(super) deadline: SimTime,
     /// Whether the command that was started last only reads.
     pub(super) is_inspecting: bool,
     pub(super) depth: usize,
@@ -138,6 +142,7 @@ impl<'a> Machine<'a> {
             watching: None,
             followed: None,
             context: Context::default(),
+            deadline: SimTime::NEVER,
             is_inspecting: false,
             depth: 0,
             words: SortedMap::new(),

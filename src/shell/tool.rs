@@ -94,7 +94,12 @@ impl Machine<'_> {
     /// Lets simulated time pass, and returns the reply.
     pub(super) fn wait(&mut self, span: SimSpan) -> Result<Reply, Stop> {
         self.check_may_wait()?;
-        self.ask(&format!("wait {}", units::show_duration(span)))
+        let left = self.deadline.since(self.now());
+        let reply = self.ask(&format!("wait {}", units::show_duration(span.min(left))))?;
+        if left <= span {
+            return Err(Stop::TimedOut);
+        }
+        Ok(reply)
     }
 
     fn check_may_wait(&self) -> Result<(), Stop> {

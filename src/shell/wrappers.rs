@@ -3,14 +3,18 @@
 use brush_parser::ast::CompoundList;
 
 use super::files::base_name;
-use super::machine::{Handling, Machine, Status};
+use super::machine::{Handling, Machine, Status, Stop};
 use super::options::Options;
 use super::{Switches, Watch, clock, expand, work};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern::is_in;
 
 const SHELLS: &str = "bash sh zsh ash dash";
 const SSH: &str = "t T q v A n x X C 4 6 i= p= l= o= J= F=";
+const TIMEOUT: &str = "s,signal= k= foreground preserve-status";
+/// The statuses of `timeout` after its limit, and of `xargs` after a failed command.
+const TIMED_OUT: u8 = 124;
+const XARGS_FAILED: u8 = 123;
 const WATCH: &str = "n,interval= d,differences? t,no-title c,color x,exec p,precise b,beep";
 const WATCH_INTERVAL: SimSpan = SimSpan::from_seconds(2);
 const WATCH_INTERVAL_MIN: SimSpan = SimSpan::from_millis(100);
@@ -23,7 +27,7 @@ impl Machine<'_> {
             "sudo" => self.transparent(words, "u,user= g= E H i s n S", 0),
             "nohup" | "time" | "command" | "exec" => self.transparent(words, "p", 0),
             "nice" | "stdbuf" => self.transparent(words, "n= o= e= i=", 0),
-            "timeout" => self.transparent(words, "s,signal= k= foreground preserve-status", 1),
+            "timeout" => self.timeout(words),
             "env" | "printenv" if words.len() == 1 => self.print_variables(),
             "env" => self.transparent(words, "i u=", 0),
             "su" => self.su(words),
@@ -66,6 +70,28 @@ impl Machine<'_> {
             }
             machine.dispatch(rest)
         })
+    }
+
+    /// Only waits take simulated time, so the limit can end a command only there.
+    fn timeout(&mut self, words: &[String]) -> Status {
+        let operands = Options::parse_until(words, TIMEOUT, 0)?.operands;
+        let limit = operands.first().ok_or("usage: timeout SECONDS COMMAND")?;
+        expand::check_set(&[limit])?;
+        let limit = clock::duration(limit)?;
+        let own = if limit == SimSpan::ZERO {
+            SimTime::NEVER
+        } else {
+            self.now() + limit
+        };
+
+        let outer = self.deadline;
+        self.deadline = outer.min(own);
+        let status = self.transparent(words, TIMEOUT, 1);
+        self.deadline = outer;
+        match status {
+            Err(Stop::TimedOut) if own < outer => Ok(TIMED_OUT),
+            other => other,
+        }
     }
 
     fn su(&mut self, words: &[String]) -> Status {
@@ -160,7 +186,9 @@ impl Machine<'_> {
         for command in commands {
             self.step()?;
             let result = self.nested(|it| it.dispatch(&command));
-            status = status.max(self.survive(result, Handling::Unhandled)?);
+            if self.survive(result, Handling::Unhandled)? != 0 {
+                status = XARGS_FAILED;
+            }
         }
         Ok(status)
     }

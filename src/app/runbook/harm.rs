@@ -20,19 +20,21 @@ use crate::report::summary::{Mark, SummaryTable};
 use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::command::operation::Step;
-use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::config::Peer;
+
 use crate::sim::time::SimTime;
 
 /// A count may exceed that of a run without the runbook by 1/N, because any command shifts the
 /// timing of an incident's own harm.
 const MARGIN_PARTS: u64 = 10;
+/// The most lines that are left out in turn, to find the one that causes a harm.
+const SUSPECTS_MAX: usize = 6;
 
 /// The runbook's run, and the runs without it. Each is played only if a comparison needs it.
 struct Comparison<'a> {
     run: Run,
     scenario: Loaded,
-    lines: &'a [Played],
+    /// The lines that have changed something, each with the run without it.
+    suspects: Vec<(&'a Played, OnceCell<Option<Run>>)>,
     handover: &'a Handover,
     idle: OnceCell<Option<Run>>,
     solved: OnceCell<Option<Run>>,
@@ -146,32 +148,41 @@ impl Comparison<'_> {
             || self.healthy().is_some_and(happens)
     }
 
-    /// The line that has harmed a service, group or broker, if only one can have. A change of a
-    /// broker can harm any of them.
-    fn line_of(&self, name: &str) -> Option<usize> {
-        let session = &self.run.session;
-        let affects = |host: Peer| matches!(host, Peer::Broker(_)) || owner(host, session) == name;
-        let mut changed = SortedSet::new();
-        let mut lines = SortedSet::new();
-
-        for (index, entry) in session.command_log().entries().iter().enumerate() {
-            let properties: Vec<_> = entry.impact.changes().map(|it| &it.property).collect();
-            let is_revision =
-                !properties.is_empty() && properties.iter().all(|it| changed.contains(it));
-            let named = entry
-                .meanings
-                .iter()
-                .filter(|it| it.is_change())
-                .flat_map(Meaning::hosts);
-            let reached = properties
-                .iter()
-                .flat_map(|it| it.hosts(session.simulation()));
-            if !is_revision && named.chain(reached).any(affects) {
-                lines.insert(Played::of_entry(self.lines, index));
-            }
-            changed.extend(properties);
+    /// The latest line without which something no longer `happens`. The runbook as a whole is
+    /// known to cause it, so a single suspect needs no replay.
+    fn culprit(&self, happens: impl Fn(&Run) -> bool) -> Option<&Played> {
+        if let [(only, _)] = self.suspects[..] {
+            return Some(only);
         }
-        lines.first().copied().filter(|_| lines.len() == 1)?
+
+        let session = &self.run.session;
+        let mut suspects = self.suspects.iter().rev().take(SUSPECTS_MAX);
+        let found = suspects.find(|(line, replay)| {
+            let play = || Run::of(session.rerun_without(line.actions.clone()), session.now()).ok();
+            replay
+                .get_or_init(play)
+                .as_ref()
+                .is_some_and(|it| !happens(it))
+        });
+        found.map(|it| it.0)
+    }
+
+    /// Gives a finding its line, and what the handover says about that line.
+    fn blame(&self, mut finding: Finding, happens: impl Fn(&Run) -> bool) -> Finding {
+        let Some(line) = self.culprit(happens) else {
+            return finding;
+        };
+        if let Some(row) = self
+            .handover
+            .rows()
+            .iter()
+            .find(|it| line.has_any(&it.entries))
+        {
+            let change = || format!("The line's change: {}.", row.text());
+            finding.advice.get_or_insert_with(change);
+            finding.undo = row.single_undo();
+        }
+        finding.at(Some(line.line))
     }
 
     /// The user's limits.
@@ -201,10 +212,16 @@ impl Comparison<'_> {
         let mut findings = Vec::new();
         let mut failing = Vec::new();
 
+        let has_moved_keys = self.handover.commands(Standing::MovedKeys).next().is_some();
         for (key @ (name, trouble), text) in &self.run.troubles {
-            if !contained.contains(name) && !self.happens_anyway(|it| it.troubles.contains_key(key))
-            {
-                findings.push(Finding::effect(Severity::Failure, text).at(self.line_of(name)));
+            let happens = |it: &Run| it.troubles.contains_key(key);
+            let finding = match trouble {
+                Trouble::MovedKeys if has_moved_keys => continue,
+                Trouble::MovedKeys => Finding::effect(Severity::Warning, text),
+                _ => Finding::effect(Severity::Failure, text),
+            };
+            if !contained.contains(name) && !self.happens_anyway(happens) {
+                findings.push(self.blame(finding, happens));
                 failing.extend((*trouble == Trouble::Failing).then_some(name));
             }
         }
@@ -230,8 +247,10 @@ impl Comparison<'_> {
                 && !self.happens_anyway(is_as_bad)
                 && !is_accepted()
             {
-                let text = damage.text(name, records);
-                findings.push(Finding::effect(severity, text).at(self.line_of(name)));
+                let finding = Finding::effect(severity, damage.text(name, records));
+                // A line is the cause if at least half of the records are unharmed without it.
+                let happens = |it: &Run| it.damages.get(key).is_some_and(|&it| records < 2 * it);
+                findings.push(self.blame(finding, happens));
             }
         }
         findings
@@ -290,10 +309,23 @@ pub(super) fn effects(
     notes.extend(unsimulated(&played));
 
     let (run, scenario) = finished(played, stage)?;
+    let entries = run.session.command_log().entries();
+    let has_change = |line: &&Played| {
+        entries
+            .get(line.actions.clone())
+            .unwrap_or_default()
+            .iter()
+            .any(|it| !it.scheduled.is_empty())
+    };
+    let suspects = lines
+        .iter()
+        .filter(has_change)
+        .map(|it| (it, OnceCell::new()))
+        .collect();
     let comparison = Comparison {
         run,
         scenario,
-        lines,
+        suspects,
         handover,
         idle: OnceCell::new(),
         solved: OnceCell::new(),

@@ -196,8 +196,12 @@ impl Player {
                 && is_about_zookeeper(&command.input)
             {
                 line.status = Status::Outdated;
-                line.message =
-                    Some("Kafka no longer uses ZooKeeper; see kafka-metadata-quorum.sh".to_owned());
+                let instead = if command.input.contains("--zookeeper") {
+                    "use --bootstrap-server"
+                } else {
+                    "see kafka-metadata-quorum.sh"
+                };
+                line.message = Some(format!("Kafka no longer uses ZooKeeper; {instead}"));
                 line.flags.clear();
             }
             lines.push(line);

@@ -37,6 +37,7 @@ pub(super) enum Trouble {
     Failing,
     Behind,
     FillingDisk,
+    MovedKeys,
 }
 
 /// The counts above zero, by the name of who has them.
@@ -137,7 +138,7 @@ pub(super) fn owner(host: Peer, session: &Session) -> String {
     }
 }
 
-/// The backlogs that rise, and the disks that fill.
+/// The backlogs that rise, the disks that fill and the keys that move.
 pub(super) fn threats(session: &Session) -> Troubles {
     let threats = session
         .insight()
@@ -149,6 +150,10 @@ pub(super) fn threats(session: &Session) -> Troubles {
             Subject::Producer(it) => Peer::Producer(it),
             Subject::Group(it) => Peer::Group(it),
             Subject::Broker(it) => Peer::Broker(it),
+            Subject::Topic(it) => {
+                let name = format!("topic {}", session.simulation().config().topic_name(it));
+                return Some(((name, Trouble::MovedKeys), threat.text));
+            }
             _ => return None,
         };
         let trouble = match threat.hazard {
@@ -160,7 +165,7 @@ pub(super) fn threats(session: &Session) -> Troubles {
     troubles.collect()
 }
 
-/// The [`threats`], the services that are stopped, and the brokers that are down with replicas.
+/// The [`threats`], the clients that are stopped, and the brokers that are down with replicas.
 fn troubles(session: &Session) -> Troubles {
     let simulation = session.simulation();
     let mut troubles = threats(session);
@@ -174,6 +179,20 @@ fn troubles(session: &Session) -> Troubles {
     for (service, _) in has_instance.into_iter().filter(|&(_, runs)| !runs) {
         let text = format!("`{service}` is left stopped");
         troubles.insert((service.to_owned(), Trouble::Stopped), text);
+    }
+
+    for group in simulation.config().group_indices() {
+        let mut states = simulation
+            .members_of(group)
+            .map(|it| simulation.consumer(it).state)
+            .peekable();
+        if states.peek().is_some()
+            && states.all(|it| matches!(it, ProcessState::Exited | ProcessState::Closed))
+        {
+            let name = owner(Peer::Group(group), session);
+            let text = format!("group `{name}` is left stopped");
+            troubles.insert((name, Trouble::Stopped), text);
+        }
     }
 
     let partitions = session.insight().partitions();

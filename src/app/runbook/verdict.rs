@@ -223,13 +223,9 @@ impl Report {
             standing => standing.risk(),
         };
         let text = risk.map_or_else(|| part.text(), |risk| format!("{}, {risk}", part.text()));
-        let undo = match &part.undo[..] {
-            [command] => Some(command.clone()),
-            _ => None,
-        };
         Some(Finding {
             advice: part.advice.map(str::to_owned),
-            undo,
+            undo: part.single_undo(),
             ..Finding::effect(severity, text).at(line)
         })
     }
@@ -293,8 +289,10 @@ impl Report {
                 advice: self.missing_flags().map(|it| it + "."),
                 ..Finding::new(Severity::Open, "no line was played")
             });
-        } else if let Some(lines) = lines(|it| it.is_unplayed() && it.only_reads) {
-            let text = format!("{lines} could not be played, but would change nothing");
+        } else if let Some(lines) =
+            lines(|it| it.is_unplayed() && it.only_reads && it.depends_on.is_none())
+        {
+            let text = format!("{lines} could not be played, which does not affect the result");
             findings.push(Finding::new(Severity::Note, text));
         }
         findings

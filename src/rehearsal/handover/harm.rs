@@ -285,6 +285,23 @@ impl Harm {
         }
     }
 
+    /// Sentences on how to avoid it, where its command does not make that obvious.
+    pub(super) fn advice(&self, entry: &Entry, simulation: &Simulation) -> Option<&'static str> {
+        let is_future = |step: &Step| {
+            let now = simulation.epoch_ms(entry.at);
+            matches!(step, Step::ResetGroups(it) if matches!(it.to, ResetTarget::Datetime(ms) if now < ms))
+        };
+        let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
+        match self.risk {
+            Risk::SkippedAtStart(_) => Some(NEW_PARTITIONS_ADVICE),
+            Risk::Skipped(_) if steps.any(is_future) => Some(
+                "The date of the reset is in the simulation's future, so the group went to the end. \
+                 To test a past date, give the scenario a later `start`.",
+            ),
+            _ => None,
+        }
+    }
+
     pub(crate) fn text(&self, config: &Config) -> String {
         let records = count(self.records, "record");
         match self.risk {

@@ -132,6 +132,11 @@ impl Row {
         shortened(self.differences.clone())
     }
 
+    /// The command that undoes it, if that takes only one.
+    pub(crate) fn single_undo(&self) -> Option<String> {
+        self.undo.first().filter(|_| self.undo.len() == 1).cloned()
+    }
+
     /// Its standing, with its command or else its differences.
     pub(crate) fn cause(&self) -> String {
         let cause = self.command.as_deref().map_or_else(|| self.text(), code);

@@ -3,7 +3,7 @@
 mod restarts;
 
 use super::effects::{Effect, THROTTLED};
-use super::harm::{Harm, NEW_PARTITIONS_ADVICE, Risk};
+use super::harm::{Harm, Risk};
 use super::row::Scoring;
 use super::rule::Rule;
 use super::wording::Form;
@@ -194,9 +194,7 @@ impl Builder<'_> {
             if let Risk::Skipped(group) | Risk::SkippedAtStart(group) = harm.risk {
                 row.undo.extend(wording::rewind(group, survey.simulation));
             }
-            if matches!(harm.risk, Risk::SkippedAtStart(_)) {
-                row.advice = Some(NEW_PARTITIONS_ADVICE);
-            }
+            row.advice = harm.advice(entry, survey.simulation).or(row.advice);
         }
     }
 

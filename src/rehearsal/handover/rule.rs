@@ -149,12 +149,27 @@ impl<'a> Rule<'a> {
                 .iter()
                 .any(|it| it.sends_keys_to(topic))
                 .then_some(Standing::MovedKeys),
+            // In an incident, a move off a faulty broker may have to give up a rack.
+            (_, Value::Brokers(now), Value::Brokers(before))
+                if self.survey.playbook().is_maintenance
+                    && self.racks(now) < self.racks(before) =>
+            {
+                Some(Standing::WeakerDurability)
+            }
             (Property::Setting(_, key), _, before) if key == "security.protocol" => {
                 safety::drops_security(value, before).then_some(Standing::WiderAccess)
             }
             _ => (safety::compare(property, value, healthy) == Some(Ordering::Less))
                 .then_some(Standing::WeakerDurability),
         }
+    }
+
+    /// The number of racks that these brokers are in.
+    fn racks(&self, brokers: &[BrokerIndex]) -> usize {
+        let racks = brokers
+            .iter()
+            .map(|it| &self.survey.config().brokers[it.index()].rack);
+        racks.collect::<SortedSet<_>>().len()
     }
 
     /// Whether an ACL allows something that no client of its principal does.

@@ -115,8 +115,8 @@ impl Standing {
         Some(match self {
             Self::WeakerDurability => "so records are less safe",
             Self::WiderAccess => "which widens access",
-            Self::MovedKeys => "so keys move, and their records can be read out of order",
-            Self::NoSpareReplica => "so no replica is spare, and a broker's restart stops writes",
+            Self::MovedKeys => "so keys move to other partitions",
+            Self::NoSpareReplica => "and with no spare replica, a broker's restart stops writes",
             Self::UncleanStop => "an unclean stop that leaves partitions without a leader",
             Self::Throttle => "so replication stays throttled",
             _ => return None,
@@ -124,13 +124,14 @@ impl Standing {
     }
 
     /// A sentence on how to avoid it.
-    pub(super) const fn advice(self) -> Option<&'static str> {
+    pub(crate) const fn advice(self) -> Option<&'static str> {
         Some(match self {
             Self::Outage => {
                 "Stop a broker only when all other replicas are in sync, and one of them is spare."
             }
             Self::MovedKeys => {
-                "If order matters, let the consumers catch up first, or use a new topic."
+                "A key's records can be read out of order unless the consumers have caught up, and \
+                 state that is kept by partition is split."
             }
             Self::UnsentRecords => "Keep healthy producers running at their usual rate.",
             Self::DiscardedRecords => "Let a producer flush its records before it exits.",

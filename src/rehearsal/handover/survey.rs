@@ -297,8 +297,10 @@ impl<'a> Survey<'a> {
     pub(super) fn writer(&self, property: &Property) -> Option<usize> {
         let value = self.state.get(property);
         let writes = |it: &Effect| {
+            // Deleting an override can leave the same value in effect.
+            let is_deleted = matches!(property, Property::Setting(..)) && it.before != it.after;
             it.property == *property
-                && it.before != *value
+                && (it.before != *value || is_deleted)
                 && match property {
                     // Killing a broker that hangs leaves the fault open.
                     Property::Process(Peer::Broker(_)) if it.before.is_fault() => false,

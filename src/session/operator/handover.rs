@@ -1,10 +1,11 @@
 //! A session's handover, with the replays that decide what a doubtful change has done.
 
 use crate::insight::accounts::simulated;
+use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::comparison::{Measure, Summary};
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::handover::{Handover, Proof, Row, Standing, Survey};
-use crate::rehearsal::log::{Entry, Scheduled};
+use crate::rehearsal::log::Entry;
 use crate::session::Session;
 use crate::session::until::Stride;
 use crate::sim::command::operation::Operation;
@@ -48,7 +49,7 @@ impl Session {
         let parts = handover.parts().iter();
         let tested = parts.filter_map(|it| Some((it, self.test_of(it)?)));
         for (part, test) in tested.take(DOUBTFUL_MAX) {
-            let replay = self.replay_without(&self.commands_of(part));
+            let replay = self.replay_without(&part.entries);
             if let Some(proof) = replay.and_then(|it| test(self, &it)) {
                 proofs.extend(part.entries.iter().map(|&it| (it, proof.clone())));
             }
@@ -104,22 +105,10 @@ impl Session {
         Some(Proof::ObstructsGoal(goal.to_owned()))
     }
 
-    fn commands_of(&self, row: &Row) -> Vec<Scheduled> {
-        let entries = self.command_log().entries();
-        let scheduled = row.entries.iter().flat_map(|&it| &entries[it].scheduled);
-        scheduled.cloned().collect()
-    }
-
-    fn trial_without(&self, commands: &[Scheduled]) -> Self {
-        let mut replay = self.rerun();
+    /// The run up to now without the commands of these log indexes; `None` if the replay is interrupted.
+    fn replay_without(&self, entries: &[usize]) -> Option<Self> {
+        let mut replay = self.rerun_without(entries.iter().copied());
         replay.reduce_to_trial();
-        replay.omit(commands);
-        replay
-    }
-
-    /// The run up to now without these commands; `None` if the replay is interrupted.
-    fn replay_without(&self, commands: &[Scheduled]) -> Option<Self> {
-        let mut replay = self.trial_without(commands);
         replay.run_to("testing a change", self.now()).ok()?;
         Some(replay)
     }
@@ -130,21 +119,22 @@ impl Session {
             return Vec::new();
         };
         let latest = recovery.at + GAIN_MIN;
-        let commands = |row| self.commands_of(row);
-        let doubtful: Vec<_> = handover
-            .doubtful()
-            .filter(|it| commands(it).iter().any(|it| it.at <= recovery.since))
-            .collect();
-        let all: Vec<_> = doubtful.iter().flat_map(|it| commands(it)).collect();
-        if all.is_empty() || doubtful.len() > DOUBTFUL_MAX || self.recovers_without(&all, latest) {
+        let entries = self.command_log().entries();
+        let is_in_time = |row: &&Row| {
+            let mut commands = row.entries.iter().flat_map(|&it| &entries[it].scheduled);
+            commands.any(|it| it.at <= recovery.since)
+        };
+        let doubtful: Vec<_> = handover.doubtful().filter(is_in_time).collect();
+        let all: Vec<_> = doubtful.iter().flat_map(|it| it.entries.clone()).collect();
+        if all.is_empty() || doubtful.len() > DOUBTFUL_MAX || self.is_needless(&all, latest) {
             return Vec::new();
         }
         // Needless changes stay left out, so that one of two sufficient ones counts.
         let mut needless = Vec::new();
         let mut helpful = Vec::new();
         for row in doubtful.into_iter().rev() {
-            let omitted = [needless.clone(), commands(row)].concat();
-            if omitted.len() < all.len() && self.recovers_without(&omitted, latest) {
+            let omitted = [&needless[..], &row.entries].concat();
+            if omitted.len() < all.len() && self.is_needless(&omitted, latest) {
                 needless = omitted;
             } else {
                 helpful.extend(&row.entries);
@@ -153,16 +143,26 @@ impl Session {
         helpful
     }
 
-    /// An interrupted replay shows no need, and so counts as a recovery.
-    fn recovers_without(&self, commands: &[Scheduled], latest: SimTime) -> bool {
-        let mut replay = self.trial_without(commands);
+    /// Whether the recovery has come at the price of more undelivered records than `replay` has,
+    /// as when a change keeps a producer from writing.
+    fn has_shed_load(&self, replay: &Self) -> bool {
+        let [own, other] =
+            [self, replay].map(|it| it.accounts().sum(simulated(&it.simulation)).delivery());
+        let excess = (own.offered - own.delivered).saturating_sub(other.offered - other.delivered);
+        is_remarkable(excess, own.delivered)
+    }
+
+    /// Whether a replay shows no need for these commands. An interrupted one shows none.
+    fn is_needless(&self, entries: &[usize], latest: SimTime) -> bool {
+        let mut replay = self.rerun_without(entries.iter().copied());
+        replay.reduce_to_trial();
         let has_recovered = |it: &Self| it.rehearsal().and_then(Rehearsal::recovery).is_some();
         let played =
             replay.advance_until("testing a change", latest, Stride::Samples, &has_recovered);
         if replay.end() <= replay.now() {
             replay.finish();
         }
-        played.is_err() || has_recovered(&replay)
+        played.is_err() || has_recovered(&replay) || self.has_shed_load(&replay)
     }
 
     /// Records what a command changes, and calls off the teams that were about to do the same.

@@ -26,7 +26,7 @@ fn compile(options: &Options, patterns: &[String]) -> Result<Pattern, Stop> {
     let dialect = match options.command.as_str() {
         _ if options.has("P") => Dialect::Perl,
         name if name == "fgrep" || options.has("F") => Dialect::Fixed,
-        name if name == "egrep" || options.has("E") => Dialect::Extended,
+        name if name == "egrep" || name == "rg" || options.has("E") => Dialect::Extended,
         _ => Dialect::Basic,
     };
     let each = patterns.iter().flat_map(|it| it.split('\n'));

@@ -127,7 +127,7 @@ impl Machine<'_> {
         let mut outer = None;
         let mut last_error = 0;
         for stage in earlier {
-            let (status, text) = self.capture(|it| it.subshell(|it| run(it, stage)));
+            let (status, text) = self.capture(|it| it.detached(|it| run(it, stage)));
             let rest = self.stdin.replace(text);
             let rest = outer.get_or_insert(rest);
             match status {
@@ -141,12 +141,20 @@ impl Machine<'_> {
             self.state.status = previous;
         }
 
-        let status = self.subshell(|it| run(it, last));
+        let status = self.detached(|it| run(it, last));
         self.stdin = outer.flatten();
         match status {
             Ok(0) if self.state.switches.is_pipefail => Ok(last_error),
             other => other,
         }
+    }
+
+    /// A subshell that is inside no loop, unlike that of a substitution.
+    fn detached(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
+        self.subshell(|it| {
+            it.context.loops = 0;
+            body(it)
+        })
     }
 
     fn command(&mut self, command: &Command) -> Status {
@@ -179,10 +187,7 @@ impl Machine<'_> {
     pub(in crate::shell) fn compound(&mut self, compound: &CompoundCommand) -> Status {
         match compound {
             CompoundCommand::BraceGroup(group) => self.list(&group.list),
-            CompoundCommand::Subshell(group) => self.subshell(|it| {
-                it.context.loops = 0;
-                it.list(&group.list)
-            }),
+            CompoundCommand::Subshell(group) => self.detached(|it| it.list(&group.list)),
             CompoundCommand::ForClause(clause) => {
                 let mut values = Vec::new();
                 for word in clause.values.iter().flatten() {

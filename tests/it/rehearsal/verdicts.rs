@@ -115,11 +115,11 @@ fn a_risk_is_named_with_its_line_and_fails_only_a_strict_test() {
     for (line, risk) in [
         (
             "topic config orders min.insync.replicas=3",
-            "no replica is spare",
+            "no spare replica",
         ),
         (
             "kafka-topics.sh --create --topic t --replication-factor 1",
-            "no replica is spare",
+            "no spare replica",
         ),
         (
             "topic config orders unclean.leader.election.enable=true",
@@ -219,6 +219,8 @@ fn unsupported_host_commands_leave_the_result_open_only_if_they_change_something
         "ssh kafka-1 ip addr",
         "ssh kafka-1 sudo iptables -L -n",
         "ssh kafka-1 find /var/log -name '*.gz'",
+        "kubectl debug node/a -it --image=alpine",
+        "kafka-console-producer.sh --topic orders",
         "logs shop",
     ];
     runbook("", &reads, "", 0);
@@ -229,6 +231,7 @@ fn unsupported_host_commands_leave_the_result_open_only_if_they_change_something
         "ssh kafka-1 ip link set eth0 down",
         "ssh kafka-1 sudo iptables -A INPUT -j DROP",
         "ssh kafka-1 find /var/log -delete",
+        "kafka-console-consumer.sh --topic orders --group billing",
     ] {
         runbook("", &[change, "logs shop"], "", 3);
     }
@@ -310,4 +313,44 @@ fn stopping_the_culprit_is_free_unless_it_rules_out_a_goal() {
     let printed = with_job(goal).run(line, 1).has("rules out the win");
     let opening = printed.out.split("## Summary").next().unwrap();
     assert!(opening.contains("Goal not met: job writes") && !printed.out.contains("containment"));
+}
+
+#[test]
+fn a_replay_finds_the_line_that_does_the_harm() {
+    let lines = [
+        "topic config orders segment.ms=600000",
+        "topic config orders max.message.bytes=100",
+        "broker restart 1",
+    ];
+    let finding = &runbook("", &lines, "", 1)["findings"][0];
+    assert_eq!(finding["line"], 3);
+    assert!(
+        finding["undo"]
+            .to_string()
+            .contains("--delete-config max.message.bytes")
+    );
+}
+
+#[test]
+fn a_recovery_that_comes_from_rejecting_records_excuses_nothing() {
+    let incident = INCIDENT.replace("above = 50", "above = -1");
+    let debrief = attempt(
+        &incident,
+        &[(1, "topic config orders max.message.bytes=100")],
+    );
+    assert_eq!(debrief["verdict"], "won");
+    assert_eq!(debrief["handover"][0]["points"], 15, "{debrief:#}");
+}
+
+#[test]
+fn a_new_partitioner_is_a_warning_about_moved_keys() {
+    let keyed = "--set producer.shop.load.1.key.uniform=50";
+    let report = runbook("", &["deploy shop partitioner.ignore.keys=true"], keyed, 0);
+    assert!(reason(&report).contains("of the keys move"), "{report:#}");
+    runbook(
+        "",
+        &["deploy shop linger.ms=10"],
+        &format!("{keyed} --strict"),
+        0,
+    );
 }

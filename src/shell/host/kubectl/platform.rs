@@ -1,15 +1,17 @@
 //! Infrastructure in the simulated `kubectl`: nodes, and the brokers' volumes and heap settings.
 
 use crate::command::tools::properties::{CLIENT_IP, broker_ip};
+use crate::command::units;
 use crate::shell::absent::STATIC_CHANGE;
 use crate::shell::host::disk::UNLIMITED_BYTES;
 use crate::shell::host::row;
-use crate::shell::machine::{Machine, Status, Stop, unsupported};
+use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, tool};
 use crate::sim::command::operation::Verb;
 use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
+use crate::text::number;
 use crate::text::pattern::is_in;
 
 pub(super) const VOLUMES: &str = "pvc pvcs persistentvolumeclaim persistentvolumeclaims";
@@ -103,9 +105,29 @@ impl Machine<'_> {
         // Kubernetes writes `700Gi` and `700G` for 700 GiB and 700 GB.
         let id = self.grammar_name(broker);
         let size = format!("{size}B");
+        self.check_growth(broker, &size)?;
         let reply = self.ask(&tool::join(&["disk", "resize", &id, &size]))?;
         self.print(&format!("persistentvolumeclaim/{name} patched\n"))?;
         self.reply_unless_captured(&reply.text())
+    }
+
+    /// Kubernetes never shrinks a volume.
+    fn check_growth(&self, broker: Process, size: &str) -> Result<(), Stop> {
+        let Process::Broker(broker) = broker else {
+            return Ok(());
+        };
+        match (
+            units::size(size),
+            self.backend.simulation().disk_size(broker),
+        ) {
+            (Ok(wanted), Some(present)) if wanted < present => {
+                Err(Stop::Failed(problem(&format!(
+                    "a volume cannot shrink, and this one has {}\nif yours is smaller, set `cluster.disk-size`",
+                    number::bytes(present)
+                ))))
+            }
+            _ => Ok(()),
+        }
     }
 
     pub(super) fn heap_options(&self, broker: BrokerIndex) -> Option<(String, String)> {

@@ -1,7 +1,7 @@
 //! Updates the command console of a rehearsal: its keys, and the commands, output and alerts in its
 //! scrollback.
 
-use super::{Message, dashboard};
+use super::{Message, checklist, dashboard};
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::console::{Console, Kind};
 use crate::tui::state::model::{Layer, Model, Notice};
@@ -10,8 +10,8 @@ use crate::tui::state::msg::{Msg, Scroll};
 const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
     undo, wait, escalate and diagnose. `help` says more.";
 
-const RUNBOOK_INTRODUCTION: &str = "`runbook run` runs the next command of the runbook. Any other \
-    command works too, and `help` says more.";
+const RUNBOOK_INTRODUCTION: &str = "Enter on an empty line copies the next command of the \
+    runbook. Any other command works too, and `help` says more.";
 
 pub(crate) enum ConsoleMsg {
     /// Create the console, with this shell prompt.
@@ -22,6 +22,8 @@ pub(crate) enum ConsoleMsg {
     ToggleSize,
     /// Discard the typed line, end a watch and scroll to the end.
     Cancel,
+    /// Copy the runbook's next command to the prompt.
+    CopyStep,
     Leave,
     /// Return to the prompt from the sheet that a command opened.
     Resume,
@@ -69,6 +71,9 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
         Msg::Quit if is_empty && console.watch.is_none() => ConsoleMsg::Leave,
         // Ctrl+C cancels, as in a shell.
         Msg::Quit => ConsoleMsg::Cancel,
+        Msg::Accept if is_blank && model.checklist().is_some_and(|it| it.next().is_some()) => {
+            ConsoleMsg::CopyStep
+        }
         Msg::Accept if is_blank => ConsoleMsg::Cancel,
         _ => return None,
     })
@@ -94,6 +99,10 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
         ConsoleMsg::Cancel => {
             console.return_to_end();
             model.prompt.clear();
+        }
+        ConsoleMsg::CopyStep => {
+            console.return_to_end();
+            checklist::copy_step(model);
         }
         ConsoleMsg::Leave => model.layer = Layer::None,
         ConsoleMsg::Resume => {

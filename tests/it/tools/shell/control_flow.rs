@@ -74,7 +74,8 @@ impl Generator {
         let name = self.name();
         match self.below(9) {
             0 => format!("{{ {a}; }}"),
-            1 => format!("( {a}; )"),
+            // Bash 5.2 has special cases for a subshell whose only command is negated.
+            1 => format!("( echo {name} $?; {a}; )"),
             2 => format!("if {a}; then {b}; fi"),
             3 => format!("if {a}; then {b}; else {}; fi", self.list(inner)),
             4 => format!("for {name} in 1 2; do {a}; done"),

@@ -66,3 +66,29 @@ fn only_a_test_of_the_group_tools_own_status_gets_a_warning() {
         assert_eq!(output.contains(GUARD), warns, "{input}:\n{output}");
     }
 }
+
+#[test]
+fn wrappers_and_builtins_have_the_statuses_of_the_real_ones() {
+    for (input, status) in [
+        ("timeout 2 sleep 60 > /dev/null", "124"),
+        ("timeout 9 sleep 1 > /dev/null", "0"),
+        (
+            "timeout 2 bash -c 'timeout 9 sleep 5; exit 7' > /dev/null",
+            "124",
+        ),
+        (
+            "timeout 9 bash -c 'timeout 2 sleep 5; exit 7' > /dev/null",
+            "7",
+        ),
+        ("echo a | xargs false", "123"),
+        ("printf a | read x", "1"),
+        ("x=; [ -n $x ]", "0"),
+    ] {
+        Shell::new().prints(&format!("{input}; echo $?"), &format!("{status}\n"));
+    }
+
+    let mut shell = Shell::new();
+    let start = shell.0.now();
+    shell.ok("timeout 5 bash -c 'until false; do sleep 2; done'");
+    assert_eq!(shell.0.now().since(start).as_millis(), 5_000);
+}
