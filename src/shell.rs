@@ -48,8 +48,8 @@ pub(crate) use expand::is_name;
 /// The most bytes in any output, pipe or variable, and in all written files together.
 const TEXT_BYTES_MAX: usize = 8 << 20;
 
-pub(crate) const GUARD_WARNING: &str = "kafka-consumer-groups.sh exits with 0 even when it refuses, \
-    so a test of its status guards nothing; search its output for `Error` instead";
+pub(crate) const GUARD_WARNING: &str = "kafka-consumer-groups.sh exits with 0 even when it \
+    refuses, so a test of its status guards nothing; search its output for `Error` instead";
 
 /// The run that commands act on.
 pub(crate) trait Backend {
@@ -148,6 +148,7 @@ impl Switches {
 
 /// The shell state that persists between inputs. Rewinding the run does not change it.
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
     pub(crate) host: Option<String>,

@@ -339,7 +339,7 @@ mod tests {
             "Score: ",
             "- Goal not met: ",
             "Replicas",
-            "Cause: ",
+            "Root cause: ",
         ] {
             assert!(brief.contains(part), "{brief}");
         }

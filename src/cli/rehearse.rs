@@ -120,9 +120,7 @@ impl Rehearse {
             return Ok(record::list(args.level, self.format()).into());
         }
         let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
-        let set = &self.options.overrides();
-        let is_interactive = has_terminal() && args.script.is_none();
-        if self.serve_metrics.is_some() && !is_interactive {
+        if self.serve_metrics.is_some() && !self.is_interactive() {
             return Err(refuse(
                 "error: --serve-metrics requires a terminal: without one, a rehearsal ends at once",
             ));
@@ -134,6 +132,23 @@ impl Rehearse {
         {
             return self.step_through(&maintenance, checklist.clone(), exporter);
         }
+        self.incident(named, checklist, exporter)
+    }
+
+    fn is_interactive(&self) -> bool {
+        has_terminal() && self.args.script.is_none()
+    }
+
+    /// Plays the `named` incident, or else a drawn one.
+    fn incident(
+        &self,
+        named: Option<Source>,
+        checklist: Option<Checklist>,
+        exporter: Option<&Exporter>,
+    ) -> Result<ExitCode, Exit> {
+        let args = &self.args;
+        let set = &self.options.overrides();
+        let is_interactive = self.is_interactive();
         let own = &self.options.cluster;
         // Other options can refer to the names of the incident as written.
         let can_vary = (args.seed.is_none() && own.on.is_none())
@@ -347,7 +362,9 @@ impl Rehearse {
         let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());
         };
-        let exit = rehearse::conclude(&review, self.options.verbose, file, request.format);
+        // Plain mode has no sheet on which to read the rest.
+        let is_verbose = self.options.verbose || screen.is_plain();
+        let exit = rehearse::conclude(&review, is_verbose, file, request.format);
         recorder.into_inner().finish(&run, &review);
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),

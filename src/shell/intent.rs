@@ -44,7 +44,8 @@ const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove
 
 /// Programs that only transform or print text, unless they edit a file in place.
 const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for \
-    cd pwd true open xdg-open man rg fgrep nl tac paste comm base64 basename dirname export test [ [[";
+    cd pwd true open xdg-open man rg fgrep nl tac paste comm base64 basename dirname export \
+    test [ [[";
 /// Words before a command.
 const PREFIXES: &str = "sudo watch time timeout do done if then else fi while until";
 

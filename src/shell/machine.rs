@@ -242,7 +242,7 @@ impl<'a> Machine<'a> {
         Ok(work::spend(self.input.len(), 1)?)
     }
 
-    fn masked(&self, mut problem: Problem) -> Problem {
+    pub(super) fn masked(&self, mut problem: Problem) -> Problem {
         let secrets = &self.state.secrets;
         let detail = &mut problem.detail;
         detail.message = secrets.mask_error(&detail.message, self.input);

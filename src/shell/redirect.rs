@@ -31,7 +31,10 @@ pub(super) fn is_supported(redirect: &IoRedirect) -> bool {
 
 /// Whether it is `2>&1`, with which a pipe gets the error of a command that fails.
 fn merges_errors(redirect: &IoRedirect) -> bool {
-    matches!(redirect, IoRedirect::File(Some(2), Kind::DuplicateOutput, to) if to.to_string() == "1")
+    match redirect {
+        IoRedirect::File(Some(2), Kind::DuplicateOutput, target) => target.to_string() == "1",
+        _ => false,
+    }
 }
 
 /// What a command's standard output is redirected to.
@@ -59,7 +62,8 @@ impl Machine<'_> {
                 && merges
                 && machine.is_captured()
             {
-                machine.print(&format!("{}\n", problem.detail.message))?;
+                let message = machine.masked(problem.clone()).detail.message;
+                machine.print(&format!("{message}\n"))?;
             }
             status
         };

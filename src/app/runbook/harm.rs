@@ -178,8 +178,10 @@ impl Comparison<'_> {
             .iter()
             .find(|it| line.has_any(&it.entries))
         {
-            let change = || format!("The line's change: {}.", row.text());
-            finding.advice.get_or_insert_with(change);
+            // A row with a warning has a finding of its own.
+            if !row.standing.is_warning() {
+                finding.advice = Some(format!("After this line, {}.", row.text()));
+            }
             finding.undo = row.single_undo();
         }
         finding.at(Some(line.line))

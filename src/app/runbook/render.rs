@@ -5,6 +5,7 @@ use strum::VariantArray;
 
 use super::report::{Incident, Played, Report, Status};
 use super::verdict::{Decision, Finding, Severity, line_numbers};
+use crate::compact::push_new;
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
@@ -54,47 +55,62 @@ fn changes(report: &Report, shown_max: usize) -> String {
         Some(_) => "\nWhat to change\n".to_owned(),
     };
 
-    let mut previous = None;
+    let mut groups: Vec<Vec<&Finding>> = Vec::new();
     for finding in report.findings.iter().take(shown_max) {
-        let line = report.lines.iter().find(|it| Some(it.line) == finding.line);
-        if let Some(line) = line.filter(|_| previous != finding.line) {
-            let heading = shown(&format!(
-                "- Line {}: {}",
-                line.line,
-                one_line(&line.command)
-            ));
-            let is_long = heading.chars().count() > COLUMNS;
-            text.extend(heading.chars().take(COLUMNS - usize::from(is_long)));
-            text.push_str(if is_long { "…\n" } else { "\n" });
-        }
-        previous = finding.line;
-
-        let label = if line.is_some() { "" } else { "- " };
-        wrap::labelled(&mut text, label, 2..COLUMNS, &shown(&sentences(finding)));
-        if let Some(command) = &finding.undo {
-            // A command stays on one line, so that it can be copied.
-            append(&mut text, format_args!("  Undo: {}\n", shown(command)));
+        let is_of_line =
+            |group: &&mut Vec<&Finding>| group[0].line.is_some() && group[0].line == finding.line;
+        match groups.iter_mut().find(is_of_line) {
+            Some(group) => group.push(finding),
+            None => groups.push(vec![finding]),
         }
     }
+
+    text.extend(groups.iter().map(|it| item(it, report)));
     if let Some(more @ 1..) = report.findings.len().checked_sub(shown_max) {
         append(&mut text, format_args!("- and {more} more\n"));
     }
     text
 }
 
-fn sentences(finding: &Finding) -> String {
-    let label = match finding.severity {
-        Severity::Failure => "Failure",
-        Severity::Open => "Open",
-        Severity::Warning => "Warning",
-        Severity::Note => "Note",
-    };
-    let advice = finding
-        .advice
-        .as_deref()
-        .map(capitalized)
-        .unwrap_or_default();
-    format!("{label}: {}. {advice}", finding.text)
+/// The findings about one line, or a single one without a line.
+fn item(findings: &[&Finding], report: &Report) -> String {
+    let mut text = String::new();
+    let line = report
+        .lines
+        .iter()
+        .find(|it| Some(it.line) == findings[0].line);
+    if let Some(line) = line {
+        let heading = shown(&format!(
+            "- Line {}: {}",
+            line.line,
+            one_line(&line.command)
+        ));
+        let is_long = heading.chars().count() > COLUMNS;
+        text.extend(heading.chars().take(COLUMNS - usize::from(is_long)));
+        text.push_str(if is_long { "…\n" } else { "\n" });
+    }
+
+    let mut given = Vec::new();
+    let mut undos = Vec::new();
+    for finding in findings {
+        let advice = finding.advice.as_deref().filter(|it| !given.contains(it));
+        given.extend(advice);
+        let sentences = format!(
+            "{}: {}. {}",
+            finding.severity,
+            finding.text,
+            capitalized(advice.unwrap_or_default())
+        );
+        let label = if line.is_some() { "" } else { "- " };
+        wrap::labelled(&mut text, label, 2..COLUMNS, &shown(&sentences));
+        finding.undo.iter().for_each(|it| push_new(&mut undos, it));
+    }
+
+    // A command stays on one line, so that it can be copied.
+    for command in undos {
+        append(&mut text, format_args!("  Undo: {}\n", shown(command)));
+    }
+    text
 }
 
 fn head(report: &Report) -> String {

@@ -131,11 +131,6 @@ pub(super) struct Incident {
 }
 
 impl Played {
-    /// The number of the line that has given the command with this log index.
-    pub(super) fn of_entry(lines: &[Self], entry: usize) -> Option<usize> {
-        Some(lines.iter().find(|it| it.actions.contains(&entry))?.line)
-    }
-
     pub(super) fn has_any(&self, entries: &[usize]) -> bool {
         entries.iter().any(|it| self.actions.contains(it))
     }

@@ -154,7 +154,7 @@ pub(super) fn threats(session: &Session) -> Troubles {
                 let name = format!("topic {}", session.simulation().config().topic_name(it));
                 return Some(((name, Trouble::MovedKeys), threat.text));
             }
-            _ => return None,
+            Subject::Run => return None,
         };
         let trouble = match threat.hazard {
             Hazard::FillingDisk => Trouble::FillingDisk,
@@ -190,7 +190,7 @@ fn troubles(session: &Session) -> Troubles {
             && states.all(|it| matches!(it, ProcessState::Exited | ProcessState::Closed))
         {
             let name = owner(Peer::Group(group), session);
-            let text = format!("group `{name}` is left stopped");
+            let text = format!("group `{name}` is left without a running member");
             troubles.insert((name, Trouble::Stopped), text);
         }
     }

@@ -12,7 +12,7 @@ use crate::shell::GUARD_WARNING;
 use crate::text::strings::abridged;
 
 /// The worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Severity {
     Failure,
@@ -146,7 +146,15 @@ impl Report {
     /// Completes the report with its findings and its verdict. `measured` are the findings of the
     /// comparison with runs without the runbook.
     pub(super) fn decide(&mut self, measured: Vec<Finding>) {
-        let parts = self.handover.parts().iter();
+        // A line's measured failure says more than that the line was disruptive.
+        let is_measured = |part: &Row| {
+            let mut failures = measured
+                .iter()
+                .filter(|it| it.severity == Severity::Failure);
+            part.standing.is_needless()
+                && failures.any(|it| it.line.is_some() && it.line == self.line_of(part))
+        };
+        let parts = self.handover.parts().iter().filter(|it| !is_measured(it));
         let (mut findings, mut others): (Vec<_>, Vec<_>) = parts
             .filter_map(|it| self.finding_of(it))
             .partition(|it| it.severity < Severity::Warning);
@@ -197,10 +205,6 @@ impl Report {
     }
 
     fn finding_of(&self, part: &Row) -> Option<Finding> {
-        let line = part
-            .entries
-            .first()
-            .and_then(|&it| Played::of_entry(&self.lines, it));
         let mut own = self.lines.iter().filter(|it| it.has_any(&part.entries));
         let severity = match part.standing {
             Standing::LostRecords => Severity::Failure,
@@ -226,8 +230,18 @@ impl Report {
         Some(Finding {
             advice: part.advice.map(str::to_owned),
             undo: part.single_undo(),
-            ..Finding::effect(severity, text).at(line)
+            ..Finding::effect(severity, text).at(self.line_of(part))
         })
+    }
+
+    fn line_of(&self, part: &Row) -> Option<usize> {
+        let first = part.entries.first()?;
+        Some(
+            self.lines
+                .iter()
+                .find(|it| it.actions.contains(first))?
+                .line,
+        )
     }
 
     fn has_worse_part(&self, part: &Row) -> bool {
@@ -265,10 +279,23 @@ impl Report {
 
         if let Some(lines) = lines(|it| it.may_hide_change() || it.depends_on.is_some()) {
             let text = format!("{lines} could not be played, and might change something");
-            let skip = "To leave a line out, end it with `# kdrill: skip`.";
-            let advice = self
-                .missing_flags()
-                .map_or_else(|| skip.to_owned(), |it| format!("{it}. {skip}"));
+            let unsupported = self
+                .lines
+                .iter()
+                .find(|it| it.may_hide_change() && it.flags.is_empty());
+            let why = unsupported.and_then(|it| {
+                Some(format!(
+                    "Line {}: {}",
+                    it.line,
+                    it.message.as_deref()?.lines().next()?
+                ))
+            });
+            let skip = "To leave a line out, end it with `# kdrill: skip`.".to_owned();
+            let sentences: Vec<_> = [why, self.missing_flags(), Some(skip)]
+                .into_iter()
+                .flatten()
+                .collect();
+            let advice = sentences.join(". ");
             findings.push(Finding::new(Severity::Open, text).advising(advice));
         }
         if let Some(lines) = lines(|it| it.status == Status::NotReached && !it.only_reads) {

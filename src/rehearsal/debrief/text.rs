@@ -91,7 +91,7 @@ impl Page {
     /// The first sentences of the cause and of the twist.
     fn short_cause(&mut self, debrief: &Debrief, review: Option<&Review>) {
         let twist = described_twist(review).map_or("", |it| &it.description);
-        for (label, text) in [("Cause", debrief.cause.as_str()), ("Twist", twist)] {
+        for (label, text) in [("Root cause", debrief.cause.as_str()), ("Twist", twist)] {
             if let Some(sentence) = text.split_inclusive(". ").next() {
                 self.push(
                     Role::Text,

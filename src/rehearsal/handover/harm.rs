@@ -287,15 +287,16 @@ impl Harm {
 
     /// Sentences on how to avoid it, where its command does not make that obvious.
     pub(super) fn advice(&self, entry: &Entry, simulation: &Simulation) -> Option<&'static str> {
-        let is_future = |step: &Step| {
-            let now = simulation.epoch_ms(entry.at);
-            matches!(step, Step::ResetGroups(it) if matches!(it.to, ResetTarget::Datetime(ms) if now < ms))
+        let now = simulation.epoch_ms(entry.at);
+        let is_future = |step: &Step| match step {
+            Step::ResetGroups(it) => matches!(it.to, ResetTarget::Datetime(ms) if now < ms),
+            _ => false,
         };
         let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
         match self.risk {
             Risk::SkippedAtStart(_) => Some(NEW_PARTITIONS_ADVICE),
             Risk::Skipped(_) if steps.any(is_future) => Some(
-                "The date of the reset is in the simulation's future, so the group went to the end. \
+                "Its date is in the simulation's future, so the group went to the end. \
                  To test a past date, give the scenario a later `start`.",
             ),
             _ => None,

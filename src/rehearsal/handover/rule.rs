@@ -152,7 +152,7 @@ impl<'a> Rule<'a> {
             // In an incident, a move off a faulty broker may have to give up a rack.
             (_, Value::Brokers(now), Value::Brokers(before))
                 if self.survey.playbook().is_maintenance
-                    && self.racks(now) < self.racks(before) =>
+                    && safety::has_fewer_racks(now, before, self.survey.config()) =>
             {
                 Some(Standing::WeakerDurability)
             }
@@ -162,14 +162,6 @@ impl<'a> Rule<'a> {
             _ => (safety::compare(property, value, healthy) == Some(Ordering::Less))
                 .then_some(Standing::WeakerDurability),
         }
-    }
-
-    /// The number of racks that these brokers are in.
-    fn racks(&self, brokers: &[BrokerIndex]) -> usize {
-        let racks = brokers
-            .iter()
-            .map(|it| &self.survey.config().brokers[it.index()].rack);
-        racks.collect::<SortedSet<_>>().len()
     }
 
     /// Whether an ACL allows something that no client of its principal does.

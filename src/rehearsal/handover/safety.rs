@@ -4,9 +4,11 @@ use std::cmp::Ordering;
 
 use super::effects::Effect;
 use super::state::State;
+use crate::compact::SortedSet;
 use crate::kafka::acl::{self, Acl, AclOperation, PatternType, Permission};
 use crate::sim::command::property::{Property, PropertyOwner, Value};
-use crate::sim::config::Peer;
+use crate::sim::config::{Config, Peer};
+use crate::sim::ids::BrokerIndex;
 
 /// `Less` if `value` gives weaker durability than the healthy one; `None` if it has no bearing.
 pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Option<Ordering> {
@@ -41,6 +43,19 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
         }
         _ => None,
     }
+}
+
+/// Whether the replicas `now` are in fewer racks than those `before`.
+pub(super) fn has_fewer_racks(
+    now: &[BrokerIndex],
+    before: &[BrokerIndex],
+    config: &Config,
+) -> bool {
+    let racks = |brokers: &[BrokerIndex]| {
+        let racks = brokers.iter().map(|it| &config.brokers[it.index()].rack);
+        racks.collect::<SortedSet<_>>().len()
+    };
+    racks(now) < racks(before)
 }
 
 /// Whether an effect leaves a property safer than it found it.

@@ -2,6 +2,7 @@
 
 use shell_words::quote;
 
+use super::safety::has_fewer_racks;
 use crate::command::units::show_duration;
 use crate::insight::names;
 use crate::kafka::acl::{Acl, PatternType, ResourceType};
@@ -140,10 +141,18 @@ pub(super) fn difference(
         (Property::Partitions(_), Value::Unset) => format!("{owner} is deleted"),
         (Property::Partitions(_), _) if *healthy == Value::Unset => format!("{owner} is new"),
         (Property::Partitions(_), _) => changed(format!("{owner}: the number of partitions")),
-        (Property::Replicas(it), _) => format!(
-            "{} has the replicas {now} (had {before})",
-            config.partition_name(*it)
-        ),
+        (Property::Replicas(it), _) => {
+            let racks = match (value, healthy) {
+                (Value::Brokers(now), Value::Brokers(before))
+                    if has_fewer_racks(now, before, config) =>
+                {
+                    " in fewer racks"
+                }
+                _ => "",
+            };
+            let name = config.partition_name(*it);
+            format!("{name} has the replicas {now} (had {before}){racks}")
+        }
         (Property::DiskSize(_), _) => changed(format!("the volume of {owner}")),
         _ => changed(format!("the heap of {owner}")),
     }

@@ -105,7 +105,7 @@ impl Session {
         Some(Proof::ObstructsGoal(goal.to_owned()))
     }
 
-    /// The run up to now without the commands of these log indexes; `None` if the replay is interrupted.
+    /// The run up to now without the commands of these log indexes, unless it is interrupted.
     fn replay_without(&self, entries: &[usize]) -> Option<Self> {
         let mut replay = self.rerun_without(entries.iter().copied());
         replay.reduce_to_trial();
@@ -146,10 +146,10 @@ impl Session {
     /// Whether the recovery has come at the price of more undelivered records than `replay` has,
     /// as when a change keeps a producer from writing.
     fn has_shed_load(&self, replay: &Self) -> bool {
-        let [own, other] =
-            [self, replay].map(|it| it.accounts().sum(simulated(&it.simulation)).delivery());
-        let excess = (own.offered - own.delivered).saturating_sub(other.offered - other.delivered);
-        is_remarkable(excess, own.delivered)
+        let delivery = |run: &Self| run.accounts().sum(simulated(&run.simulation)).delivery();
+        let [own, other] = [self, replay].map(delivery);
+        let [missing, anyway] = [own, other].map(|it| it.offered - it.delivered);
+        is_remarkable(missing.saturating_sub(anyway), own.delivered)
     }
 
     /// Whether a replay shows no need for these commands. An interrupted one shows none.

@@ -154,7 +154,8 @@ impl PlainFrontEnd<'_> {
                 let commands = match self.run.session.maintenance() {
                     Some(_) => "This is planned maintenance: quit gives the verdict.",
                     None => {
-                        "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
+                        "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, \
+                         give-up."
                     }
                 };
                 writeln!(self.out, "{commands}")?;

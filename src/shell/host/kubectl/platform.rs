@@ -122,7 +122,8 @@ impl Machine<'_> {
         ) {
             (Ok(wanted), Some(present)) if wanted < present => {
                 Err(Stop::Failed(problem(&format!(
-                    "a volume cannot shrink, and this one has {}\nif yours is smaller, set `cluster.disk-size`",
+                    "a volume cannot shrink, and this one has {}\n\
+                     if yours is smaller, set `cluster.disk-size`",
                     number::bytes(present)
                 ))))
             }

@@ -82,9 +82,7 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
 pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
     let is_at_console = model.is_at_console();
     let has_dialog = model.view().dialog.is_some();
-    let introduction = model
-        .checklist()
-        .map_or(INTRODUCTION, |_| RUNBOOK_INTRODUCTION);
+    let introduction = introduction(model);
     let console = model.settings.view.console.get_or_insert_default();
     match message {
         ConsoleMsg::Open(prompt) => {
@@ -100,10 +98,7 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             console.return_to_end();
             model.prompt.clear();
         }
-        ConsoleMsg::CopyStep => {
-            console.return_to_end();
-            checklist::copy_step(model);
-        }
+        ConsoleMsg::CopyStep => checklist::copy_step(model),
         ConsoleMsg::Leave => model.layer = Layer::None,
         ConsoleMsg::Resume => {
             console.resumes_prompt = false;
@@ -117,10 +112,7 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             prompt,
             has_changed_view,
         } => {
-            let before = std::mem::replace(&mut console.prompt, prompt);
-            let command = command.replace('\n', "\n> ");
-            console.push(Kind::Command, format!("{time} {before}{command}"));
-            console.return_to_end();
+            echo(console, &time, &command, prompt);
             console.is_enlarged &= !has_changed_view;
             model.prompt.clear();
         }
@@ -157,6 +149,20 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             }
         }
     }
+}
+
+fn introduction(model: &Model) -> &'static str {
+    model
+        .checklist()
+        .map_or(INTRODUCTION, |_| RUNBOOK_INTRODUCTION)
+}
+
+/// Shows a command after the shell prompt at which it was typed, and takes the next prompt.
+fn echo(console: &mut Console, time: &str, command: &str, next_prompt: String) {
+    let prompt = std::mem::replace(&mut console.prompt, next_prompt);
+    let command = command.replace('\n', "\n> ");
+    console.push(Kind::Command, format!("{time} {prompt}{command}"));
+    console.return_to_end();
 }
 
 fn push_notice(console: &mut Console, notice: Notice) {
