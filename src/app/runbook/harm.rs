@@ -21,7 +21,7 @@ use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::command::operation::Step;
 
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// A count may exceed that of a run without the runbook by 1/N, because any command shifts the
 /// timing of an incident's own harm.
@@ -258,8 +258,25 @@ impl Comparison<'_> {
         findings
     }
 
+    /// The summary of the run without the runbook. A cluster that has only good marks at the end of
+    /// its scenario's `duration` is taken to keep them, which saves most of a long replay.
+    fn idle_summary(&self, duration: SimSpan) -> Option<SummaryTable> {
+        let session = &self.run.session;
+        let is_worth_it = self.idle.get().is_none()
+            && !session.command_log().schedule().is_empty()
+            && SimTime::ZERO + duration.times(2) < session.now();
+        if is_worth_it {
+            let short = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
+            let summary = Run::of(short, SimTime::ZERO + duration).ok()?.summary();
+            if summary.rows.iter().all(|it| it.mark <= Some(Mark::Ok)) {
+                return Some(summary);
+            }
+        }
+        self.idle().map(Run::summary)
+    }
+
     /// Marks the summary's problems that maintenance has not caused, and returns the others.
-    fn attribute(&self, summary: &mut SummaryTable) -> Vec<Finding> {
+    fn attribute(&self, summary: &mut SummaryTable, duration: SimSpan) -> Vec<Finding> {
         let other = OnceCell::new();
         let mut findings = Vec::new();
         for row in summary
@@ -267,7 +284,7 @@ impl Comparison<'_> {
             .iter_mut()
             .filter(|it| it.mark == Some(Mark::Problem))
         {
-            let other = other.get_or_init(|| self.idle().map(Run::summary).unwrap_or_default());
+            let other = other.get_or_init(|| self.idle_summary(duration).unwrap_or_default());
             if other
                 .rows
                 .iter()
@@ -340,7 +357,7 @@ pub(super) fn effects(
 
     let mut summary = comparison.run.summary();
     if comparison.scenario.playbook.victory.is_empty() {
-        let problems = comparison.attribute(&mut summary);
+        let problems = comparison.attribute(&mut summary, stage.duration);
         let is_explained =
             !findings.is_empty() || handover.loss().is_some() || handover.withheld > 0;
         findings.extend(problems.into_iter().filter(|_| !is_explained));

@@ -1,5 +1,8 @@
 //! Planned maintenance on the dashboard: its run, and the verdict on the steps that were taken.
 
+use std::ops::Range;
+use std::path::PathBuf;
+
 use super::report::{Played, Report, Status};
 use super::{Stage, ending, play, render};
 use crate::app::{refuse, unwritten};
@@ -29,7 +32,7 @@ impl Maintenance {
     }
 
     /// The files that the scenario reads.
-    pub(crate) fn files(&self) -> &[std::path::PathBuf] {
+    pub(crate) fn files(&self) -> &[PathBuf] {
         self.0.scenario.files()
     }
 
@@ -57,7 +60,7 @@ impl Maintenance {
 
         let report = Report {
             start_seconds: start.as_seconds(),
-            lines: lines(checklist),
+            lines: lines(checklist, &session),
             ..Report::default()
         };
         let report = ending::complete(report, &checklist.runbook, session, &self.0)?;
@@ -81,21 +84,32 @@ impl Maintenance {
 }
 
 /// The runbook's commands, each with the result of its last attempt.
-fn lines(checklist: &Checklist) -> Vec<Played> {
+fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
+    let is_logged = |at: SimTime, actions: Range<usize>| {
+        let logged = session.command_log().entries().get(actions);
+        logged.is_some_and(|it| it.first().is_none_or(|it| it.at == at))
+    };
+
     let entries = checklist.entries().iter().enumerate();
     let commands = entries.filter_map(|(index, it)| Some((index, it, it.command()?)));
     let lines = commands.map(|(index, entry, command)| {
         let mut line = play::unplayed(entry, command, None);
-        if let Some(attempt) = checklist.attempts.get(&index) {
-            let outcome = attempt.error.as_ref().map(play::explained);
-            (line.status, line.message) = outcome.unwrap_or((Status::Worked, None));
-            line.actions = attempt.actions.clone();
-            line.has_blind_guard = attempt.has_blind_guard;
-        } else if checklist.is_done(index) {
-            line.status = Status::Skipped;
-            line.message = Some("it was ticked, but not run".to_owned());
-        }
         line.flags.clear();
+        match checklist.attempts.get(&index) {
+            // A change after a rewind has dropped it.
+            Some(attempt) if !is_logged(attempt.at, attempt.actions.clone()) => {}
+            Some(attempt) if attempt.error.is_none() || checklist.has_failed(index) => {
+                let outcome = attempt.error.as_ref().map(play::explained);
+                (line.status, line.message) = outcome.unwrap_or((Status::Worked, None));
+                line.actions = attempt.actions.clone();
+                line.has_blind_guard = attempt.has_blind_guard;
+            }
+            _ if checklist.is_done(index) => {
+                line.status = Status::Skipped;
+                line.message = Some("it was ticked by hand".to_owned());
+            }
+            _ => {}
+        }
         line
     });
     lines.collect()

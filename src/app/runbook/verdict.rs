@@ -134,7 +134,7 @@ impl Verdict {
 }
 
 /// `line 4` or `lines 4, 7`; `None` without any.
-pub(super) fn line_numbers<'a>(lines: impl Iterator<Item = &'a Played>) -> Option<String> {
+fn line_numbers<'a>(lines: impl Iterator<Item = &'a Played>) -> Option<String> {
     match &lines.map(|it| it.line).collect::<Vec<_>>()[..] {
         [] => None,
         [one] => Some(format!("line {one}")),
@@ -181,7 +181,7 @@ impl Report {
 
         let success = match &self.incident {
             Some(incident) => format!("the incident is {}", incident.text),
-            None => "no line failed, and no record was lost or skipped".to_owned(),
+            None => "no line failed, and the runbook caused no loss or outage".to_owned(),
         };
         let effects = findings.iter().filter(|it| it.is_effect);
         let (harm, remarks): (Vec<_>, Vec<_>) =
@@ -236,12 +236,8 @@ impl Report {
 
     fn line_of(&self, part: &Row) -> Option<usize> {
         let first = part.entries.first()?;
-        Some(
-            self.lines
-                .iter()
-                .find(|it| it.actions.contains(first))?
-                .line,
-        )
+        let line = self.lines.iter().find(|it| it.actions.contains(first));
+        line.map(|it| it.line)
     }
 
     fn has_worse_part(&self, part: &Row) -> bool {
@@ -356,7 +352,7 @@ fn of_line(line: &Played) -> impl Iterator<Item = Finding> {
     });
     let guard = line
         .has_blind_guard
-        .then(|| Finding::new(Severity::Warning, GUARD_WARNING));
+        .then(|| Finding::new(Severity::Note, GUARD_WARNING));
     failure
         .into_iter()
         .chain(guard)

@@ -74,6 +74,7 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
             Err(text) => return Msg::Answered(Err(Trouble::new(text))).into(),
         }
     }
+    let at = run.session.now();
     let logged = run.session.command_log().entries().len();
     run.session.forget_last_input();
     let mut result = match run.session.secrets().learn(&input, Syntax::Command) {
@@ -99,6 +100,7 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
     }
 
     let attempt = Attempt {
+        at,
         error,
         actions: logged..run.session.command_log().entries().len(),
         has_blind_guard: run.session.input_caveats().has_blind_guard,

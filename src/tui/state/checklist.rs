@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::command::Problem;
 use crate::compact::{SortedMap, SortedSet};
 use crate::runbook::{Command, Entry, Kind, Runbook};
+use crate::sim::time::SimTime;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text::visible;
 
@@ -32,6 +33,7 @@ pub struct Checklist {
 /// The result of an input.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Attempt {
+    pub(crate) at: SimTime,
     pub(crate) error: Option<Problem>,
     /// Its indexes in the command log.
     pub(crate) actions: Range<usize>,
@@ -179,14 +181,13 @@ impl Checklist {
         let is_it = |index: &usize| {
             !self.ticked.contains(index) && command(index).is_some_and(|it| it.is_like(typed))
         };
-        let Some(index) = copied.or_else(|| all.find(is_it)) else {
-            self.copied = self.copied.filter(|_| attempt.error.is_some());
+        let found = copied.or_else(|| all.find(is_it));
+        self.copied = None;
+        let Some(index) = found else {
             return false;
         };
 
-        // A command that has failed stays at the prompt, where it can be corrected.
         if attempt.error.is_none() {
-            self.copied = None;
             self.ticked.insert(index);
         }
         self.attempts.insert(index, attempt);

@@ -768,6 +768,38 @@ fn a_blind_rehearsal_shows_its_briefing_during_the_trials_and_can_be_interrupted
 }
 
 #[test]
+fn maintenance_is_stepped_through_past_a_failing_line_and_ends_with_its_verdict() {
+    let folder = tempfile::tempdir().unwrap();
+    let runbook = folder.path().join("r.md");
+    let commands = "kubectl get hpa\nssh kafka-1 pkill -9 java; broker start 1\nbroker stop 9";
+    std::fs::write(&runbook, format!("```sh\n{commands}\n```")).unwrap();
+
+    let scenario = folder.path().join("s.toml");
+    let text = "scenario.duration = '1m'\ncluster.brokers = 3\n\
+        topic = [{ name = 't', replication-factor = 3 }]\n\
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 5 }] }]";
+    std::fs::write(&scenario, text).unwrap();
+    let [runbook, scenario] = [&runbook, &scenario].map(|it| it.to_str().unwrap());
+
+    let mut pty = Pty::run(&["rehearse", scenario, "--runbook", runbook, "--plain"]);
+    pty.wait_for("planned maintenance");
+    pty.press(b"runbook run\n");
+    pty.wait_for("goes on with the next command");
+    pty.press(b"runbook run\n");
+    pty.wait_for("1 of 3 commands run");
+    pty.press(b"runbook run\nquit\n");
+    let report = pty.wait_for("Commands: ");
+    assert!(
+        report.contains("Verdict: failed, because a command fails"),
+        "{report}"
+    );
+    assert!(
+        report.contains("Line 3: ") && !report.contains("Handover"),
+        "{report}"
+    );
+}
+
+#[test]
 fn a_plain_rehearsal_prints_its_briefing_once() {
     let mut pty = Pty::run(&["rehearse", "frozen-settlement", "--variant", "1", "--plain"]);
     let said = pty.wait_for("Time limit");

@@ -191,7 +191,8 @@ fn a_refused_reset_fails_unless_a_retry_succeeds() {
         [stop, "sleep 5", &guarded, start],
         ["set -e", stop, RESET, start],
     ] {
-        assert!(reason(&runbook("", &lines, "", 0)).contains("guards nothing"));
+        let report = runbook("", &lines, "--strict", 0);
+        assert!(report["findings"].to_string().contains("guards nothing"));
     }
 }
 

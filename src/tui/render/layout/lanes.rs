@@ -24,6 +24,7 @@ const ON_CALL_ROUNDS: u16 = 10;
 
 /// What the overview has to show.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Content {
     /// The lanes of the summary, with that of the faults.
     pub(crate) summary: u16,
@@ -38,6 +39,7 @@ pub(crate) struct Content {
     /// Whether each of the four main panes shows another view instead of lanes.
     pub(crate) has_view: [bool; 4],
     pub(crate) has_playbook: bool,
+    pub(crate) is_maintenance: bool,
     /// Whether lanes can be paired with those of another run.
     pub(crate) is_comparison: bool,
     /// On call, the lanes of each of panes 1 and 2.
@@ -137,6 +139,11 @@ impl Content {
         }
         rows.grow(Below, has_below.into());
         rows.grow(Summary, self.summary.min(self.producers.map_or(4, |_| 1)));
+        // A step of maintenance can show its effect in any lane of the summary.
+        if self.is_maintenance {
+            rows.grow(Summary, self.summary);
+            rows.grow(Below, 3 * u16::from(has_below));
+        }
         for part in [Fill, Wait, Load] {
             rows.grow(part, 1);
         }

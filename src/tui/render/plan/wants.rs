@@ -108,6 +108,7 @@ impl Scene<'_> {
                 !self.shows_lanes(it) || matches!(self.pane_view(it), View::Chart | View::Latency)
             }),
             has_playbook: self.session.rehearsal().is_some(),
+            is_maintenance: self.session.maintenance().is_some(),
             is_comparison: self.is_comparison(),
             producers: None,
         };

@@ -164,3 +164,18 @@ fn the_note_on_quiet_alerts_follows_the_alerts_of_a_wait() {
         "{rows}"
     );
 }
+
+#[test]
+fn a_teams_reply_ends_a_wait_at_the_prompt() {
+    let mut run = on_call();
+    run.open_console();
+    run.session.attach_prompt();
+    // The second page ends this wait.
+    press(&mut run, ":wait 3m\n");
+    let asked = run.session.now();
+
+    let screen = press(&mut run, "escalate network\nwait 3m\n");
+    assert!(screen.contains("when a team replied"), "{screen}");
+    // A team replies after a minute.
+    assert_eq!(run.session.now().since(asked).as_millis(), 60_000);
+}
