@@ -38,7 +38,6 @@ const BROKERS: u64 = 6;
 /// Two or three Java producers, a transactional service and a librdkafka producer.
 const SERVICES_MAX: usize = 5;
 
-/// With a day's retention, no disk fills.
 const CLUSTER: &str = r#"
 [cluster]
 link = { rtt = "1ms", bandwidth = "1Gbit/s" }
@@ -46,7 +45,6 @@ disk-size = "500GB"
 disk-used = "310GB"
 heap-size = "6GB"
 heap-used = "2GB"
-config."log.retention.ms" = 86400000
 
 [prometheus]
 scrape-interval = "5s"
@@ -131,10 +129,11 @@ pub(crate) fn cluster(variant: u64) -> Source {
     Source::Text { name, text }
 }
 
+/// With a day's retention, no disk fills.
 fn topic_and_group(topic: &str, partitions: u32, group: &str, isolation: &str) -> String {
     format!(
         "[[topic]]\nname = '{topic}'\npartitions = {partitions}\nreplication-factor = 3\n\
-         history = 'records'\nconfig.min.insync.replicas = 2\n\
+         history = 'records'\nconfig.min.insync.replicas = 2\nconfig.retention.ms = 86400000\n\
          [[consumer]]\ngroup = '{group}'\ntopic = '{topic}'\nmembers = 2\nprincipal = '{group}'\n\
          isolation = '{isolation}'\nconfig.auto.offset.reset = 'earliest'\n{SASL}{}{}",
         acl(group, "Read", "topic", topic),
