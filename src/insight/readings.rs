@@ -1,7 +1,7 @@
 //! Reads the accounts and the limits on them at a fixed interval, whatever the scenario's `sample`.
 
 use super::Insight;
-use super::accounts::READING_INTERVAL;
+use super::accounts::{GroupAccount, READING_INTERVAL};
 use super::history::{History, Sources};
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
@@ -77,7 +77,13 @@ impl Insight {
     }
 
     fn complete_reading(&mut self, simulation: &Simulation) {
-        let interval = READING_INTERVAL.as_nanos();
+        // A trial is judged at samples. Between them, only the start-up of a group affects that.
+        let has_joined = |it: &GroupAccount| it.joined_at.is_some();
+        let interval = if self.is_trial && self.group_accounts.iter().all(has_joined) {
+            self.config.sample.max(READING_INTERVAL).as_nanos()
+        } else {
+            READING_INTERVAL.as_nanos()
+        };
         let next = (simulation.now().as_nanos() + 1).next_multiple_of(interval);
         self.next_reading = SimTime::from_nanos(next);
 

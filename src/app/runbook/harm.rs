@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 
 use super::Stage;
 use super::report::{Checked, Effects, Played};
-use super::run::{Damage, Run, Trouble, owner};
+use super::run::{Damage, JUDGING, Run, Trouble, owner};
 use super::verdict::{Finding, Severity};
 use super::waiting::SETTLING;
 use crate::app::{refuse, rendered};
@@ -262,15 +262,16 @@ impl Comparison<'_> {
     /// its scenario's `duration` is taken to keep them, which saves most of a long replay.
     fn idle_summary(&self, duration: SimSpan) -> Option<SummaryTable> {
         let session = &self.run.session;
-        let is_worth_it = self.idle.get().is_none()
-            && !session.command_log().schedule().is_empty()
-            && SimTime::ZERO + duration.times(2) < session.now();
-        if is_worth_it {
-            let short = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
-            let summary = Run::of(short, SimTime::ZERO + duration).ok()?.summary();
+        let has_changes = !session.command_log().schedule().is_empty();
+        let early = SimTime::ZERO + duration;
+        if has_changes && self.idle.get().is_none() && early < session.now() {
+            let mut idle = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
+            idle.run_to(JUDGING, early).ok()?;
+            let summary = SummaryTable::of(&idle, &idle.run_summary());
             if summary.rows.iter().all(|it| it.mark <= Some(Mark::Ok)) {
                 return Some(summary);
             }
+            self.idle.get_or_init(|| Run::of(idle, session.now()).ok());
         }
         self.idle().map(Run::summary)
     }
