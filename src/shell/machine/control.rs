@@ -8,6 +8,7 @@ use brush_parser::ast::{
 };
 
 use super::{DEFINITIONS_MAX, Handling, Machine, Status, Stop, unsupported};
+use crate::command::Kind;
 use crate::shell::{expand, support, work};
 
 /// How one pass through a part of a loop ends.
@@ -111,7 +112,8 @@ impl Machine<'_> {
         result
     }
 
-    /// Each of several stages runs in a subshell, also after one that has failed.
+    /// Each of several stages runs in a subshell, also after one that has failed. Nothing runs
+    /// after a stage that kdrill cannot simulate, because its output is unknown.
     fn stages(&mut self, stages: &[Command], handling: Handling) -> Status {
         let run = |machine: &mut Self, stage| {
             let result = machine.command(stage);
@@ -127,15 +129,18 @@ impl Machine<'_> {
         let mut outer = None;
         let mut last_error = 0;
         for stage in earlier {
-            let (status, text) = self.capture(|it| it.detached(|it| run(it, stage)));
+            let (result, text) = self.capture(|it| it.detached(|it| it.command(stage)));
+            let is_unknown =
+                matches!(&result, Err(Stop::Failed(it)) if it.kind == Kind::Unsupported);
+            let status = self.survive(result, handling);
             let rest = self.stdin.replace(text);
             let rest = outer.get_or_insert(rest);
             match status {
                 Ok(0) => {}
-                Ok(status) => last_error = status,
-                Err(stop) => {
+                Ok(status) if !is_unknown => last_error = status,
+                stopped => {
                     self.stdin = rest.take();
-                    return Err(stop);
+                    return stopped;
                 }
             }
             self.state.status = previous;

@@ -92,3 +92,10 @@ fn wrappers_and_builtins_have_the_statuses_of_the_real_ones() {
     shell.ok("timeout 5 bash -c 'until false; do sleep 2; done'");
     assert_eq!(shell.0.now().since(start).as_millis(), 5_000);
 }
+
+#[test]
+fn nothing_runs_on_the_output_of_a_stage_that_is_not_simulated() {
+    let mut shell = Shell::new();
+    shell.fails("cat absent.json | sort > made.json", "absent.json");
+    shell.fails("cat made.json", "made.json");
+}
