@@ -2,6 +2,7 @@
 //! rehearse --runbook`, which shows it as a checklist.
 
 mod ending;
+mod finding;
 mod harm;
 mod play;
 mod render;
@@ -267,7 +268,7 @@ impl Stage {
     /// When a runbook begins unless it waits for a page: `at`, or soon after the last fault.
     fn start(&self, at: Option<SimSpan>) -> SimSpan {
         let last_fault = self.scenario.setup.timeline.iter().map(|(at, _)| *at).max();
-        let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + waiting::SETTLING;
+        let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + run::SETTLING;
         at.unwrap_or(settled).min(self.scenario.config.duration)
     }
 }

@@ -1,9 +1,9 @@
 //! Continues a runbook's run past its last line, and completes its report.
 
+use super::finding::{Finding, Severity};
 use super::report::{Incident, Played, Report, Status};
-use super::run::JUDGING;
-use super::verdict::{Finding, Severity};
-use super::waiting::{self, SETTLING, Waiting};
+use super::run::{JUDGING, SETTLING};
+use super::waiting::{self, Waiting};
 use super::{Stage, harm};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};

@@ -4,10 +4,9 @@
 use std::cell::OnceCell;
 
 use super::Stage;
+use super::finding::{Finding, Severity};
 use super::report::{Checked, Effects, Played};
-use super::run::{Damage, JUDGING, Run, Trouble, owner};
-use super::verdict::{Finding, Severity};
-use super::waiting::SETTLING;
+use super::run::{Damage, JUDGING, Run, SETTLING, Trouble, owner};
 use crate::app::{refuse, rendered};
 use crate::compact::SortedSet;
 use crate::insight::expect::expectation::Check;

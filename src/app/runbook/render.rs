@@ -3,8 +3,8 @@
 use quick_junit::{TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
+use super::finding::{Decision, Finding, Severity};
 use super::report::{Incident, Played, Report, Status};
-use super::verdict::{Decision, Finding, Severity};
 use crate::compact::push_new;
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;

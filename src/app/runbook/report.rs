@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::{Serialize, Serializer};
 
-use super::verdict::{Finding, Severity, Verdict};
+use super::finding::{Finding, Severity, Verdict};
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::report::summary::SummaryTable;

@@ -1,7 +1,6 @@
 //! What the accounts and the end of a finished run show, by service, group and broker. A runbook's
 //! run is compared with others in these terms.
 
-use super::waiting::SETTLING;
 use crate::compact::SortedMap;
 use crate::insight::accounts::{simulated, thresholds};
 use crate::insight::events::message::count;
@@ -14,9 +13,11 @@ use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 
+/// The time in which a change shows its effect: the controller has fenced a dead broker by then.
+pub(super) const SETTLING: SimSpan = SimSpan::from_seconds(15);
 pub(super) const JUDGING: &str = "judging the harm";
 
 /// A count of a service's or a group's account.

@@ -1,6 +1,6 @@
 //! What the player of a runbook waits for. It checks no more than the runbook does.
 
-use super::run::{Trouble, threats};
+use super::run::{SETTLING, Trouble, threats};
 use crate::insight::accounts::simulated;
 use crate::kafka::settings::OffsetReset;
 use crate::os::interrupt::Interrupted;
@@ -12,9 +12,6 @@ use crate::sim::command::operation::Verb;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::{SimSpan, SimTime};
-
-/// The time in which a change shows its effect: the controller has fenced a dead broker by then.
-pub(super) const SETTLING: SimSpan = SimSpan::from_seconds(15);
 
 const STRIDE: SimSpan = SimSpan::from_seconds(1);
 
