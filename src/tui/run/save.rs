@@ -18,7 +18,7 @@ const OTHER_MEDIA: [&str; 5] = ["jpg", "jpeg", "mp4", "webm", "webp"];
 pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Message {
     let request = SaveRequest { file };
     if run.model.view().is_attended {
-        return FrontEndMsg::Save(Some(request)).into();
+        return FrontEndMsg::Save(request).into();
     }
     Msg::Answered(run.save_scenario(&request)).into()
 }
@@ -59,7 +59,6 @@ impl Run {
 
     /// Shows the result of a write that the front end has made.
     pub(crate) fn answer(&mut self, result: Result<String, Trouble>) {
-        self.send(FrontEndMsg::Save(None));
         if self.model.is_at_console() {
             self.send(ConsoleMsg::Reply(Msg::Answered(result), None));
         } else if self.model.layer == Layer::Prompt {
@@ -67,5 +66,6 @@ impl Run {
         } else {
             self.notify(result.map_or_else(Notice::Failed, Notice::Done));
         }
+        self.send(FrontEndMsg::Saved);
     }
 }

@@ -84,7 +84,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
         }
         CardMsg::Request => return request(model),
         CardMsg::Show(card) => {
-            model.notice = None;
+            clear_notice(model);
             model.view_mut().end_card = CardState::Open(card);
         }
         CardMsg::Select(steps) => {
@@ -111,7 +111,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             card.comparison = None;
         }
         CardMsg::Compared(comparison) => {
-            model.notice = None;
+            clear_notice(model);
             let card = open(model)?;
             if let Some(tried) = comparison.as_ref().and_then(|it| it.choice) {
                 // A second Enter must not leave the run.
@@ -178,4 +178,11 @@ fn leave(model: &mut Model, session: &Session) -> Option<Task> {
     dashboard::pause(model);
     model.layer = Layer::Leave;
     None
+}
+
+/// Makes room for the card's keys. The result of a save stays until the next key.
+fn clear_notice(model: &mut Model) {
+    if model.notice != model.view().save_result {
+        model.notice = None;
+    }
 }

@@ -28,8 +28,10 @@ pub(crate) enum FrontEndMsg {
     /// A person operates the dashboard from now on.
     Attend,
     UseDirectControls,
-    /// The file that the front end is to write; `None` once it has.
-    Save(Option<SaveRequest>),
+    /// The file that the front end is to write.
+    Save(SaveRequest),
+    /// The front end has answered that request.
+    Saved,
     /// The credentials that the prompt must mask.
     Secrets(Secrets),
     /// The descriptions beside the words that the prompt offers.
@@ -67,7 +69,11 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Pacing(pacing) => model.view_mut().pacing = Some(pacing),
         FrontEndMsg::Attend => model.view_mut().is_attended = true,
         FrontEndMsg::UseDirectControls => model.view_mut().controls = ControlSet::Direct,
-        FrontEndMsg::Save(request) => model.view_mut().save = request,
+        FrontEndMsg::Save(request) => model.view_mut().save = Some(request),
+        FrontEndMsg::Saved => {
+            model.view_mut().save = None;
+            model.view_mut().save_result = model.notice.clone();
+        }
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
         FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,
         FrontEndMsg::Files(files) => model.view_mut().files = files,

@@ -229,6 +229,22 @@ fn a_screenshot_is_saved_without_its_prompt_and_replaces_no_file() {
 }
 
 #[test]
+fn the_result_of_a_save_stays_when_the_end_card_opens() {
+    let mut user = User::returning("hot-key --until 3s --speed 1");
+    user.save("view.svg");
+    user.wait_for(" ended");
+    user.press("");
+    assert!(
+        user.screen().contains("saved view.svg"),
+        "{}",
+        user.screen()
+    );
+
+    user.press("j");
+    user.wait_for("look around");
+}
+
+#[test]
 fn a_pause_is_shown_even_if_a_key_follows_at_once() {
     let sandbox = Sandbox::empty();
     // The presenter's mark is at 10 s, and closing the controls removes its notice.
