@@ -199,7 +199,8 @@ impl Session {
 
     fn outcome(&self, name: &'static str) -> Option<(Outcome, Summary)> {
         let summary = Summary::of_attempt(&self.simulation, &self.insight);
-        Some((Outcome::of(name, &self.debrief()?), summary))
+        let debrief = self.debrief_of(&self.handover_for_score())?;
+        Some((Outcome::of(name, &debrief), summary))
     }
 
     /// The debrief's comparison, from the `idle` run without a response and this run of the

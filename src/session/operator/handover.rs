@@ -3,6 +3,7 @@
 use crate::insight::accounts::simulated;
 use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::comparison::{Measure, Summary};
+use crate::os::interrupt::Interrupted;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::handover::{Handover, Proof, Row, Standing, Survey};
 use crate::rehearsal::log::Entry;
@@ -15,6 +16,16 @@ use crate::sim::time::{SimSpan, SimTime};
 const DOUBTFUL_MAX: usize = 6;
 /// A change was needed if the recovery takes this much longer without it.
 const GAIN_MIN: SimSpan = SimSpan::from_seconds(10);
+const TESTING: &str = "testing a change";
+
+/// What a handover is for, which decides the replays that it takes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// Only the replays that can change the points.
+    Score,
+    /// Also those that explain a missed deadline.
+    Report,
+}
 
 impl Session {
     /// The cluster now, compared with the healthy one; `None` if the run has no handover.
@@ -33,21 +44,36 @@ impl Session {
 
     /// The handover of a rehearsal, which ends with its verdict.
     pub(crate) fn handover_at_verdict(&self) -> Handover {
+        self.final_handover(Purpose::Report)
+    }
+
+    /// A handover with the points of [`Self::handover_at_verdict`], which takes fewer replays.
+    pub(in crate::session) fn handover_for_score(&self) -> Handover {
+        self.final_handover(Purpose::Score)
+    }
+
+    fn final_handover(&self, purpose: Purpose) -> Handover {
         let survey = self
             .rehearsal
             .as_ref()
             .map(|it| Survey::at_verdict(it, self.command_log(), &self.simulation, &self.insight));
-        survey.map(|it| self.handover(&it)).unwrap_or_default()
+        survey
+            .map(|it| self.tested(&it, purpose))
+            .unwrap_or_default()
     }
 
     /// Takes a few replays if there are changes that the rule cannot judge.
     pub(crate) fn handover(&self, survey: &Survey<'_>) -> Handover {
+        self.tested(survey, Purpose::Report)
+    }
+
+    fn tested(&self, survey: &Survey<'_>, purpose: Purpose) -> Handover {
         let mut handover = survey.handover(&[]);
         let helpful = self.helpful(&handover).into_iter();
         let mut proofs: Vec<_> = helpful.map(|it| (it, Proof::SpeedsRecovery)).collect();
 
         let parts = handover.parts().iter();
-        let tested = parts.filter_map(|it| Some((it, self.test_of(it)?)));
+        let tested = parts.filter_map(|it| Some((it, self.test_of(it, purpose)?)));
         for (part, test) in tested.take(DOUBTFUL_MAX) {
             let replay = self.replay_without(&part.entries);
             if let Some(proof) = replay.and_then(|it| test(self, &it)) {
@@ -64,11 +90,13 @@ impl Session {
 
     /// How to compare the run with a replay without a part's command, if that can change its
     /// standing: for a pause that has ended, and for a containment that lasts to a missed deadline.
-    fn test_of(&self, part: &Row) -> Option<fn(&Self, &Self) -> Option<Proof>> {
+    fn test_of(&self, part: &Row, purpose: Purpose) -> Option<fn(&Self, &Self) -> Option<Proof>> {
         let is_too_late = |it: &Rehearsal| it.recovery().is_none() && it.deadline() <= self.now();
         match (part.standing, part.is_lasting) {
             (Standing::UnsentRecords, false) => Some(Self::protected_data),
-            (Standing::Containment, true) if self.rehearsal().is_some_and(is_too_late) => {
+            (Standing::Containment, true)
+                if purpose == Purpose::Report && self.rehearsal().is_some_and(is_too_late) =>
+            {
                 Some(Self::obstructed_goal)
             }
             _ => None,
@@ -109,7 +137,7 @@ impl Session {
     fn replay_without(&self, entries: &[usize]) -> Option<Self> {
         let mut replay = self.rerun_without(entries.iter().copied());
         replay.reduce_to_trial();
-        replay.run_to("testing a change", self.now()).ok()?;
+        replay.run_to(TESTING, self.now()).ok()?;
         Some(replay)
     }
 
@@ -143,26 +171,42 @@ impl Session {
         helpful
     }
 
-    /// Whether the recovery has come at the price of more undelivered records than `replay` has,
-    /// as when a change keeps a producer from writing.
-    fn has_shed_load(&self, replay: &Self) -> bool {
-        let delivery = |run: &Self| run.accounts().sum(simulated(&run.simulation)).delivery();
-        let [own, other] = [self, replay].map(delivery);
-        let [missing, anyway] = [own, other].map(|it| it.offered - it.delivered);
-        is_remarkable(missing.saturating_sub(anyway), own.delivered)
+    /// The records that were offered and not delivered so far, and the delivered ones.
+    fn shortfall(&self) -> (u64, u64) {
+        let delivery = self.accounts().sum(simulated(&self.simulation)).delivery();
+        (delivery.offered - delivery.delivered, delivery.delivered)
     }
 
     /// Whether a replay shows no need for these commands. An interrupted one shows none.
     fn is_needless(&self, entries: &[usize], latest: SimTime) -> bool {
         let mut replay = self.rerun_without(entries.iter().copied());
         replay.reduce_to_trial();
+        self.is_no_better_than(replay, latest).unwrap_or(true)
+    }
+
+    /// Whether `replay` recovers by `latest` too, or this run has paid for its recovery with more
+    /// undelivered records, as when a change keeps a producer from writing.
+    fn is_no_better_than(&self, mut replay: Self, latest: SimTime) -> Result<bool, Interrupted> {
         let has_recovered = |it: &Self| it.rehearsal().and_then(Rehearsal::recovery).is_some();
-        let played =
-            replay.advance_until("testing a change", latest, Stride::Samples, &has_recovered);
-        if replay.end() <= replay.now() {
-            replay.finish();
+        let recovers_by = |replay: &mut Self, until| {
+            replay.advance_until(TESTING, until, Stride::Samples, &has_recovered)?;
+            if replay.end() <= replay.now() {
+                replay.finish();
+            }
+            Ok(has_recovered(replay))
+        };
+        if recovers_by(&mut replay, latest.min(self.now()))? {
+            return Ok(true);
         }
-        played.is_err() || has_recovered(&replay) || self.has_shed_load(&replay)
+
+        // Both runs' records are counted at the same time.
+        replay.run_to(TESTING, self.now())?;
+        let (missing, delivered) = self.shortfall();
+        let (anyway, _) = replay.shortfall();
+        if is_remarkable(missing.saturating_sub(anyway), delivered) {
+            return Ok(true);
+        }
+        Ok(self.now() < latest && recovers_by(&mut replay, latest)?)
     }
 
     /// Records what a command changes, and calls off the teams that were about to do the same.
