@@ -30,6 +30,7 @@ use crate::insight::Insight;
 use crate::rehearsal::Rehearsal;
 use crate::secrets::Secrets;
 use crate::sim::Simulation;
+use crate::sim::config::Peer;
 
 pub(crate) use crate::sim::command::property::Property;
 pub(crate) use harm::{Harm, NEW_PARTITIONS_ADVICE, Risk};
@@ -53,9 +54,10 @@ pub(crate) struct Handover {
     /// The records that the operator has kept from being sent without need.
     #[serde(skip)]
     pub(crate) withheld: u64,
-    /// Whether a row accounts for lost or skipped records, as a mistake or as part of the fix.
+    /// The producers and groups whose lost or skipped records a row accounts for, as a mistake or
+    /// as part of the fix.
     #[serde(skip)]
-    pub(crate) explains_losses: bool,
+    pub(crate) explained_losses: Vec<Peer>,
 }
 
 impl Handover {

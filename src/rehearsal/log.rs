@@ -197,6 +197,14 @@ impl CommandLog {
         &self.schedule
     }
 
+    pub(crate) fn has_added_partitions(&self) -> bool {
+        let mut commands = self
+            .schedule()
+            .iter()
+            .filter_map(|it| it.operation.command());
+        commands.any(|it| it.growth().is_some())
+    }
+
     /// Whether the operator has made a team's repair before the team did.
     pub(crate) fn is_taken_over(&self, entry: &Entry) -> bool {
         entry.team().is_some()

@@ -129,6 +129,14 @@ pub(crate) fn one_line(command: &str) -> String {
     text
 }
 
+/// Replaces the items after the first `shown` with one that counts them, unless it is a single one.
+pub(crate) fn fold_rest(items: &mut Vec<String>, shown: usize, rest: impl Fn(usize) -> String) {
+    if let Some(more @ 2..) = items.len().checked_sub(shown) {
+        items.truncate(shown);
+        items.push(rest(more));
+    }
+}
+
 /// The first few items, and how many more there are.
 pub(crate) fn abridged(items: &[impl ToString]) -> String {
     const SHOWN_MAX: usize = 8;

@@ -34,7 +34,7 @@ pub(super) fn complete(
         waits.try_for_each(|it| session.wait_until(it))?;
     }
 
-    let races = races(&session);
+    let races = racing_groups(&session);
     for wait in [&waiting::NEW_PARTITIONS, &waiting::BACKLOGS] {
         let latest = session.now() + wait.limit;
         session.advance_until(JUDGING, latest, Stride::Every(SETTLING), &wait.until)?;
@@ -47,9 +47,13 @@ pub(super) fn complete(
     interrupt::check()?;
     report.incident = is_incident.then(|| judge(&session, &report.lines, &handover));
     review(&mut session, &mut report.lines, &handover);
+    let races = races
+        .into_iter()
+        .filter(|it| !handover.explained_losses.contains(it));
+    let races: Vec<_> = races.map(|it| of_race(it, &session)).collect();
     let mode = format!("{:?}", session.mode()).to_lowercase();
     let (effects, mut findings) = harm::effects(session, stage, &report.lines, &handover)?;
-    findings.extend(races.into_iter().filter(|_| !handover.explains_losses));
+    findings.extend(races);
 
     let mut report = Report {
         format: 1,
@@ -66,23 +70,20 @@ pub(super) fn complete(
     Ok(report)
 }
 
-/// A warning for each group that skips records unless it happens to find the partitions that the
-/// runbook has added before a producer does.
-fn races(session: &Session) -> Vec<Finding> {
-    let schedule = session.command_log().schedule().iter();
-    let mut commands = schedule.filter_map(|it| it.operation.command());
-    if commands.all(|it| it.growth().is_none()) {
+/// The groups that skip records unless they happen to find the partitions that the runbook has
+/// added before a producer does.
+fn racing_groups(session: &Session) -> Vec<Peer> {
+    if !session.command_log().has_added_partitions() {
         return Vec::new();
     }
-
     let groups = waiting::unaware_groups(session).filter(|&(_, skips)| skips);
-    let warning = |(group, _)| {
-        let name = session.names().peer_name(Peer::Group(group));
-        let text =
-            format!("group {name} skips records if a producer finds the new partitions first");
-        Finding::effect(Severity::Warning, text).advising(NEW_PARTITIONS_ADVICE)
-    };
-    groups.map(warning).collect()
+    groups.map(|(group, _)| Peer::Group(group)).collect()
+}
+
+fn of_race(group: Peer, session: &Session) -> Finding {
+    let name = session.names().peer_name(group);
+    let text = format!("group {name} skips records if a producer finds the new partitions first");
+    Finding::effect(Severity::Warning, text).advising(NEW_PARTITIONS_ADVICE)
 }
 
 /// Waits for the verdict. Commands after a victory must leave its goals met.

@@ -23,6 +23,9 @@ pub(super) struct Finding {
     pub(super) severity: Severity,
     /// The runbook's line, if a single one is known to be the cause.
     pub(super) line: Option<usize>,
+    /// Further lines that take part in it.
+    #[serde(skip)]
+    pub(super) other_lines: Vec<usize>,
     /// A clause.
     pub(super) text: String,
     /// Whole sentences.
@@ -56,6 +59,7 @@ impl Finding {
         Self {
             severity,
             line: None,
+            other_lines: Vec::new(),
             text: text.into(),
             advice: None,
             undo: None,

@@ -19,7 +19,7 @@ use crate::report::summary::{Mark, SummaryTable};
 use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::command::operation::Step;
-
+use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A count may exceed that of a run without the runbook by 1/N, because any command shifts the
@@ -27,6 +27,8 @@ use crate::sim::time::{SimSpan, SimTime};
 const MARGIN_PARTS: u64 = 10;
 /// The most lines that are left out in turn, to find the one that causes a harm.
 const SUSPECTS_MAX: usize = 6;
+/// A line is the cause of a count that is at least this many times that of a replay without it.
+const CAUSE_FACTOR: u64 = 2;
 
 /// The runbook's run, and the runs without it. Each is played only if a comparison needs it.
 struct Comparison<'a> {
@@ -207,6 +209,14 @@ impl Comparison<'_> {
         expectations.collect()
     }
 
+    /// Whether a row of the handover accounts for a service's lost or a group's skipped records.
+    fn is_explained(&self, name: &str, damage: Damage) -> bool {
+        self.handover.explained_losses.iter().any(|&host| {
+            matches!(host, Peer::Group(_)) == (damage == Damage::Skipped)
+                && owner(host, &self.run.session) == name
+        })
+    }
+
     /// The troubles and counts that the runbook has caused.
     fn findings(&self) -> Vec<Finding> {
         let contained = contained(&self.run.session, self.handover);
@@ -230,7 +240,7 @@ impl Comparison<'_> {
         for (key @ (name, damage), &records) in &self.run.damages {
             let (severity, is_judged) = match damage {
                 Damage::Lost | Damage::Skipped => {
-                    (Severity::Failure, self.handover.explains_losses)
+                    (Severity::Failure, self.is_explained(name, *damage))
                 }
                 Damage::Failed => (Severity::Warning, failing.contains(&name)),
                 Damage::NeverSent => (Severity::Warning, false),
@@ -249,8 +259,11 @@ impl Comparison<'_> {
                 && !is_accepted()
             {
                 let finding = Finding::effect(severity, damage.text(name, records));
-                // A line is the cause if at least half of the records are unharmed without it.
-                let happens = |it: &Run| it.damages.get(key).is_some_and(|&it| records < 2 * it);
+                let happens = |it: &Run| {
+                    it.damages
+                        .get(key)
+                        .is_some_and(|&it| records < CAUSE_FACTOR * it)
+                };
                 findings.push(self.blame(finding, happens));
             }
         }

@@ -264,7 +264,7 @@ impl Player {
 }
 
 /// Clears the failure of each earlier line whose refused commands have now all been `accepted`.
-fn follow_retries(earlier: &mut [Played], accepted: &[String], retry: usize) {
+pub(super) fn follow_retries(earlier: &mut [Played], accepted: &[String], retry: usize) {
     for line in earlier.iter_mut().filter(|it| !it.refused.is_empty()) {
         line.refused.retain(|it| !accepted.contains(it));
         if line.refused.is_empty() {

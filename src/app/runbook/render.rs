@@ -5,6 +5,7 @@ use strum::VariantArray;
 
 use super::finding::{Decision, Finding, Severity};
 use super::report::{Incident, Played, Report, Status};
+use super::verdict::line_numbers;
 use crate::compact::push_new;
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;
@@ -12,7 +13,7 @@ use crate::report::junit::{document, failure, skipped, test_case};
 
 use crate::report::summary::Style;
 use crate::shell::GUARD_WARNING;
-use crate::text::number::plural;
+
 use crate::text::strings::{append, capitalized, escaped, one_line};
 use crate::text::wrap;
 
@@ -245,10 +246,8 @@ fn unplayed(report: &Report) -> String {
         Status::NotReached,
     ];
     let groups = statuses.into_iter().filter_map(|status| {
-        let lines = report.lines.iter().filter(|it| it.status == status);
-        let numbers: Vec<_> = lines.map(|it| it.line.to_string()).collect();
-        let noun = plural(numbers.len(), "line", "lines");
-        (!numbers.is_empty()).then(|| format!("{noun} {} ({status})", numbers.join(", ")))
+        let lines = line_numbers(report.lines.iter().filter(|it| it.status == status))?;
+        Some(format!("{lines} ({status})"))
     });
     if let Some(groups) = groups.reduce(|all, next| format!("{all}; {next}")) {
         paragraph(&mut text, 0, &format!("Not played: {groups}."));

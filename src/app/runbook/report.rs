@@ -147,10 +147,11 @@ impl Played {
 
 impl Report {
     pub(super) fn is_failure(&self, line: &Played) -> bool {
-        let is_own = |it: &Finding| it.severity == Severity::Failure && it.line == Some(line.line);
-        self.findings.iter().any(is_own)
-            || line.mistake == Some(Standing::Outage) && !self.follows_unplayed(line)
-            || self.is_strict && (line.status == Status::Unsupported || line.mistake.is_some())
+        let mut failures = self
+            .findings
+            .iter()
+            .filter(|it| it.severity == Severity::Failure);
+        failures.any(|it| it.line == Some(line.line) || it.other_lines.contains(&line.line))
     }
 
     /// Such a line may be the wait that makes this one safe.

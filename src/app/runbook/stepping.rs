@@ -92,7 +92,8 @@ fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
 
     let entries = checklist.entries().iter().enumerate();
     let commands = entries.filter_map(|(index, it)| Some((index, it, it.command()?)));
-    let lines = commands.map(|(index, entry, command)| {
+    let mut lines = Vec::new();
+    for (index, entry, command) in commands {
         let mut line = play::unplayed(entry, command, None);
         line.flags.clear();
         match checklist.attempts.get(&index) {
@@ -103,6 +104,8 @@ fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
                 (line.status, line.message) = outcome.unwrap_or((Status::Worked, None));
                 line.actions = attempt.actions.clone();
                 line.has_blind_guard = attempt.has_blind_guard;
+                line.refused.clone_from(&attempt.refused);
+                play::follow_retries(&mut lines, &attempt.accepted, line.line);
             }
             _ if checklist.is_done(index) => {
                 line.status = Status::Skipped;
@@ -110,7 +113,7 @@ fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
             }
             _ => {}
         }
-        line
-    });
-    lines.collect()
+        lines.push(line);
+    }
+    lines
 }

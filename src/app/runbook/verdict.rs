@@ -9,7 +9,7 @@ use crate::shell::GUARD_WARNING;
 use crate::text::strings::abridged;
 
 /// `line 4` or `lines 4, 7`; `None` without any.
-fn line_numbers<'a>(lines: impl Iterator<Item = &'a Played>) -> Option<String> {
+pub(super) fn line_numbers<'a>(lines: impl Iterator<Item = &'a Played>) -> Option<String> {
     match &lines.map(|it| it.line).collect::<Vec<_>>()[..] {
         [] => None,
         [one] => Some(format!("line {one}")),
@@ -80,10 +80,10 @@ impl Report {
     }
 
     fn finding_of(&self, part: &Row) -> Option<Finding> {
-        let mut own = self.lines.iter().filter(|it| it.has_any(&part.entries));
+        let own = || self.lines.iter().filter(|it| it.has_any(&part.entries));
         let severity = match part.standing {
             Standing::LostRecords => Severity::Failure,
-            Standing::Outage if self.is_strict || own.any(|it| !self.follows_unplayed(it)) => {
+            Standing::Outage if self.is_strict || own().any(|it| !self.follows_unplayed(it)) => {
                 Severity::Failure
             }
             Standing::Outage => Severity::Open,
@@ -103,6 +103,7 @@ impl Report {
         };
         let text = risk.map_or_else(|| part.text(), |risk| format!("{}, {risk}", part.text()));
         Some(Finding {
+            other_lines: own().map(|it| it.line).collect(),
             advice: part.advice.map(str::to_owned),
             undo: part.single_undo(),
             ..Finding::effect(severity, text).at(self.line_of(part))
@@ -175,12 +176,19 @@ impl Report {
                 format!("the run ended before {lines}"),
             ));
         }
-        if let Some(lines) = lines(|it| it.status == Status::Unsupported).filter(|_| self.is_strict)
-        {
-            findings.push(Finding::new(
-                Severity::Failure,
-                format!("kdrill does not support {lines}"),
-            ));
+        let unsupported = || {
+            self.lines
+                .iter()
+                .filter(|it| it.status == Status::Unsupported)
+        };
+        if let Some(lines) = line_numbers(unsupported()).filter(|_| self.is_strict) {
+            findings.push(Finding {
+                other_lines: unsupported().map(|it| it.line).collect(),
+                ..Finding::new(
+                    Severity::Failure,
+                    format!("kdrill does not support {lines}"),
+                )
+            });
         }
         if self.lines.iter().all(|it| it.status != Status::Worked) {
             findings.push(Finding {

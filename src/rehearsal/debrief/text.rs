@@ -9,6 +9,7 @@ use crate::rehearsal::handover::{Row, Standing, code};
 use crate::rehearsal::playbook::Twist;
 use crate::rehearsal::{Review, score};
 use crate::text::number::{count, signed_count};
+use crate::text::strings::fold_rest;
 
 const MORE: &str = "`--verbose` or `--debrief FILE` gives the whole debrief.";
 /// The most unmet goals that the opening names.
@@ -175,10 +176,9 @@ fn changes(debrief: &Debrief, review: Option<&Review>) -> Vec<String> {
     let mut changes: Vec<_> = unmet
         .map(|it| format!("Goal not met: {}", it.name))
         .collect();
-    if let Some(more @ 2..) = changes.len().checked_sub(UNMET_MAX) {
-        changes.truncate(UNMET_MAX);
-        changes.push(format!("and {more} more goals"));
-    }
+    fold_rest(&mut changes, UNMET_MAX, |more| {
+        format!("and {more} more goals")
+    });
 
     let mut costs: Vec<_> = debrief.costs.iter().collect();
     costs.stable_sort_by_key(|it| std::cmp::Reverse(it.points));

@@ -226,6 +226,20 @@ impl Risk {
         !matches!(self, Self::Abandoned(_) | Self::Repeated(_))
     }
 
+    /// The producers that can lose records in this way, and the groups that can skip them.
+    pub(super) fn losers(self, config: &Config) -> Vec<Peer> {
+        let producers = config.producer_indices().map(Peer::Producer);
+        let clients = producers.chain(config.group_indices().map(Peer::Group));
+        match self {
+            Self::Deleted(topic) | Self::Expired(topic) => clients
+                .filter(|&it| topics_of(it, config).contains(&topic))
+                .collect(),
+            Self::Lost => clients.collect(),
+            Self::Skipped(group) | Self::SkippedAtStart(group) => vec![Peer::Group(group)],
+            Self::Repeated(_) | Self::Abandoned(_) => Vec::new(),
+        }
+    }
+
     /// Whether acknowledged records are gone for good.
     pub(crate) const fn is_final(self) -> bool {
         matches!(self, Self::Deleted(_) | Self::Expired(_) | Self::Lost)

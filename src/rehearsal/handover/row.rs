@@ -6,6 +6,7 @@ use super::{Handover, Standing};
 use crate::compact::push_new;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::property::PropertyOwner;
+use crate::text::strings::fold_rest;
 use crate::text::strings::one_line;
 
 /// The most differences, and the most commands to undo them, that one row displays.
@@ -174,10 +175,7 @@ pub(crate) fn code(command: &str) -> String {
 }
 
 pub(super) fn shortened(mut texts: Vec<String>) -> String {
-    if let Some(more @ 2..) = texts.len().checked_sub(SHOWN_MAX) {
-        texts.truncate(SHOWN_MAX);
-        texts.push(format!("and {more} more"));
-    }
+    fold_rest(&mut texts, SHOWN_MAX, |more| format!("and {more} more"));
     texts.join("; ")
 }
 

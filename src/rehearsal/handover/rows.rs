@@ -67,7 +67,10 @@ impl Survey<'_> {
         };
         Handover {
             withheld,
-            explains_losses: harms.iter().any(|it| it.risk.is_loss()),
+            explained_losses: harms
+                .iter()
+                .flat_map(|it| it.risk.losers(self.config()))
+                .collect(),
             ..Handover::new(builder.rows, self.entries, scoring)
         }
     }

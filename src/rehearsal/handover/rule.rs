@@ -115,8 +115,6 @@ impl<'a> Rule<'a> {
             && self.survey.rehearsal.recovery.is_none_or(|it| it.is_undone)
         {
             Standing::Unrelated
-        } else if self.needless_kill(step, entry).is_some() {
-            Standing::Disruption
         } else if self.is_containment(property, value, step, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {

@@ -36,25 +36,19 @@ impl Session {
             line: entry.line.clone(),
             operation: Arc::clone(operation),
         };
-        let closing = self
-            .graceful_group_restart(operation)
-            .map(|it| vec![self.after(expected, it)]);
-        entry.scheduled =
-            match closing.or_else(|| delay.and_then(|_| self.broker_control(operation))) {
-                Some(scheduled) => scheduled,
-                None if expected == SimSpan::ZERO => vec![at_once()],
-                None if self.undoes_pending_deploy(operation) => vec![Scheduled {
-                    at: entry.at + expected,
-                    ..at_once()
-                }],
-                None => {
-                    let graceful = self.graceful_restart(&entry, operation);
-                    vec![self.after(
-                        expected,
-                        graceful.unwrap_or_else(|| Operation::clone(operation)),
-                    )]
-                }
-            };
+        let graceful = self.graceful_restart(&entry, operation, expected);
+        entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
+            Some(scheduled) => scheduled,
+            None if expected == SimSpan::ZERO && graceful.is_none() => vec![at_once()],
+            None if self.undoes_pending_deploy(operation) => vec![Scheduled {
+                at: entry.at + expected,
+                ..at_once()
+            }],
+            None => {
+                let operation = graceful.unwrap_or_else(|| Operation::clone(operation));
+                vec![self.after(expected, operation)]
+            }
+        };
         let is_repeated = self.is_pending(&entry);
         self.queue(&mut entry);
         let Some(done) = entry.done_at().filter(|_| !is_repeated) else {
@@ -175,52 +169,43 @@ impl Session {
         }
     }
 
-    /// The deploy that stands for a restart in maintenance, or after a fix or the recovery. Such a
-    /// producer can flush its records. A playbook's own restart is played as its author tested it.
-    fn graceful_restart(&self, entry: &Entry, operation: &Operation) -> Option<Operation> {
-        let &Command::Producer(producer, ProducerFault::Restart) = operation.command()? else {
-            return None;
-        };
-        let host = Peer::Producer(producer);
+    /// The deploy that stands for the planned restart of a client that works, which takes `delay`.
+    /// A producer flushes its records, and a group's members leave without a session timeout.
+    fn graceful_restart(
+        &self,
+        entry: &Entry,
+        operation: &Operation,
+        delay: SimSpan,
+    ) -> Option<Operation> {
         let simulation = &self.simulation;
-        let mut earlier = self.command_log().until(entry.at).iter();
-        let is_fixed = self.rehearsal()?.recovery().is_some()
-            || self.spec.maintenance.is_some()
-            || earlier.any(|it| it.impact.reconfigures(host, simulation));
-        let can_flush = simulation.producer(producer).state == ProcessState::Running
-            && !simulation.is_client_unusable(producer);
-        if !is_fixed || !can_flush || self.playbook().calls_for(entry.meanings.first()?) {
-            return None;
-        }
-        self.deploy_of(host)
-    }
+        let rehearsal = self.rehearsal()?;
+        let is_maintenance = self.spec.maintenance.is_some();
 
-    /// The deploy that stands for the restart of a working group in maintenance, or after the
-    /// operator has added partitions. Its members leave the group, and do not wait to time out.
-    fn graceful_group_restart(&self, operation: &Operation) -> Option<Operation> {
-        let &Command::Group(group, ConsumerFault::Restart) = operation.command()? else {
-            return None;
+        let (host, is_graceful) = match *operation.command()? {
+            Command::Producer(producer, ProducerFault::Restart) if delay > SimSpan::ZERO => {
+                let host = Peer::Producer(producer);
+                let mut earlier = self.command_log().until(entry.at).iter();
+                let is_fixed = is_maintenance
+                    || rehearsal.recovery().is_some()
+                    || earlier.any(|it| it.impact.reconfigures(host, simulation));
+                let can_flush = simulation.producer(producer).state == ProcessState::Running
+                    && !simulation.is_client_unusable(producer);
+                // A playbook's own restart is played as its author tested it.
+                let is_prescribed = self.playbook().calls_for(entry.meanings.first()?);
+                (host, is_fixed && can_flush && !is_prescribed)
+            }
+            Command::Group(group, ConsumerFault::Restart) => {
+                let is_planned = is_maintenance || self.command_log().has_added_partitions();
+                let can_close = simulation
+                    .members_of(group)
+                    .all(|it| simulation.consumer(it).state == ProcessState::Running);
+                (Peer::Group(group), is_planned && can_close)
+            }
+            _ => return None,
         };
-        self.rehearsal()?;
 
-        let mut earlier = self
-            .command_log()
-            .schedule()
-            .iter()
-            .filter_map(|it| it.operation.command());
-        let is_planned = self.spec.maintenance.is_some() || earlier.any(|it| it.growth().is_some());
-        let mut members = self
-            .simulation
-            .members_of(group)
-            .map(|it| self.simulation.consumer(it));
-        let can_close = members.all(|it| it.state == ProcessState::Running);
-        self.deploy_of(Peer::Group(group))
-            .filter(|_| is_planned && can_close)
-    }
-
-    fn deploy_of(&self, host: Peer) -> Option<Operation> {
-        let line = shell_words::join(["deploy", &self.names.peer_name(host)]);
-        command::parse_action(&line, &self.names).ok()
+        let name = is_graceful.then(|| self.names.peer_name(host))?;
+        command::parse_action(&shell_words::join(["deploy", &name]), &self.names).ok()
     }
 
     /// The operations that a service manager performs for `broker stop`, `start` and `restart`;

@@ -99,11 +99,14 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
         }
     }
 
+    let caveats = run.session.input_caveats();
     let attempt = Attempt {
         at,
         error,
         actions: logged..run.session.command_log().entries().len(),
-        has_blind_guard: run.session.input_caveats().has_blind_guard,
+        has_blind_guard: caveats.has_blind_guard,
+        refused: caveats.refused.clone(),
+        accepted: caveats.accepted.clone(),
     };
     run.send(ChecklistMsg::Ran(input, attempt));
     result

@@ -39,6 +39,10 @@ pub(crate) struct Attempt {
     pub(crate) actions: Range<usize>,
     /// Whether it tests the status of a tool that exits with 0 after a refusal.
     pub(crate) has_blind_guard: bool,
+    /// The commands that were refused with the status 0, if nothing else has failed.
+    pub(crate) refused: Vec<String>,
+    /// The commands of the same tool that succeeded.
+    pub(crate) accepted: Vec<String>,
 }
 
 impl Checklist {

@@ -463,7 +463,8 @@ fn a_finished_lesson_is_kept_in_the_released_format_and_the_picker_moves_on() {
     let mut pty = Pty::run_at(&home, "xterm", &["--speed", "max"]);
     pty.wait_for("1/24");
     pty.press(b"\r");
-    pty.wait_for("ended");
+    // A key of the end card. A fault's lane says "ended" before the lesson does.
+    pty.wait_for("replay");
     pty.signal("-TERM");
     pty.assert_given_back(143);
     // The second starting lesson.
@@ -797,6 +798,30 @@ fn maintenance_is_stepped_through_past_a_failing_line_and_ends_with_its_verdict(
         report.contains("Line 3: ") && !report.contains("Handover"),
         "{report}"
     );
+}
+
+#[test]
+fn a_later_step_of_maintenance_clears_a_refusal_that_it_repeats_with_success() {
+    let folder = tempfile::tempdir().unwrap();
+    let runbook = folder.path().join("r.md");
+    let reset = "kafka-consumer-groups.sh --reset-offsets --group g --all-topics --to-current \
+        --execute";
+    let scale = "kubectl scale deploy/g --replicas";
+    let commands = format!("{reset}\n{scale}=0; sleep 20\n{reset}\n{scale}=1");
+    std::fs::write(&runbook, format!("```sh\n{commands}\n```")).unwrap();
+
+    let scenario = folder.path().join("s.toml");
+    let text = "scenario.duration = '1m'\ncluster.brokers = 1\ntopic = [{ name = 't' }]\n\
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 5 }] }]\n\
+        consumer = [{ group = 'g', topic = 't' }]";
+    std::fs::write(&scenario, text).unwrap();
+    let [runbook, scenario] = [&runbook, &scenario].map(|it| it.to_str().unwrap());
+
+    let mut pty = Pty::run(&["rehearse", scenario, "--runbook", runbook, "--plain"]);
+    pty.wait_for("planned maintenance");
+    pty.press(b"runbook run\nrunbook run\nrunbook run\nrunbook run\nquit\n");
+    let report = pty.wait_for("Commands: ");
+    assert!(report.contains("Verdict: passed"), "{report}");
 }
 
 #[test]

@@ -355,3 +355,37 @@ fn a_new_partitioner_is_a_warning_about_moved_keys() {
         0,
     );
 }
+
+#[test]
+fn one_groups_skipped_records_do_not_hide_another_groups() {
+    // Nothing reads `orders` for `billing`, so its reset skips records. `audit` skips others,
+    // because a stop has left it behind a retention that the runbook does not change.
+    let sandbox = Sandbox::empty();
+    let topic = r#"{ name = "log", partitions = 1, config = { retention.ms = 5000, segment.ms = 1000 } }, "#;
+    let text = CLUSTER
+        .replace(
+            "brokers = 3",
+            "brokers = 3, config.log.retention.check.interval.ms = 1000",
+        )
+        .replace("topic = [", &format!("topic = [{topic}"))
+        .replace("load = [", r#"load = [{ topic = "log", rate = 10 }, "#)
+        .replace(
+            "consumer = [",
+            r#"consumer = [{ group = "audit", topic = "log" }, "#,
+        );
+    sandbox.write("s.toml", text);
+    let lines = [
+        "kubectl scale deploy/billing deploy/audit --replicas=0",
+        "sleep 40",
+        &RESET.replace("--to-current", "--to-latest"),
+        "kubectl scale deploy/billing deploy/audit --replicas=1",
+    ];
+    sandbox.write("r.md", format!("```sh\n{}\n```\n", lines.join("\n")));
+
+    let report = sandbox.run("runbook r.md s.toml --format json", 1).json();
+    let harm = report["harm"].as_array().unwrap();
+    for group in ["billing", "audit"] {
+        let own = harm.iter().filter(|it| it.to_string().contains(group));
+        assert_eq!(own.count(), 1, "{harm:#?}");
+    }
+}
