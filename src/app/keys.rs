@@ -1,6 +1,6 @@
 //! `kdrill keys`: maps keys to partitions with the Java and librdkafka partitioners.
 //!
-//! Keys are streamed in one pass; memory depends only on the partition count. Random and sticky
+//! Keys are read in one pass, and equal ones are merged in bounded memory. Random and sticky
 //! assignments are not guessed. Files are written atomically, and rows stop at the first key that
 //! cannot be serialized.
 
@@ -9,10 +9,12 @@ mod csv_rows;
 mod input;
 mod json_rows;
 mod lines;
+mod merge;
 mod pass;
 mod place;
 mod progress;
 mod rows;
+mod sample;
 mod show;
 mod tally;
 mod text;

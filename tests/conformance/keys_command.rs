@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use crate::golden;
 use crate::keys::{digest_of_partitions, keys, numbers};
 
-/// The CSV columns of all keys, by partitioner.
+/// The CSV columns by partitioner, with a cell for each recorded key. Equal keys share a row.
 fn columns(partitions: &str) -> BTreeMap<String, Vec<String>> {
     let mut lines = String::new();
     for key in keys() {
@@ -19,7 +19,7 @@ fn columns(partitions: &str) -> BTreeMap<String, Vec<String>> {
     }
     let folder = tempfile::tempdir().expect("a folder for the keys");
     let path = folder.path().join("keys.hex");
-    std::fs::write(&path, lines).expect("a file for the keys");
+    std::fs::write(&path, &lines).expect("a file for the keys");
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
         .args(["keys", "--serializer", "hex", "--format", "csv"])
         .args(["--partitions", partitions, "--file"])
@@ -30,9 +30,11 @@ fn columns(partitions: &str) -> BTreeMap<String, Vec<String>> {
     assert!(output.status.success(), "{output:?}");
     let mut rows = csv::Reader::from_reader(&*output.stdout);
     let names = rows.headers().expect("a heading").clone();
+    let rows = rows.records().map(|it| it.expect("a row"));
+    let rows: BTreeMap<_, _> = rows.map(|it| (it[0].to_owned(), it)).collect();
     let mut columns: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for row in rows.records() {
-        for (name, cell) in names.iter().zip(&row.expect("a row")) {
+    for key in lines.lines() {
+        for (name, cell) in names.iter().zip(&rows[key]) {
             let column = columns.entry(name.to_string()).or_default();
             column.push(cell.to_string());
         }

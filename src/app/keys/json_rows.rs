@@ -40,6 +40,7 @@ struct Summary {
     keys: u64,
     /// Keys that the two clients' defaults put on different partitions.
     keys_apart: u64,
+    keys_estimated: bool,
     partitioners: SortedMap<&'static str, OfPartitioner>,
     records: u64,
     records_apart: u64,
@@ -102,6 +103,7 @@ impl<W: Write> JsonRows<W> {
         let summary = Summary {
             keys: tally.all.keys,
             keys_apart: tally.apart.keys,
+            keys_estimated: tally.is_estimate,
             partitioners: by_name(|partitioner| OfPartitioner {
                 now: Skew::of(tally.spread(partitioner)),
                 grown: tally.grown_spread(partitioner).map(Skew::of),

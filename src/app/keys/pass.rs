@@ -7,6 +7,7 @@ use crate::import::keys::{KeyReader, Row};
 use crate::kafka::serializer::{KeySerializer, Unfit};
 
 use super::lines::{LINE_BYTES_MAX, LineError, Lines};
+use super::merge::Merger;
 use super::place::{Hashes, Placed};
 use super::progress::Progress;
 use super::rows::Rows;
@@ -93,7 +94,7 @@ pub(super) fn pass_with<R: Read>(
     (name, bytes): (&str, Option<u64>),
 ) -> Ended {
     let mut reading = Reading::new(request, name);
-    let mut tally = Tally::new(request.partitions, request.grow);
+    let mut merger = Merger::new(rows, Tally::new(request.partitions, request.grow));
     let mut progress = Progress::new(bytes, request);
     loop {
         let number = lines.number() + 1;
@@ -122,36 +123,36 @@ pub(super) fn pass_with<R: Read>(
             let skipped = (number - reader.take_empty_lines()..number).map(|line| (&empty, line));
             for (row, line) in skipped.chain([(row, number)]) {
                 if let Some(placed) = reading.place(row, line)
-                    && let Err(error) = rows.take(&placed, &mut tally)
+                    && let Err(error) = merger.add(&placed)
                 {
                     return Ended::Unwritten(error);
                 }
             }
         }
         if number.is_multiple_of(KEYS_PER_LOOK) {
-            if rows.is_unread() {
+            if merger.is_unread() {
                 break;
             }
             progress.show(number, lines.bytes_done());
         }
     }
-    reading.end(tally)
+    reading.end(merger)
 }
 
 /// Maps keys given as command-line arguments to partitions.
 pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -> Ended {
     let mut reading = Reading::new(request, "");
     reading.name = None;
-    let mut tally = Tally::new(request.partitions, request.grow);
+    let mut merger = Merger::new(rows, Tally::new(request.partitions, request.grow));
     for (number, key) in (1..).zip(keys) {
         let is_null = request.null_marker.as_ref() == Some(key);
         if let Some(placed) = reading.placed(key.as_bytes(), is_null, 1, number)
-            && let Err(error) = rows.take(&placed, &mut tally)
+            && let Err(error) = merger.add(&placed)
         {
             return Ended::Unwritten(error);
         }
     }
-    reading.end(tally)
+    reading.end(merger)
 }
 
 impl<'a> Reading<'a> {
@@ -165,12 +166,13 @@ impl<'a> Reading<'a> {
         }
     }
 
-    fn end(self, tally: Tally) -> Ended {
-        if self.problems.is_empty() {
-            Ended::Whole(Box::new(tally))
-        } else {
-            Ended::Unfit(self.problems)
+    fn end(self, merger: Merger<'_>) -> Ended {
+        if !self.problems.is_empty() {
+            return Ended::Unfit(self.problems);
         }
+        merger
+            .finish()
+            .map_or_else(Ended::Unwritten, |it| Ended::Whole(Box::new(it)))
     }
 
     /// Maps a row with a key and an optional count; `None` if this or an earlier row is invalid.

@@ -11,14 +11,17 @@ use clap::Args;
 
 use crate::app::{refuse, unwritten_to};
 use crate::import::keys::{FORMATS, HEAD_BYTES};
+use crate::insight::events::message;
 use crate::os::open_output;
 use crate::os::output::{Stream, Tap};
 use crate::os::{Exit, paint_for, print_error};
+use crate::text::number::count;
 
 use super::csv_rows::CsvRows;
 use super::input::{self, Input, Source};
 use super::json_rows::JsonRows;
 use super::lines::Lines;
+use super::merge::EXACT_KEYS_MAX;
 use super::pass::{Ended, literal_reader, pass_arguments, pass_with};
 use super::place::Placed;
 use super::tally::Tally;
@@ -93,16 +96,15 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         writing.tap.close();
     }
     match ended {
-        Ended::Whole(tally) => match writing.finish(&tally) {
-            Ok(()) if tally.all.keys == 0 => {
-                crate::os::print_error(
-                    "note: no keys were read; give them as arguments, with --file, or on standard input",
-                );
-                Ok(Exit::Held)
+        Ended::Whole(tally) => {
+            writing
+                .finish(&tally)
+                .map_err(|it| unwritten_to(output, &it))?;
+            if let Some(note) = note(request, &tally) {
+                print_error(&format!("note: {note}"));
             }
-            Ok(()) => Ok(Exit::Held),
-            Err(error) => Err(unwritten_to(output, &error)),
-        },
+            Ok(Exit::Held)
+        }
         Ended::Unfit(problems) => Err(refuse(problems.text())),
         Ended::Unread(error) => Err(refuse(format!(
             "error: the keys could not be read: {error}"
@@ -110,6 +112,29 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         Ended::Unwritten(error) => Err(unwritten_to(output, &error)),
         Ended::Interrupted => Err(Exit::Interrupted),
     }
+}
+
+/// How the keys of the result differ from the lines of the input.
+fn note(request: &Request, tally: &Tally) -> Option<String> {
+    if tally.all.keys == 0 {
+        let advice = "give them as arguments, with --file, or on standard input";
+        return Some(format!("no keys were read; {advice}"));
+    }
+    if tally.is_estimate {
+        return Some(format!(
+            "equal keys are merged exactly up to {} different keys or 64 MiB. This input has \
+             more, so the numbers of keys are estimates within about 2%, and a key can have \
+             several rows. The records per partition are exact",
+            count(EXACT_KEYS_MAX as u64)
+        ));
+    }
+
+    // A program might pair these rows with its lines.
+    let has_rows = request.format != Format::Text && request.listed_max() > 0;
+    (has_rows && tally.repeats > 0).then(|| {
+        let lines = message::count(tally.repeats, "repeated line");
+        format!("equal keys share a row, so there is none for {lines}")
+    })
 }
 
 fn read(

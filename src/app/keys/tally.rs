@@ -44,6 +44,16 @@ pub struct Large {
     pub places: Places,
 }
 
+impl Large {
+    pub(super) fn of(placed: &Placed<'_>) -> Self {
+        Self {
+            text: placed.key.map(|_| placed.text.to_vec()),
+            records: placed.records,
+            places: placed.places,
+        }
+    }
+}
+
 /// Totals over all keys of a pass. Its size depends only on the partition count.
 #[derive(Clone, Debug)]
 pub struct Tally {
@@ -59,9 +69,12 @@ pub struct Tally {
     moved: [Amount; KeyHash::ALL.len()],
     /// Keys that the Java client and librdkafka's default put on different partitions.
     pub apart: Amount,
-    /// The keys with the largest counts, the largest first. Repeated lines of a key are not added
-    /// up.
+    /// The keys with the largest counts, the largest first.
     pub largest: Vec<Large>,
+    /// Whether the numbers of keys are estimates. Those of records never are.
+    pub(super) is_estimate: bool,
+    /// The lines that were merged into an earlier one.
+    pub(super) repeats: u64,
 }
 
 /// Records of non-empty keys, by hash and partition.
@@ -92,6 +105,8 @@ impl Tally {
             moved: [Amount::default(); KeyHash::ALL.len()],
             apart: Amount::default(),
             largest: Vec::new(),
+            is_estimate: false,
+            repeats: 0,
         }
     }
 
@@ -102,7 +117,7 @@ impl Tally {
         match placed.key {
             None => self.null.add(records),
             Some([]) => self.empty.add(records),
-            Some(_) => self.count_filled(placed),
+            Some(_) => self.count_filled(placed.places, placed.grown, records),
         }
         let least = self.largest.last().map_or(0, |large| large.records);
         if least < records || self.largest.len() < LARGEST_MAX {
@@ -110,24 +125,49 @@ impl Tally {
         }
     }
 
-    fn count_filled(&mut self, placed: &Placed<'_>) {
-        let records = placed.records;
-        self.now.count(&placed.places, records);
-        if placed.places.by(KeyHash::Murmur2) != placed.places.by(KeyHash::Crc32) {
+    fn count_filled(&mut self, places: Places, grown: Option<Places>, records: u64) {
+        self.now.count(&places, records);
+        if places.by(KeyHash::Murmur2) != places.by(KeyHash::Crc32) {
             self.apart.add(records);
         }
-        if let (Some(spreading), Some(grown)) = (&mut self.grown, &placed.grown) {
-            spreading.count(grown, records);
-            for (moved, (old, new)) in self
-                .moved
-                .iter_mut()
-                .zip(placed.places.0.iter().zip(grown.0))
-            {
+        if let (Some(spreading), Some(grown)) = (&mut self.grown, grown) {
+            spreading.count(&grown, records);
+            for (moved, (old, new)) in self.moved.iter_mut().zip(places.0.iter().zip(grown.0)) {
                 if *old != new {
                     moved.add(records);
                 }
             }
         }
+    }
+
+    /// Takes the numbers of keys from a `sample` of the non-empty ones, each of which stands for
+    /// `weight` keys. The `heavy` keys are sorted, the largest first.
+    pub(super) fn estimate(
+        &mut self,
+        sample: impl ExactSizeIterator<Item = (Places, Option<Places>)>,
+        weight: u64,
+        mut heavy: Vec<Large>,
+    ) {
+        self.is_estimate = true;
+        self.null.keys = self.null.keys.min(1);
+        self.empty.keys = self.empty.keys.min(1);
+        let unsampled = self.null.keys + self.empty.keys;
+        // No key is without a row, so the count so far is an upper bound.
+        let sampled = sample.len() as u64;
+        let filled = (sampled * weight).min(self.all.keys - unsampled);
+        self.all.keys = filled + unsampled;
+
+        self.apart.keys = 0;
+        self.moved.iter_mut().for_each(|it| it.keys = 0);
+        for (places, grown) in sample {
+            self.count_filled(places, grown, 0);
+        }
+        for amount in self.moved.iter_mut().chain([&mut self.apart]) {
+            amount.keys = amount.keys * filled / sampled.max(1);
+        }
+
+        heavy.truncate(LARGEST_MAX);
+        self.largest = heavy;
     }
 
     fn remember(&mut self, placed: &Placed<'_>) {
@@ -136,11 +176,7 @@ impl Tally {
             .partition_point(|large| placed.records <= large.records);
         self.largest.truncate(LARGEST_MAX - 1);
         if place < LARGEST_MAX {
-            let large = Large {
-                text: placed.key.map(|_| placed.text.to_vec()),
-                records: placed.records,
-                places: placed.places,
-            };
+            let large = Large::of(placed);
             self.largest.insert(place.min(self.largest.len()), large);
         }
     }

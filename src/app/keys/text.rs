@@ -209,7 +209,7 @@ impl TextRows {
     }
 
     fn unlisted(&self, text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
-        let unlisted = tally.all.keys - self.rows.len() as u64;
+        let unlisted = tally.all.keys.saturating_sub(self.rows.len() as u64);
         if unlisted == 0 {
             return;
         }
@@ -313,8 +313,9 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
         ),
         None => message::count(request.partitions.into(), "partition"),
     };
+    let about = if tally.is_estimate { "about " } else { "" };
     let keys = message::count(tally.all.keys, "key");
-    let records = if tally.all.records == tally.all.keys {
+    let records = if tally.all.records == tally.all.keys && !tally.is_estimate {
         String::new()
     } else {
         format!(", {} records", count(tally.all.records))
@@ -326,7 +327,7 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
         KeySerializer::Json => "as JSON strings, in quotes",
         KeySerializer::Hex => "as hexadecimal bytes",
     };
-    let line = ink.paint(Tone::Bold, &format!("{keys}{records} over {topic}"));
+    let line = ink.paint(Tone::Bold, &format!("{about}{keys}{records} over {topic}"));
     append(text, format_args!("{line}, {bytes}\n"));
 }
 

@@ -9,6 +9,8 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::support::sandbox::Sandbox;
+
 const USERS: [&str; 6] = ["user-1", "user-2", "user-3", "user-4", "user-5", "user-6"];
 
 fn kdrill(arguments: &[&str]) -> Command {
@@ -248,7 +250,7 @@ fn an_output_file_is_written_completely_or_not_at_all() {
 fn a_closed_output_pipe_exits_with_0_and_prints_no_error() {
     let folder = TempDir::new().unwrap();
     let path = folder.path().join("keys.txt");
-    fs::write(&path, "user-1\n".repeat(200_000)).unwrap();
+    fs::write(&path, numbered(200_000)).unwrap();
     let arguments = ["--format", "csv", "--file", path.to_str().unwrap()];
     let mut child = kdrill(&arguments).spawn().unwrap();
     let mut first = [0; 3];
@@ -258,4 +260,89 @@ fn a_closed_output_pipe_exits_with_0_and_prints_no_error() {
     let output = child.wait_with_output().unwrap();
     assert_eq!((code(&output), stderr(&output).as_str()), (0, ""));
     assert_eq!(&first, b"key");
+}
+
+/// A line for each of `count` different keys.
+fn numbered(count: u64) -> String {
+    let lines = (0..count).map(|it| format!("user-{it}"));
+    lines.collect::<Vec<_>>().join("\n") + "\n"
+}
+
+#[test]
+fn equal_lines_give_the_same_result_as_their_count_in_every_format() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "s.toml",
+        "scenario.duration = '5s'\ncluster.brokers = 1\ntopic = [{ name = 't', partitions = 3 }]\n\
+         producer = [{ name = 'p', load = [{ topic = 't', rate = 200, key.file = 'k.txt' }] }]",
+    );
+    let results = |format: &str, text: &str| {
+        sandbox.write("k.txt", text);
+        let keys = format!("keys -f k.txt --input-format {format} --grow 12 --format json");
+        let run = format!("s.toml --format json --set producer.p.load.1.key.file-format={format}");
+        [
+            sandbox.run(&keys, 0).json(),
+            sandbox.run(&run, 0).json()["digest"].clone(),
+        ]
+    };
+
+    let counted = results("lines", "big\t3\na\t1\nb\t1\n");
+    assert_eq!(counted[0]["summary"]["keys"], 3);
+    assert_eq!(counted[0]["summary"]["records"], 5);
+    for (format, text) in [
+        ("lines", "big\na\nbig\nb\nbig\n"),
+        ("console", "big\tx\na\tx\nbig\ty\nb\tx\nbig\tz\n"),
+        ("csv", "big,2\na,1\nb,1\nbig,1\n"),
+        ("uniq", "      1 big\n      1 a\n      2 big\n      1 b\n"),
+    ] {
+        assert_eq!(results(format, text), counted, "{format}");
+    }
+}
+
+#[test]
+fn keys_are_equal_if_their_bytes_are() {
+    let arguments = [
+        "--serializer",
+        "int32",
+        "--null-marker",
+        "N",
+        "--format",
+        "json",
+    ];
+    let report = json(&piped(b"42\nN\n042\nN\n", &arguments));
+    assert_eq!(report["summary"]["keys"], 2);
+    assert_eq!(report["keys"][0]["count"], 2);
+}
+
+#[test]
+fn beyond_the_limit_keys_are_estimated_and_records_stay_exact() {
+    const KEYS: u64 = 300_000;
+    // Every key occurs twice, in different blocks, and `big` after each 1,000 lines.
+    let sample = numbered(KEYS).replace("000\n", "000\nbig\n").repeat(2);
+    let big = 2 * (KEYS / 1_000 - 1);
+    let sandbox = Sandbox::empty();
+    sandbox.write("k.txt", sample);
+
+    let line = "keys -f k.txt --partitions 6 --grow 12 --list 0";
+    sandbox
+        .run(line, 0)
+        .has("about ")
+        .has(&format!("big {big} "))
+        .has("250,000");
+    let report = sandbox.run(&format!("{line} --format json"), 0).json();
+    let summary = &report["summary"];
+    assert_eq!(summary["keys_estimated"], true);
+    assert_eq!(summary["records"], 2 * KEYS + big);
+
+    // At least 8,192 keys are sampled, so three standard errors are 3 / √8,192 = 3.3%, and for the
+    // half of the keys that move, 3 / √4,096 = 4.7%.
+    let error = |it: &Value, exact: u64| it.as_u64().unwrap().abs_diff(exact) as f64 / exact as f64;
+    assert!(error(&summary["keys"], KEYS + 1) < 0.033, "{summary}");
+    let moved = &summary["partitioners"]["murmur2"]["moved"]["keys"];
+    assert!(error(moved, KEYS / 2) < 0.047, "{summary}");
+
+    sandbox.write("k.txt", numbered(250_000) + "user-7\n");
+    let summary = &sandbox.run(&format!("{line} --format json"), 0).json()["summary"];
+    assert_eq!(summary["keys"], 250_000);
+    assert_eq!(summary["keys_estimated"], false);
 }

@@ -64,7 +64,8 @@ fn console_consumer_output_gives_its_keys() {
 #[test]
 fn a_key_list_may_be_larger_than_a_scenario() {
     let sandbox = Sandbox::of("import");
-    sandbox.write("list", "customer-123456\n".repeat(400_000));
+    let keys: Vec<_> = (0..400_000).map(|it| format!("customer-{it:06}")).collect();
+    sandbox.write("list", keys.join("\n"));
     assert_eq!(
         sandbox.open("base.toml", &[KEY_FILE]).config.producers[0].loads[0]
             .keys

@@ -216,7 +216,7 @@ fn bar(records: u64, longest: u64, room: usize) -> String {
 
 /// Appends the keys with the most records, if the input has counts.
 fn largest(text: &mut String, tally: &Tally, ink: Ink) {
-    if tally.all.records == tally.all.keys || tally.all.keys < 2 {
+    if tally.all.records == tally.all.keys || tally.all.keys < 2 || tally.largest.is_empty() {
         return;
     }
     text.push('\n');
