@@ -95,6 +95,20 @@ pub struct LintOptions {
     /// Number of partitions that the producer writes to.
     #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) partitions: u32,
+    /// Exit with 1 if the settings put records at risk, and with 3 if the file leaves that open.
+    #[arg(long = "strict")]
+    pub(crate) is_strict: bool,
+    /// Output format.
+    #[arg(id = "output-format", long = "format", value_name = "FORMAT")]
+    #[arg(value_enum, default_value_t)]
+    pub(crate) format: LintFormat,
+}
+
+#[derive(Clone, Copy, Debug, Default, clap::ValueEnum)]
+pub(crate) enum LintFormat {
+    #[default]
+    Text,
+    Json,
 }
 
 /// Generate a scenario from a template, or your clients and cluster.

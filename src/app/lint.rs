@@ -6,32 +6,37 @@ mod compat;
 mod java;
 mod rdkafka;
 mod retries;
+mod review;
 
-use crate::app::import_options::LintOptions;
+use serde::Serialize;
+
+use crate::app::import_options::{LintFormat, LintOptions};
 use crate::app::{catalog, refuse, rendered};
-use crate::explain::client::{Configured, Library};
+use crate::explain::client::Configured;
+use crate::kafka::settings::TopicSettings;
 use crate::os::Exit;
+use crate::remedy::Remedy;
 use crate::scenario::check::is_scenario;
-use crate::scenario::{ProducerFile, open_producer_file};
-use crate::sim::config::ClientConfig;
+use crate::scenario::open_producer_file;
 use crate::text::number::{bytes, seconds};
-use crate::text::strings::{append, escaped};
-use crate::text::wrap::labelled;
+use crate::text::strings::escaped;
 
 pub use compat::{Request, run};
+use review::Review;
 
 /// One paragraph of the explanation.
+#[derive(Serialize)]
 struct Meaning {
     /// The label, in a word or two.
     topic: &'static str,
     text: String,
+    /// Whether records can be lost, rejected, duplicated or reordered because of it.
+    #[serde(skip)]
+    is_risk: bool,
 }
 
-/// The columns of a paragraph, to the right of its label.
-const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
-
-/// Prints the settings that the client refuses or silently changes, explains the rest, and ends
-/// with notes on how the file was read.
+/// Prints the risks to data and the settings that the client silently changes, explains the rest,
+/// and ends with notes on how the file was read.
 pub fn explain(options: &LintOptions) -> Exit {
     if is_scenario(&options.file) && options.client.selection().section.is_none() {
         let file = escaped(&options.file.to_string_lossy());
@@ -41,79 +46,83 @@ pub fn explain(options: &LintOptions) -> Exit {
         ));
     }
 
-    match open_producer_file(
-        &options.file,
-        &options.client.selection(),
-        options.client.version.as_deref(),
-    ) {
-        Ok(file) => catalog::print(&text(&file, options)),
-        Err(problems) => refuse(rendered(&problems)),
-    }
-}
-
-/// The paragraph that tells the file's own settings from the defaults.
-fn origin(file: &ProducerFile) -> Meaning {
-    let imported = &file.imported;
-    let own = imported
-        .settings
-        .iter()
-        .filter(|it| it.entry.is_some() && imported.component.simulates(&it.key));
-    let own: Vec<_> = own
-        .map(|it| escaped(&format!("{}={}", it.key, it.value)))
-        .collect();
-    let sets = if own.is_empty() {
-        "no simulated key, so every value above is a default".to_owned()
+    let version = options.client.version.as_deref();
+    let file = match open_producer_file(&options.file, &options.client.selection(), version) {
+        Ok(file) => file,
+        Err(problems) => return refuse(rendered(&problems)),
+    };
+    let review = Review::of(&file, options);
+    let text = match options.format {
+        LintFormat::Text => review.text(),
+        LintFormat::Json => review.json(),
+    };
+    let exit = if options.is_strict {
+        review.exit()
     } else {
-        format!("{}. All other values above are defaults", own.join(", "))
+        Exit::Held
     };
-    meaning(
-        "file",
-        format!("read as {}. It sets {sets}.", imported.format),
-    )
-}
-
-fn text(file: &ProducerFile, options: &LintOptions) -> String {
-    let client = file.client_name();
-    let configured = Configured {
-        library: Library::of(&file.client, file.imported.python),
-        given: &file.imported.pairs(),
-    };
-    let meanings = match &file.client {
-        ClientConfig::Java(settings) => {
-            java::meanings(settings, file.imported.python, configured, options)
-        }
-        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, configured, options),
-    };
-    let mut text = String::new();
-    let (warnings, notes) = file.notes.split_at(file.warnings);
-    for note in warnings {
-        text.push_str(note.trim_end());
-        text.push_str("\n\n");
-    }
-    append(
-        &mut text,
-        format_args!(
-            "{} with {client}, for {} records/s with values of {} bytes to {} partitions:\n\n",
-            escaped(&options.file.to_string_lossy()),
-            options.rate,
-            options.value_bytes,
-            options.partitions,
-        ),
-    );
-    for meaning in meanings.into_iter().chain([origin(file)]) {
-        labelled(&mut text, meaning.topic, TEXT_COLUMNS, &meaning.text);
-    }
-    if !notes.is_empty() {
-        text.push('\n');
-    }
-    for note in notes {
-        append(&mut text, format_args!("{}\n", note.trim_end()));
-    }
-    text
+    exit.merge(catalog::print(&text))
 }
 
 fn meaning(topic: &'static str, text: String) -> Meaning {
-    Meaning { topic, text }
+    Meaning {
+        topic,
+        text,
+        is_risk: false,
+    }
+}
+
+fn risk(topic: &'static str, text: String) -> Meaning {
+    Meaning {
+        is_risk: true,
+        ..meaning(topic, text)
+    }
+}
+
+/// The settings of a remedy that the client lacks, as its file would have them.
+fn missing_settings(remedy: Remedy, client: Configured<'_>) -> Option<String> {
+    let settings = client.fit(&remedy.settings())?;
+    let spelled = settings.iter().filter_map(|it| client.library.spell(it));
+    spelled.reduce(|all, next| format!("{all} {next}"))
+}
+
+/// What acknowledgements and retries guarantee. Anything but idempotence is a risk, since that
+/// needs `acks=all`.
+fn guarantees(text: String, is_idempotent: bool, client: Configured<'_>) -> Meaning {
+    if is_idempotent {
+        return meaning("guarantees", text);
+    }
+    let advice = match missing_settings(Remedy::Idempotence, client) {
+        Some(settings) => format!("Set {settings}."),
+        None => Remedy::UpgradeClient.plain_advice().to_owned(),
+    };
+    risk("guarantees", format!("{text} {advice}"))
+}
+
+/// The size limits that a record of `record_bytes` meets. `key` names the client's own `limit`.
+fn record_size(record_bytes: u32, (key, limit): (&str, u32)) -> Option<Meaning> {
+    let broker_limit = TopicSettings::defaults().max_message_bytes;
+    let [record, own, default] = [record_bytes, limit, broker_limit].map(|it| bytes(it.into()));
+    let of_topic = format!("the topic's max.message.bytes, which is {default} by default");
+
+    let text = match (limit < record_bytes, broker_limit < record_bytes) {
+        (true, true) => format!(
+            "the client rejects every record of {record}, because {key} is {own}. Raise that, and \
+             also {of_topic}."
+        ),
+        (true, false) => format!(
+            "the client rejects every record of {record}, because {key} is {own}. Raise that."
+        ),
+        (false, true) => format!(
+            "a broker rejects every record of {record}, after any compression, unless you raise \
+             {of_topic}."
+        ),
+        (false, false) => {
+            let text = format!("{key} is {own}, but a broker rejects a batch above {of_topic}.");
+            return (broker_limit < limit).then(|| meaning("size", text));
+        }
+    };
+    Some(risk("size", text))
 }
 
 /// Formats a configured timeout.

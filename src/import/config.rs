@@ -197,6 +197,13 @@ pub(crate) fn read(
     Ok(imported)
 }
 
+/// The likely reason for which Kafka rejects a value, if that ends in what looks like a comment.
+pub(crate) fn trailing_comment_hint(value: &str) -> Option<&'static str> {
+    pattern!(r"\s(#|//)").is_match(value).then_some(
+        "a comment needs its own line in a properties file; after a value, it is part of that value",
+    )
+}
+
 /// Removes the configurations of clients that are not simulated, and explains one of them.
 fn remove_unsupported(entries: &mut Vec<Entry>, role: Component) -> Option<String> {
     let clients: SortedMap<_, _> = entries
@@ -362,9 +369,20 @@ fn mismatch(entries: &[Entry], syntax: Syntax, role: Component) -> String {
     let entries: Vec<_> = entries.iter().collect();
     let role_word = layout::role_word(role);
     if role != Component::Broker && sections::broker_keys(&entries) > 0 {
+        let keys = entries.iter().map(|it| it.key.as_str());
+        let stray: Vec<_> = keys
+            .filter(|it| sections::is_client_key(it) && !Component::Broker.accepts(it))
+            .collect();
+        let ignored = match stray[..] {
+            [] => String::new(),
+            _ => format!(
+                ". A broker ignores {}, which only a client reads",
+                abridged(&stray)
+            ),
+        };
         return format!(
             "this is a broker's configuration, not a {role_word}'s; use it with `kdrill new \
-             --describe`, or as `config-file` in [cluster]"
+             --describe`, or as `config-file` in [cluster]{ignored}"
         );
     }
     let ignored = if entries.is_empty() {

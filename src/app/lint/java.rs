@@ -2,12 +2,13 @@
 //! and timeouts that its configuration gives.
 
 use super::retries::Retries;
-use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
+use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
 use crate::explain::client::Configured;
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
 use crate::remedy::Remedy;
+use crate::text::number::plural;
 
 /// The limit when counting the records that fit into a batch.
 const RECORDS_MAX: u32 = 1_000_000;
@@ -39,8 +40,12 @@ pub(super) fn meanings(
     // With acks=0, the client sees neither a response nor an error. aiokafka has no `retries`.
     let has_retries = settings.acks != Acks::None && python != Some(PythonClient::Aiokafka);
     let retries = has_retries.then_some(&retries);
-    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED, client)));
-    meanings.push(promise(settings));
+    let mut meanings = vec![guarantees(promise(settings), settings.idempotence, client)];
+    meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
+    meanings.extend(record_size(
+        record_bytes(options),
+        ("max.request.size", settings.max_request_size),
+    ));
     if python.is_some() {
         meanings.push(batches(settings, options));
         meanings.extend(retries.map(|it| {
@@ -64,7 +69,7 @@ pub(super) fn meanings(
     meanings
 }
 
-fn promise(settings: &JavaProducerSettings) -> Meaning {
+fn promise(settings: &JavaProducerSettings) -> String {
     let acks = match settings.acks {
         Acks::None => {
             "acks=0: a record succeeds once it is written to the socket; broker errors are \
@@ -91,7 +96,7 @@ fn promise(settings: &JavaProducerSettings) -> Meaning {
     } else {
         "not idempotent, several requests in flight: retries can duplicate and reorder"
     };
-    meaning("guarantees", format!("{acks}; {order}."))
+    format!("{acks}; {order}.")
 }
 
 /// Records that fit into one batch.
@@ -104,8 +109,12 @@ fn records_in_batch(settings: &JavaProducerSettings, options: &LintOptions) -> u
 
 /// The bytes that one batch allocates from the buffer pool.
 fn batch_bytes(settings: &JavaProducerSettings, options: &LintOptions) -> u64 {
-    let payload = payload_bytes(None, Some(options.value_bytes), &[]);
-    u64::from(settings.batch_size.max(upper_bound_estimate(payload)))
+    u64::from(settings.batch_size.max(record_bytes(options)))
+}
+
+/// The size that the client checks and allocates for a batch of one record.
+fn record_bytes(options: &LintOptions) -> u32 {
+    upper_bound_estimate(payload_bytes(None, Some(options.value_bytes), &[]))
 }
 
 fn buffer(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
@@ -128,7 +137,7 @@ fn partitions(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning
     let open = batch * u64::from(options.partitions);
     let share = open as f64 / settings.buffer_memory as f64;
     let most = settings.buffer_memory / batch;
-    let warning = if share > 0.5 {
+    let warning = if share > 0.5 && record_bytes(options) <= settings.batch_size {
         format!(
             " Open batches alone use most of the pool. {}",
             Remedy::SmallerBatches.plain_advice()
@@ -158,13 +167,15 @@ fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
     } else {
         let waited = (linger * options.rate as f64 / f64::from(options.partitions)).max(1.0);
         format!(
-            "linger.ms ({}) expires first, at about {waited:.0} records",
-            span(settings.linger_ms)
+            "linger.ms ({}) expires first, at about {waited:.0} {}",
+            span(settings.linger_ms),
+            plural(waited.round() as u64, "record", "records")
         )
     };
     let text = format!(
-        "a batch holds {records} records. With evenly distributed keys it fills in {}: \
+        "a batch holds {records} {}. With evenly distributed keys it fills in {}: \
          {goes}. Batches keep filling while they wait for a slow broker.",
+        plural(records, "record", "records"),
         seconds(fill),
     );
     meaning("batches", text)

@@ -2,7 +2,7 @@
 //! batching and timeouts that its configuration gives.
 
 use super::retries::Retries;
-use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
+use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
 use crate::explain::client::Configured;
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
@@ -28,9 +28,17 @@ pub(super) fn meanings(
     };
     // With acks=0, the client sees neither a response nor an error.
     let retries = (settings.acks != RequiredAcks::Valid(Acks::None)).then_some(&retries);
-    let mut meanings = Vec::from_iter(retries.and_then(|it| it.finding(COUNTED, client)));
-    meanings.extend([
+    let mut meanings = vec![guarantees(
         promise(settings),
+        settings.idempotence.is_on(),
+        client,
+    )];
+    meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
+    meanings.extend(record_size(
+        options.value_bytes,
+        ("message.max.bytes", settings.message_max_bytes),
+    ));
+    meanings.extend([
         queue(settings, options),
         reports(settings),
         batches(settings, options),
@@ -40,7 +48,7 @@ pub(super) fn meanings(
     meanings
 }
 
-fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
+fn promise(settings: &RdkafkaProducerSettings) -> String {
     let acks = match settings.acks {
         RequiredAcks::Valid(Acks::None) => "acks=0: broker errors are not reported",
         RequiredAcks::Valid(Acks::Leader) => {
@@ -64,7 +72,7 @@ fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
     } else {
         "not idempotent: retries can duplicate and reorder"
     };
-    meaning("guarantees", format!("{acks}; {order}."))
+    format!("{acks}; {order}.")
 }
 
 fn queue(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {

@@ -1,6 +1,6 @@
 //! What `retries` and the backoff mean in time and attempts, for either client library.
 
-use super::{Meaning, meaning, span};
+use super::{Meaning, missing_settings, risk, span};
 use crate::explain::client::Configured;
 use crate::remedy::Remedy;
 
@@ -53,15 +53,8 @@ impl Retries<'_> {
                 format!("after {} to {}", span(least), span(most)),
             ),
         };
-        let set = client.fit(&Remedy::Retry.settings()).unwrap_or_default();
-        let set: Vec<_> = set
-            .iter()
-            .filter_map(|it| client.library.spell(it))
-            .collect();
-        let values = match set[..] {
-            [] => "Raise retries".to_owned(),
-            _ => format!("Set {}", set.join(" ")),
-        };
+        let values = missing_settings(Remedy::Retry, client)
+            .map_or_else(|| "Raise retries".to_owned(), |it| format!("Set {it}"));
         let advice = match self.expiry_key {
             Some(key) => format!(
                 ", although {key} is {}. {counted} {} {values}",
@@ -75,7 +68,7 @@ impl Retries<'_> {
              {when}{advice}.",
             self.limit,
         );
-        Some(meaning("retries", text))
+        Some(risk("retries", text))
     }
 
     /// How often a batch is sent if no response arrives.

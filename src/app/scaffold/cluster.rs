@@ -4,6 +4,7 @@
 use crate::compact::SortedMap;
 use crate::import::cluster::nodes::agreed;
 use crate::import::cluster::{Cluster, Partition, Settings, Topic};
+use crate::import::config::trailing_comment_hint;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{self, shown};
 use crate::kafka::settings::TopicSettings;
@@ -240,9 +241,12 @@ fn write_settings(
         };
         match problems.into_iter().flatten().next() {
             Some(problem) => {
+                let hint = trailing_comment_hint(value).map(|it| format!("; {it}"));
                 out.note(&format!(
-                    "{subject}: omitted because Kafka {} rejects it: {}",
-                    version.major, problem.text
+                    "{subject}: omitted because Kafka {} rejects it: {}{}",
+                    version.major,
+                    problem.text,
+                    hint.unwrap_or_default()
                 ));
                 out.guess_default(component, key);
             }

@@ -152,7 +152,7 @@ fn section_names<'a>(bindings: &'a [Binding<'_>], selection: &Selection) -> Vec<
     all.iter().copied().filter(is_client).collect()
 }
 
-fn is_client_key(key: &str) -> bool {
+pub(super) fn is_client_key(key: &str) -> bool {
     [
         Component::Producer,
         Component::Consumer,
@@ -187,7 +187,8 @@ fn configures(role: Component, entries: &[&Entry], bindings: &[Binding<'_>]) -> 
             || key == names::CONNECTOR
             || (role == Component::Producer && Component::Librdkafka.accepts(key))
     };
-    let mut known = bindings.iter().filter(|it| is_known(it.key)).peekable();
-    known.peek().is_some()
-        && (known.any(|it| !Component::Broker.accepts(it.key)) || broker_keys(entries) < 2)
+    let known = || bindings.iter().filter(|it| is_known(it.key));
+    let own = known().filter(|it| !Component::Broker.accepts(it.key));
+    // A few stray keys do not make a broker's file a client's.
+    known().next().is_some() && broker_keys(entries) <= (2 * own.count()).max(1)
 }

@@ -2,6 +2,7 @@
 //! validation errors and warnings can point at the offending key.
 
 use crate::command::units;
+use crate::import::config::trailing_comment_hint;
 use crate::kafka::config::{ConfigProblem, Note, NoteKind, shown};
 
 use crate::scenario::problem::{Diagnostics, Problem};
@@ -113,15 +114,14 @@ impl Settings {
                 refused.key.clone()
             };
             let problem = problem.at(span, label);
-            let problem = match refused.hint {
-                Some(hint) => problem.hint(hint),
-                None => match setting.and_then(bare_number) {
-                    Some(bare) => problem.hint(format!(
-                        "this Kafka property takes a number without a unit: {bare}"
-                    )),
-                    None => problem,
-                },
-            };
+            let comment = setting.and_then(|it| trailing_comment_hint(&it.value));
+            let of_unit =
+                |bare| format!("this Kafka property takes a number without a unit: {bare}");
+            let hint = comment
+                .map(str::to_owned)
+                .or(refused.hint)
+                .or_else(|| setting.and_then(bare_number).map(of_unit));
+            let problem = hint.into_iter().fold(problem, Problem::hint);
             diagnostics.problem(problem);
         }
     }

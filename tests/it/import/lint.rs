@@ -87,10 +87,11 @@ fn findings_come_first_and_harmless_keys_take_one_line_each() {
         auto.register.schemas=false\nacks=1\nretries=3\nlingerms=4\n";
     let text = said(&lint(file, &[]));
     let positions = [
+        "guarantees",
+        "retries=3 allows 4 attempts",
         "did you mean linger.ms?",
         "idempotence is disabled",
-        "retries=3 allows 4 attempts",
-        "guarantees",
+        "\nbuffer ",
         "\nnote: unknown keys, ignored by the client: schema.registry.url, auto.register.schemas\n",
         "\nnote: accepted, but not simulated: bootstrap.servers, client.dns.lookup\n",
     ]
@@ -99,13 +100,8 @@ fn findings_come_first_and_harmless_keys_take_one_line_each() {
     let spring = "spring.application.name=a\nspring.kafka.producer.acks=all\n\
         spring.kafka.producer.linger-ms=3\n";
     let text = said(&lint(spring, &[]));
-    assert!(
-        text.lines()
-            .next()
-            .unwrap()
-            .contains("does not reach the client"),
-        "{text}"
-    );
+    let (findings, _) = text.split_once("Behaviour").unwrap();
+    assert!(findings.contains("does not reach the client"), "{text}");
 }
 
 #[test]
