@@ -24,6 +24,7 @@ mod openmetrics;
 mod outlook;
 mod replays;
 mod result;
+pub(crate) mod seeds;
 #[cfg_attr(docsrs, doc(hidden))]
 pub mod serve;
 pub(crate) mod served;

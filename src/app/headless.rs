@@ -23,14 +23,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::rehearse::{Placed, Skipped};
-use super::{refuse, rendered, unwritten};
+use super::{refuse, rendered, sweep, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::insight::judge;
 use crate::report::backfill::Backfill;
 use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
-use crate::scenario::{Overrides, Problems};
+use crate::scenario::{Loaded, Overrides, Problems};
 use crate::session::replay::Budget;
 use crate::session::replay::findings::Findings;
 use crate::session::{Memory, Session};
@@ -80,11 +80,26 @@ pub struct Request {
     pub speed: Option<f64>,
 }
 
+impl Request {
+    /// The time of `--until`.
+    fn stop(&self) -> SimTime {
+        self.until.map_or(SimTime::NEVER, |it| SimTime::ZERO + it)
+    }
+}
+
 /// Runs the requested scenarios and writes the report.
 pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, Exit> {
     if options.logs.is_some() && select::is_several(&request.scenarios) {
         return Err(refuse("error: --logs takes one scenario"));
     }
+    let has_files = options.logs.is_some() || request.outputs.trace.is_some();
+    if options.seeds.is_some() && (has_files || request.format.shows_series()) {
+        return Err(refuse(
+            "error: a trace, logs and metric samples describe one run, so they cannot be used \
+             with --seeds\n\nchoose the run with --seed",
+        ));
+    }
+
     let (scenarios, skipped) = scenarios(request, options).map_err(refuse)?;
     let interrupted = listen_for_signals(&request.outputs, options);
     let destination = open_output(request.output.as_deref(), &request.scenarios)?;
@@ -116,7 +131,7 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
             Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
         exit = exit.merge(match &outcome {
-            Outcome::Ran(report) => Exit::of(report),
+            Outcome::Ran(report) => Exit::of_outcome(details.verdict(report)),
             Outcome::Unloadable { .. } => Exit::Usage,
         });
         outcomes.push(outcome);
@@ -217,23 +232,73 @@ fn one(
     for note in scenario.run_notes() {
         print_error(&note.rendered);
     }
+    let Some(count) = options.seeds else {
+        return report(
+            scenario,
+            &name,
+            (request, options),
+            outputs,
+            interrupted,
+            preview,
+        );
+    };
+
+    let seeds = sweep::seeds::run(scenario.clone(), count, request.stop(), interrupted)?;
+    let mut reported = Err(Exit::Usage);
+    for seed in seeds.deciding(options.is_strict) {
+        let overrides = Overrides {
+            seed: Some(seed),
+            ..scenario.origin.overrides.clone()
+        };
+        let scenario = match scenario.reopen(&overrides) {
+            Ok(scenario) => scenario,
+            Err(problems) => return Ok(unloadable(name, rendered(&problems))),
+        };
+        let (outcome, mut details) = report(
+            scenario,
+            &name,
+            (request, options),
+            outputs,
+            interrupted,
+            None,
+        )?;
+        details.add_seeds(seeds.clone());
+
+        // A replay can dispel the caveats of one seed, and leave those of a later one.
+        if details.fails_by_caveats() {
+            return Ok((outcome, details));
+        }
+        reported = reported.or(Ok((outcome, details)));
+    }
+    reported
+}
+
+/// Runs a scenario with its own seed, and tests its causes and fixes.
+fn report(
+    scenario: Loaded,
+    name: &str,
+    (request, options): (&Request, &RunOptions),
+    outputs: &mut Outputs<'_>,
+    interrupted: &Arc<AtomicBool>,
+    preview: Option<Preview<'_>>,
+) -> Result<(Outcome, Details), Exit> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     if let Err(problem) = prepare(&mut session, request) {
-        return Ok(unloadable(name, problem));
+        return Ok(unloadable(name.to_owned(), problem));
     }
     if let Some(folder) = &options.logs {
-        outputs.begin_logs(folder, &session, &inputs)?;
+        outputs.begin_logs(folder, &session, session.loaded().files())?;
     }
 
     let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     finish(&mut session, request, outputs, interrupted)?;
     let outcome = Outcome::of(&session, request.format);
-    if request.format.shows_series() {
+    if request.format.shows_series() && !options.is_strict {
         return Ok((outcome, Details::default()));
     }
 
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
-    let budget = if is_printed {
+    let budget = if is_printed || options.is_strict {
         options.replay_budget.unwrap_or_default()
     } else {
         Budget::NONE
@@ -254,6 +319,10 @@ fn one(
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     let mut details = Details::tested(&session, &summary, budget);
     details.style = options.style;
+    details.is_strict = options.is_strict;
+    if !is_printed || request.format.shows_series() {
+        details.strict_failures().for_each(|it| print_error(&it));
+    }
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
     Ok((outcome, details))
 }
@@ -275,14 +344,11 @@ fn finish(
     outputs: &mut Outputs<'_>,
     interrupted: &AtomicBool,
 ) -> Result<(), Exit> {
-    let until = request
-        .until
-        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
     let mut pace = Pace::new(match request.outputs.serve_metrics {
         Some(_) => request.speed.unwrap_or(1.0),
         None => f64::INFINITY,
     });
-    let target = until.min(session.end());
+    let target = request.stop().min(session.end());
     let mut progress = ProgressLine::new(&session.scenario().name, target);
     if let Some(backfill) = &mut outputs.backfill {
         backfill.begin(session);
@@ -317,7 +383,11 @@ fn finish(
 impl Exit {
     /// The exit code of one run.
     pub fn of(report: &Report) -> Self {
-        match report.verdict() {
+        Self::of_outcome(report.verdict())
+    }
+
+    const fn of_outcome(outcome: judge::Outcome) -> Self {
+        match outcome {
             judge::Outcome::Held => Self::Held,
             judge::Outcome::Failed => Self::Failed,
             judge::Outcome::Inconclusive | judge::Outcome::Pending => Self::Inconclusive,

@@ -12,6 +12,7 @@ mod report;
 mod results;
 mod runner;
 mod search;
+pub(crate) mod seeds;
 mod subject;
 
 use std::io::{self, BufWriter, Write};

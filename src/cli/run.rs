@@ -97,9 +97,7 @@ impl Run {
             ));
         }
         let wants_report = args.headless || args.format.is_some() || args.output.is_some();
-        let wants_report = wants_report || args.outputs.trace.is_some() || options.logs.is_some();
-        let wants_report =
-            wants_report || options.replay_budget.is_some() || options.verbosity().is_some();
+        let wants_report = wants_report || args.outputs.trace.is_some() || options.wants_report();
         if (has_terminal() || args.screen.plain)
             && !wants_report
             && !select::is_several(&args.scenarios)

@@ -12,8 +12,8 @@ use crate::app::{alerts, catalog, explain, lint, runbook, scaffold};
 use crate::os::Exit;
 
 pub(super) const EXIT_CODES: &str = "Exit codes of headless runs: 0 all expectations passed, 1 an \
-    expectation failed, 2 invalid usage or scenario, 3 the run ended with an expectation \
-    undecided, 4 the report could not be written.";
+    expectation failed with any seed, or --strict met a caveat, 2 invalid usage or scenario, 3 \
+    the run ended with an expectation undecided, 4 the report could not be written.";
 
 /// Rehearse Kafka producer incidents in a terminal.
 ///
@@ -67,7 +67,7 @@ enum Subcommand {
     Sweep(sweep::Sweep),
     /// Check simulator invariants with random clusters and faults.
     Swarm(swarm::Swarm),
-    /// Combine the shards of a sweep or swarm into one report.
+    /// Combine the shards of a sweep into one report.
     Merge(sweep::Merge),
 
     /// Render a run as an asciinema recording or a GIF.

@@ -325,7 +325,7 @@ impl<'a> Section<'a> {
         };
         let table = tried.table(LABEL_COLUMNS);
         let mut sentences = vec![tried.instruction(true)];
-        sentences.extend(tried.reservations());
+        sentences.extend(tried.reservations(true));
         let paragraph = if table.is_empty() {
             tried.paragraph()
         } else {

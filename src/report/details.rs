@@ -7,13 +7,15 @@ use super::diagnosis::Diagnosis;
 use super::fixes::{CommandLine, Tried};
 use super::focus::FocusSummary;
 use super::replays::{Replays, fault_json, sentence_case};
+use super::seeds::Seeds;
 use super::served::RealClients;
 use super::summary::{Style, SummaryTable};
 use super::warnings::{self, WarningDetails};
-use super::{harms, latency, outlook};
+use super::{Report, harms, latency, outlook};
 use crate::insight::accounts::thresholds::is_remarkable;
-use crate::insight::caveat::Caveat;
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::delay::ServiceLatency;
+use crate::insight::judge::Outcome;
 use crate::insight::run_summary::RunSummary;
 use crate::insight::triage::{Class, Symptom};
 use crate::insight::why;
@@ -29,7 +31,11 @@ use crate::sim::time::SimTime;
 use crate::sim::view::unsent::Unsent;
 use crate::text::strings::{append, escaped};
 
+/// The seeds that a caveat suggests. They miss a harm that every fifth run has once in 87 times.
+const SUGGESTED_SEEDS: u32 = 20;
+
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Details {
     /// False for a caller that has only a `Report`.
     pub(super) is_known: bool,
@@ -71,6 +77,9 @@ pub(crate) struct Details {
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
     pub(super) real_clients: Option<RealClients>,
+    pub(super) seeds: Option<Seeds>,
+    /// Whether a caveat fails the run.
+    pub(crate) is_strict: bool,
 }
 
 /// A problem with what only the run could say about it.
@@ -220,6 +229,8 @@ impl Details {
             outlook: outlook::sentences(&findings.outlook, session),
             is_known: true,
             is_skipped: false,
+            seeds: None,
+            is_strict: false,
             conclusion: session
                 .closing_caption()
                 .filter(|_| session.follows_its_lesson())
@@ -232,6 +243,45 @@ impl Details {
             question: session.scenario().asks().to_owned(),
             findings,
         }
+    }
+
+    pub(crate) fn add_seeds(&mut self, seeds: Seeds) {
+        self.seeds = Some(Seeds {
+            replay: self.command_line.unchanged(),
+            ..seeds
+        });
+    }
+
+    pub(crate) const fn fails_by_caveats(&self) -> bool {
+        self.is_strict && !self.caveats.is_empty()
+    }
+
+    /// An error message for each caveat that fails the run.
+    pub(crate) fn strict_failures(&self) -> impl Iterator<Item = String> {
+        let caveats = self.shown_caveats().filter(|_| self.is_strict);
+        caveats.map(|it| format!("error: --strict fails on a caveat: {}", it.text()))
+    }
+
+    /// The verdict of the expectations, of all seeds and of `--strict`.
+    pub(crate) fn verdict(&self, report: &Report) -> Outcome {
+        let seeds = self.seeds.as_ref().map(Seeds::outcome);
+        let strict = self.fails_by_caveats().then_some(Outcome::Failed);
+        Outcome::overall(
+            [Some(report.verdict()), seeds, strict]
+                .into_iter()
+                .flatten(),
+        )
+    }
+
+    /// The caveats. One about a pass by chance has the command that tries more seeds.
+    pub(super) fn shown_caveats(&self) -> impl Iterator<Item = Caveat> {
+        self.caveats.iter().cloned().map(|mut caveat| {
+            if caveat.kind == CaveatKind::WeakAcks && self.seeds.is_none() {
+                let command = self.command_line.with_seeds(SUGGESTED_SEEDS);
+                append(&mut caveat.detail, format_args!(", or run `{command}`"));
+            }
+            caveat
+        })
     }
 
     /// The most harmful first.
@@ -265,8 +315,16 @@ impl Details {
         }
     }
 
-    pub(super) const fn tried<'a>(&self, trial: &'a Trial) -> Tried<'a> {
+    pub(super) fn tried<'a>(&self, trial: &'a Trial) -> Tried<'a> {
+        const USUAL: [&str; 2] = ["before", "after"];
+        let mut producers = self.unsent.iter().map(|(name, _)| name.as_str());
+        let is_ambiguous = producers.any(|it| USUAL.contains(&it));
         Tried {
+            columns: if is_ambiguous {
+                ["as run", "fixed"]
+            } else {
+                USUAL
+            },
             trial,
             obstacle: self.obstacle(),
         }
@@ -360,7 +418,13 @@ impl Details {
             report[name] = value;
         }
         if !self.caveats.is_empty() {
-            report["caveats"] = json!(self.caveats);
+            report["caveats"] = json!(self.shown_caveats().collect::<Vec<_>>());
+        }
+        if self.is_strict {
+            report["failed_by_strict"] = json!(self.fails_by_caveats());
+        }
+        if let Some(seeds) = &self.seeds {
+            report["seeds"] = json!(seeds);
         }
         if let Some(outlook) = outlook::json(&self.findings.outlook) {
             report["outlook"] = outlook;

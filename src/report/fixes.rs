@@ -33,6 +33,8 @@ pub(super) struct Tried<'a> {
     pub(super) trial: &'a Trial,
     /// Why it is untested, if it is.
     pub(super) obstacle: &'static str,
+    /// The headings of its table's figures without it and with it.
+    pub(super) columns: [&'static str; 2],
 }
 
 impl<'a> Tried<'a> {
@@ -55,7 +57,7 @@ impl<'a> Tried<'a> {
 
     /// Clauses on the other harms that it leaves. Its figures show what is left of its own symptom,
     /// and a lesser warning would add nothing.
-    fn remaining_harms(self) -> Vec<String> {
+    fn remaining_harms(self, has_table: bool) -> Vec<String> {
         let trial = self.trial;
         let left = trial
             .leaves
@@ -63,10 +65,11 @@ impl<'a> Tried<'a> {
             .filter_map(|&(symptom, amount)| match symptom {
                 _ if symptom == trial.symptom => None,
                 Symptom::Late | Symptom::Stuck => {
-                    let shows_wait = self
-                        .rows()
-                        .iter()
-                        .any(|it| it.measure == Some(Measure::Latency));
+                    let shows_wait = has_table
+                        && self
+                            .rows()
+                            .iter()
+                            .any(|it| it.measure == Some(Measure::Latency));
                     let wait = trial
                         .longest_wait
                         .filter(|&it| STALL <= it && !shows_wait)?;
@@ -88,7 +91,7 @@ impl<'a> Tried<'a> {
     }
 
     /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
-    pub(super) fn reservations(self) -> Vec<String> {
+    pub(super) fn reservations(self, has_table: bool) -> Vec<String> {
         let trial = self.trial;
         let verdict = match (trial.verdict, &trial.broken) {
             (FixVerdict::Helps, _) => None,
@@ -111,7 +114,7 @@ impl<'a> Tried<'a> {
             return vec![verdict];
         }
 
-        let left = self.remaining_harms();
+        let left = self.remaining_harms(has_table);
         let need = trial.fix.need.iter();
         let mut sentences: Vec<_> = need
             .map(|it| format!("A replay needs about {it}."))
@@ -176,7 +179,7 @@ impl<'a> Tried<'a> {
             _ => format!("Tried: {}.", escaped(&self.trial.fix.label())),
         }];
         sentences.extend(self.outcome());
-        sentences.extend(self.reservations());
+        sentences.extend(self.reservations(false));
         sentences.join(" ")
     }
 
@@ -190,7 +193,9 @@ impl<'a> Tried<'a> {
             return String::new();
         };
         let values = rows.iter().flat_map(|it| &it.shown);
-        let cells = 2 + values.map(String::len).fold("before".len(), usize::max);
+        let cells = 2 + values
+            .map(String::len)
+            .fold(self.columns[0].len(), usize::max);
 
         let mut text = String::new();
         let mut add = |label: &str, [before, after]: [&str; 2], note: &str| {
@@ -202,7 +207,7 @@ impl<'a> Tried<'a> {
                 ),
             );
         };
-        add("", ["before", "after"], "");
+        add("", self.columns, "");
         for row in rows {
             let note = if row.is_worse { "  worse" } else { "" };
             add(&row.label, [&row.shown[0], &row.shown[1]], note);
@@ -286,14 +291,15 @@ fn set_argument(set: &str) -> String {
 /// The command line that repeats a run, and the scenario's short names.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommandLine {
-    /// All but the overrides, escaped.
-    start: String,
+    /// `kdrill` and the scenario, escaped; `None` if that has no file or name.
+    start: Option<String>,
+    /// `--seed` and `--until`.
+    options: Vec<String>,
     overrides: Vec<String>,
     document: Arc<Document>,
 }
 
 impl CommandLine {
-    /// A scenario without a file or name gets a placeholder.
     pub(super) fn of(session: &Session) -> Self {
         let origin = &session.loaded().origin;
         let document = Arc::clone(&session.loaded().document);
@@ -302,28 +308,48 @@ impl CommandLine {
             Source::Embedded(name) => name.clone(),
             Source::Text { .. } => {
                 return Self {
-                    start: "kdrill [the same arguments]".to_owned(),
-                    overrides: Vec::new(),
                     document,
+                    ..Self::default()
                 };
             }
         };
 
-        let mut words = vec!["kdrill".to_owned(), escaped(&scenario)];
-        words.extend(origin.overrides.seed.map(|it| format!("--seed {it}")));
+        let mut options = Vec::from_iter(origin.overrides.seed.map(|it| format!("--seed {it}")));
         if origin.overrides.until.is_some() || !session.is_over() {
-            words.push(format!("--until {}s", session.now().as_seconds()));
+            options.push(format!("--until {}s", session.now().as_seconds()));
         }
+        let overrides = origin.overrides.set.iter();
         Self {
-            start: words.join(" "),
-            overrides: origin
-                .overrides
-                .set
-                .iter()
-                .map(|it| redact_override(it))
-                .collect(),
+            start: Some(format!("kdrill {}", escaped(&scenario))),
+            options,
+            overrides: overrides.map(|it| redact_override(it)).collect(),
             document,
         }
+    }
+
+    /// A scenario without a file or name gets a placeholder.
+    fn with_overrides<'a>(&self, overrides: impl Iterator<Item = &'a str>) -> String {
+        let start = self
+            .start
+            .as_deref()
+            .unwrap_or("kdrill [the same arguments]");
+        let mut words = vec![start.to_owned()];
+        words.extend_from_slice(&self.options);
+        words.extend(overrides.map(set_argument));
+        words.join(" ")
+    }
+
+    fn text(&self) -> String {
+        self.with_overrides(self.overrides.iter().map(String::as_str))
+    }
+
+    /// The command that repeats the run, if its scenario has a file or name.
+    pub(super) fn unchanged(&self) -> Option<String> {
+        self.start.is_some().then(|| self.text())
+    }
+
+    pub(super) fn with_seeds(&self, seeds: u32) -> String {
+        format!("{} --seeds {seeds}", self.text())
     }
 
     /// The command that runs the scenario with a fix, without the overrides that the fix replaces.
@@ -339,10 +365,7 @@ impl CommandLine {
                 .all(|it| it.split('=').next() != set.split('=').next())
         };
         let kept = self.overrides.iter().map(String::as_str).filter(is_kept);
-
-        let mut words = vec![self.start.clone()];
-        words.extend(kept.chain(changes.iter().copied()).map(set_argument));
-        words.join(" ")
+        self.with_overrides(kept.chain(changes.iter().copied()))
     }
 }
 

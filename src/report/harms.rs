@@ -60,6 +60,9 @@ pub(super) fn clause(symptom: Symptom, amount: u64) -> String {
     let fail = plural(amount.max(1), "fails", "fail").to_owned();
     let (noun, verb) = match symptom {
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offset", format!("{be} skipped")),
+        Symptom::Warning(WarningKind::ReadersWaitForTransaction) if amount == 0 => {
+            return "readers do not wait".to_owned();
+        }
         Symptom::Warning(_) if amount == 0 => return format!("there is no `{name}` warning"),
         Symptom::Warning(WarningKind::SkewedPartitions) => {
             return format!("the busiest partition gets {value} the mean");

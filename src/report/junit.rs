@@ -4,9 +4,11 @@
 //! is an error. Durations are omitted, because wall-clock times are not reproducible.
 
 use crate::insight::caveat::CaveatKind;
+use crate::insight::judge;
 use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
+use super::seeds::Seeds;
 use super::served;
 use super::{Details, Expected, Outcome, Report, diagnosis};
 
@@ -50,8 +52,14 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     }
     let expectations = report.expectations.iter();
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
-    for caveat in details.iter().flat_map(|it| &it.caveats) {
+    if let Some(seeds) = details.and_then(|it| it.seeds.as_ref()) {
+        suite.add_test_case(case("every seed", of_seeds(seeds, report.seed)));
+    }
+    for caveat in details.iter().flat_map(|it| it.shown_caveats()) {
         match caveat.kind {
+            _ if details.is_some_and(|it| it.is_strict) => {
+                suite.add_test_case(case(&caveat.summary, failure(&caveat.detail)))
+            }
             CaveatKind::FaultRefitted | CaveatKind::LessonChanged => {
                 suite.add_property(("caveat", caveat.text().as_str()))
             }
@@ -78,6 +86,20 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         suite.set_system_out(text.trim_start());
     }
     suite
+}
+
+fn of_seeds(seeds: &Seeds, shown: u64) -> TestCaseStatus {
+    let kind = match seeds.outcome() {
+        judge::Outcome::Held => return TestCaseStatus::success(),
+        judge::Outcome::Failed => NonSuccessKind::Failure,
+        _ => NonSuccessKind::Error,
+    };
+    let replay = seeds.replay.as_deref().unwrap_or_default();
+    let mut status = TestCaseStatus::non_success(kind);
+    status
+        .set_message(seeds.summary())
+        .set_description(format!("{} {replay}", seeds.sentences(shown)).trim_end());
+    status
 }
 
 pub(crate) fn failure(reason: &str) -> TestCaseStatus {

@@ -6,6 +6,7 @@ use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::Measure;
 use crate::insight::events::message::count;
+use crate::insight::judge::Outcome;
 use crate::insight::monitor::and_more;
 use crate::insight::triage::Symptom;
 use crate::session::replay::findings::Findings;
@@ -26,7 +27,8 @@ pub(super) fn text(
     let mut harms = main.iter().flat_map(|it| &it.problem.harms);
     let error = harms.find_map(|it| details.findings.error_of(it.symptom, &it.whole()));
 
-    let mut sentences = Vec::from_iter(unmet(report).or_else(|| held(report)));
+    let mut sentences = of_check(report, details);
+    sentences.extend(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
     sentences.extend(error.map(|(name, _)| format!("The main error was {name}")));
     match details
@@ -87,6 +89,7 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
         Some(unmet) => sentences.insert(0, unmet),
         None => sentences.extend(held(report)),
     }
+    sentences.splice(..0, of_check(report, details));
 
     sentences.extend(circumstances(details).filter(|_| has_circumstances));
     sentences.extend(latency::sentences(&details.services));
@@ -96,6 +99,25 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
     sentences.extend(first_caveat(details, Caveat::is_about_verdict));
     sentences.extend(conclusions(report, details));
     sentences.join(". ") + "."
+}
+
+/// The sentences on what `--strict` and `--seeds` add to the verdict.
+fn of_check(report: &Report, details: &Details) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if details.fails_by_caveats() && report.verdict() != Outcome::Failed {
+        let caveats = count(details.caveats.len() as u64, "caveat");
+        sentences.push(format!(
+            "The check fails, because --strict counts {caveats}"
+        ));
+    }
+    if let Some(seeds) = &details.seeds {
+        sentences.push(if report.expectations.is_empty() {
+            "No seed can fail without an expectation".to_owned()
+        } else {
+            format!("{}; this is seed {}", seeds.summary(), report.seed)
+        });
+    }
+    sentences
 }
 
 /// The sentences on what the run leaves open, or else that it needs no change.

@@ -12,7 +12,8 @@ use crate::insight::triage::Symptom;
 use crate::os::output::Destination;
 use crate::session::replay::fixes::Trial;
 use crate::text::number::{self, plural};
-use crate::text::strings::escaped;
+use crate::text::strings::{append, escaped, titled};
+use crate::text::wrap::wrapped_command;
 
 /// The maximum line width.
 pub(super) const COLUMNS: usize = 80;
@@ -43,7 +44,7 @@ impl Verbosity {
 pub(super) fn render(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> String {
     let mut text = reports(outcomes, details, verbosity);
     if 1 < outcomes.len() {
-        summary(&mut text, outcomes);
+        summary(&mut text, outcomes, details);
     }
     text
 }
@@ -90,11 +91,7 @@ fn reports(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> S
 }
 
 fn heading(text: &mut String, report: &Report) {
-    line(
-        text,
-        "",
-        &format!("{}: {}", escaped(&report.scenario), escaped(&report.title)),
-    );
+    line(text, "", &titled(&report.scenario, &report.title));
     let how = if report.ended {
         "completed"
     } else {
@@ -118,10 +115,21 @@ fn one(text: &mut String, report: &Report, details: &Details, verbosity: Verbosi
         line(text, "  ", &focus.text());
     }
 
+    if let Some(seeds) = &details.seeds {
+        append(text, format_args!("\n{}\n", seeds.heading()));
+        line(text, "  ", &seeds.sentences(report.seed));
+        if let Some(command) = seeds
+            .replay
+            .as_ref()
+            .filter(|_| seeds.outcome() != judge::Outcome::Held)
+        {
+            append(text, format_args!("{}\n", wrapped_command(command, 4)));
+        }
+    }
     if !details.caveats.is_empty() {
         text.push_str("\nCaveats\n");
     }
-    for caveat in &details.caveats {
+    for caveat in details.shown_caveats() {
         line(text, "  - ", &caveat.text());
     }
 
@@ -466,15 +474,18 @@ fn record_line_if_any(text: &mut String, what: &str, count: u64) {
     }
 }
 
-fn summary(text: &mut String, outcomes: &[Outcome]) {
+fn summary(text: &mut String, outcomes: &[Outcome], details: &[Details]) {
     let mut failed = 0;
     let mut inconclusive = 0;
     let mut unloadable = 0;
-    for outcome in outcomes {
+    for (index, outcome) in outcomes.iter().enumerate() {
         match outcome {
             Outcome::Ran(report) => {
-                failed += usize::from(report.verdict() == judge::Outcome::Failed);
-                inconclusive += usize::from(report.verdict() == judge::Outcome::Inconclusive);
+                let verdict = details
+                    .get(index)
+                    .map_or(report.verdict(), |it| it.verdict(report));
+                failed += usize::from(verdict == judge::Outcome::Failed);
+                inconclusive += usize::from(verdict == judge::Outcome::Inconclusive);
             }
             Outcome::Unloadable { .. } => unloadable += 1,
         }

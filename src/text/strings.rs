@@ -129,6 +129,14 @@ pub(crate) fn one_line(command: &str) -> String {
     text
 }
 
+/// `name: title`, escaped, or the name alone if it is the title too.
+pub(crate) fn titled(name: &str, title: &str) -> String {
+    if name == title {
+        return escaped(name);
+    }
+    escaped(&format!("{name}: {title}"))
+}
+
 /// Replaces the items after the first `shown` with one that counts them, unless it is a single one.
 pub(crate) fn fold_rest(items: &mut Vec<String>, shown: usize, rest: impl Fn(usize) -> String) {
     if let Some(more @ 2..) = items.len().checked_sub(shown) {

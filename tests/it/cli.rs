@@ -1,6 +1,7 @@
 //! Tests of the command line: subcommands, reports, output files and secrets.
 
 mod basics;
+mod checks;
 mod diff;
 mod first_scenario;
 mod keys;

@@ -58,6 +58,7 @@ pub struct OutputArgs {
 #[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct RunOptions {
     /// Rule files and metric naming.
     #[command(flatten)]
@@ -71,6 +72,14 @@ pub struct RunOptions {
     /// 0 or unlimited. By default, a run of up to 12M events is tested. Implies --headless.
     #[arg(long, value_name = "EVENTS")]
     pub(crate) replay_budget: Option<Budget>,
+    /// Run N seeds, starting with --seed or the scenario's, and fail if any of them fails. The
+    /// report describes the first that does. Implies --headless.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(conflicts_with = "serve_metrics")]
+    pub(crate) seeds: Option<u32>,
+    /// Also fail if the report has a caveat. Implies --headless.
+    #[arg(long = "strict")]
+    pub(crate) is_strict: bool,
     /// Print only the summary and the answer, as on a terminal. Implies --headless.
     #[arg(long, short = 'q', conflicts_with = "verbose")]
     brief: bool,
@@ -82,6 +91,15 @@ pub struct RunOptions {
 }
 
 impl RunOptions {
+    /// Whether an option asks for a report instead of the dashboard.
+    pub(crate) fn wants_report(&self) -> bool {
+        self.logs.is_some()
+            || self.replay_budget.is_some()
+            || self.seeds.is_some()
+            || self.is_strict
+            || self.verbosity().is_some()
+    }
+
     /// `None` if the destination decides.
     pub(crate) fn verbosity(&self) -> Option<Verbosity> {
         let verbose = self.verbose.then_some(Verbosity::Verbose);

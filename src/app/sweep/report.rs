@@ -13,6 +13,7 @@ use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::os::Exit;
 use crate::text::columns::Columns;
+use crate::text::strings::titled;
 use crate::text::strings::{csv_cell, escaped};
 
 /// The version of the JSON report.
@@ -69,7 +70,7 @@ impl<'a> Report<'a> {
     pub(super) fn text(self, out: &mut dyn Write) -> io::Result<()> {
         let plan = self.plan;
         let spec = &self.plan.spec;
-        writeln!(out, "{}: {}", escaped(&spec.scenario), escaped(&spec.title))?;
+        writeln!(out, "{}", titled(&spec.scenario, &spec.title))?;
         let flags = [
             ("set", &spec.set[..]),
             ("vary", &spec.vary[..]),

@@ -59,12 +59,12 @@ pub(super) struct Record {
     cell: usize,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     at: Option<u64>,
-    seed: u64,
-    outcome: Outcome,
+    pub(super) seed: u64,
+    pub(super) outcome: Outcome,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     why: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    caveats: Vec<String>,
+    pub(super) caveats: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     problems: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -40,6 +40,8 @@ pub(super) struct Subject {
     pub(super) plan: Plan,
     /// The scenario with `--set`, but nothing varied.
     pub(super) base: Loaded,
+    /// A run stops here, unless its scenario ends earlier.
+    until: SimTime,
     _frozen: input::Frozen,
 }
 
@@ -62,6 +64,7 @@ impl Subject {
         let mut subject = Self {
             plan,
             base,
+            until: SimTime::NEVER,
             _frozen: frozen,
         };
         subject.plan.spec.seed = subject.base.config.seed;
@@ -105,6 +108,21 @@ impl Subject {
         }
         subject.plan.spec = spec;
         Ok(subject)
+    }
+
+    /// A single cell, with `seeds` runs from the seed of `base`.
+    pub(super) fn of_seeds(base: Loaded, seeds: u32, until: SimTime) -> Result<Self, String> {
+        let plan = Plan::new(Spec {
+            seed: base.config.seed,
+            seeds,
+            ..Spec::default()
+        })?;
+        Ok(Self {
+            plan,
+            base,
+            until,
+            _frozen: input::freeze(),
+        })
     }
 
     /// Loads the scenario of one run.
@@ -281,7 +299,7 @@ impl Subject {
         }
         let _settling = interrupt::stop_at(stop);
         let continues = |_now| !stop.load(Ordering::Relaxed);
-        session.advance_while(SimTime::NEVER, continues).ok()?;
+        session.advance_while(self.until, continues).ok()?;
         session.finish();
         let sampler = session.insight().sampler();
         let metrics = tracked.into_iter().map(|tracked| {

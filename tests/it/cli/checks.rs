@@ -1,0 +1,203 @@
+//! Tests the options with which CI gates a change: `--seeds` and `--strict` of `run` and `lint`.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use serde_json::{Value, json};
+
+use crate::support::sandbox::{SECRET, Sandbox};
+
+/// With `acks=1`, the crash loses a record only if one is on its way to the followers.
+const GATE: &str = r#"
+scenario.duration = "16s"
+cluster.brokers = 3
+topic = [{ name = "orders", replication-factor = 3 }]
+producer = [{ name = "shop", config = { acks = "1", linger.ms = 0 }, load = [{ topic = "orders", rate = 300, arrival = "poisson" }] }]
+timeline = [{ at = "2s", do = "broker kill leader:orders-0 --for 11s" }]
+expect = [{ no = ["lost"] }]
+"#;
+const SEEDS: u64 = 12;
+
+fn gate() -> Sandbox {
+    let sandbox = Sandbox::empty();
+    sandbox.write("gate.toml", GATE);
+    sandbox
+}
+
+/// The seeds that fail and those that hold, each in a process of its own.
+fn single_runs(sandbox: &Sandbox) -> (Vec<u64>, Vec<u64>) {
+    (1..=SEEDS).partition(|seed| {
+        let line = format!("gate.toml -q --replay-budget 0 --seed {seed}");
+        sandbox.command(&line).output().unwrap().status.code() == Some(1)
+    })
+}
+
+#[test]
+fn a_check_fails_with_the_seeds_that_fail_alone_and_says_how_to_replay_the_first() {
+    let sandbox = gate();
+    let (failing, lucky) = single_runs(&sandbox);
+    assert!(!failing.is_empty() && !lucky.is_empty(), "{failing:?}");
+
+    let check = format!("run gate.toml --seeds {SEEDS} --replay-budget 0 --set linger.ms=0");
+    let report = sandbox.run(&format!("{check} --format json"), 1).json();
+    assert_eq!(report["seeds"]["failed"], json!(failing));
+    assert_eq!(report["seed"], failing[0]);
+
+    let replay = report["seeds"]["replay"].as_str().unwrap();
+    let again = format!("{} --format json", replay.strip_prefix("kdrill ").unwrap());
+    assert_eq!(sandbox.run(&again, 1).json()["digest"], report["digest"]);
+
+    let summary = format!("{} of {SEEDS} seeds failed", failing.len());
+    sandbox
+        .run(&format!("{check} -q"), 1)
+        .has(&summary)
+        .has(replay);
+    sandbox
+        .run(&format!("{check} --format junit"), 1)
+        .has(&format!("<failure message=\"{summary}\""));
+
+    // A pass by chance names the command, and fails only a strict check.
+    let single = format!("gate.toml -q --seed {}", lucky[0]);
+    let advice = format!("run `kdrill gate.toml --seed {} --seeds 20`", lucky[0]);
+    sandbox.run(&single, 0).has(&advice);
+    sandbox
+        .run(&format!("{single} --strict"), 1)
+        .has("The check fails, because --strict counts 1 caveat");
+    let single = format!("gate.toml --strict --seed {}", lucky[0]);
+    sandbox
+        .run(&format!("{single} --format junit"), 1)
+        .has("failures=\"1\"");
+    sandbox
+        .run(&format!("{single} --format csv"), 1)
+        .has("--strict fails on a caveat");
+    sandbox.run(&format!("{single} --seeds 1"), 1);
+}
+
+#[test]
+fn a_folder_is_checked_with_every_seed_and_a_safe_producer_passes_a_strict_check() {
+    let sandbox = gate();
+    sandbox.write("safe.toml", GATE.replace("acks = \"1\"", "acks = \"all\""));
+    let line = format!("run . --seeds {SEEDS} --replay-budget 0 -q");
+    sandbox.run(&line, 1).has("2 scenarios: 1 held, 1 failed");
+
+    let report = sandbox
+        .run("safe.toml --seeds 4 --strict --format json", 0)
+        .json();
+    assert_eq!(report["seeds"]["failed"], json!([]));
+    assert_eq!(report["failed_by_strict"], false);
+    assert_eq!(report["seeds"]["is_evenly_paced"], false);
+
+    sandbox.write(
+        "even.toml",
+        sandbox
+            .read("safe.toml")
+            .replace(", arrival = \"poisson\"", ""),
+    );
+    sandbox
+        .run("even.toml --seeds 2 -q", 0)
+        .has("at the same times with every seed");
+}
+
+#[test]
+fn seeds_that_stop_before_their_verdict_are_inconclusive() {
+    let sandbox = gate();
+    sandbox
+        .run("gate.toml --seeds 3 --until 1s -q", 3)
+        .has("0 held, 0 failed, 3 inconclusive");
+    sandbox
+        .run("gate.toml --seeds 3 --set expect=[] -q", 0)
+        .has("No seed can fail");
+}
+
+#[test]
+fn the_outputs_of_a_single_run_are_refused_with_several_seeds() {
+    for option in ["--format csv", "--trace t.jsonl", "--logs logs"] {
+        gate()
+            .run(&format!("gate.toml --seeds 2 {option}"), 2)
+            .has("choose the run with --seed");
+    }
+    gate().run("gate.toml --seeds 0", 2);
+}
+
+fn lint(settings: &str, options: &str, code: i32) -> Value {
+    let sandbox = Sandbox::empty();
+    sandbox.write("p.properties", settings.replace(' ', "\n"));
+    sandbox.run(&format!("lint p.properties {options}"), 0);
+    let line = format!("lint p.properties --strict --format json {options}");
+    sandbox.run(&line, code).json()
+}
+
+#[test]
+fn a_strict_lint_fails_for_each_risk_to_data_and_for_nothing_else() {
+    let with_secret = format!("acks=all ssl.key.password={SECRET}");
+    #[rustfmt::skip]
+    let cases: [(&str, &str, &[&str]); 10] = [
+        ("acks=1 retries=3", "", &["guarantees", "retries"]),
+        ("acks=0", "", &["guarantees"]),
+        ("enable.idempotence=false", "", &["guarantees"]),
+        ("retries=3", "", &["retries"]),
+        ("acks=all", "--client librdkafka", &["guarantees"]),
+        ("max.request.size=20971520", "--value-bytes 5MB", &["size"]),
+        ("max.request.size=1000", "--value-bytes 2000", &["size"]),
+        ("max.request.size=20971520 linger.ms=500 schema.registry.url=x", "", &[]),
+        ("enable.idempotence=true", "--client librdkafka", &[]),
+        (&with_secret, "", &[]),
+    ];
+    for (settings, options, expected) in cases {
+        let report = lint(settings, options, (!expected.is_empty()).into());
+        let risks = report["risks"].as_array().unwrap().iter();
+        let topics: Vec<_> = risks.map(|it| it["topic"].as_str().unwrap()).collect();
+        assert_eq!(topics, expected, "{settings}");
+    }
+
+    let open = lint("linger.ms=5 acks=${ACKS}", "", 3);
+    assert_eq!(open["undecided"], json!(["acks"]));
+}
+
+#[test]
+fn the_settings_that_lint_advises_remove_the_risk() {
+    for (settings, options) in [
+        ("acks=1 retries=0", ""),
+        (
+            "enable.idempotence=false max.in.flight.requests.per.connection=10",
+            "",
+        ),
+        ("acks=1", "--client librdkafka"),
+    ] {
+        let report = lint(settings, options, 1);
+        let texts = report["risks"].as_array().unwrap().iter();
+        let advice = texts.map(|it| it["text"].as_str().unwrap().rsplit_once("Set ").unwrap().1);
+        let advice: Vec<_> = advice.map(|it| it.trim_end_matches('.')).collect();
+        lint(&format!("{settings} {}", advice.join(" ")), options, 0);
+    }
+}
+
+#[test]
+fn lint_tells_a_brokers_file_with_a_stray_key_from_a_producers() {
+    let sandbox = Sandbox::empty();
+    let broker = "node.id=1\nlog.dirs=/data\nnum.partitions=6\nmax.request.size=9999999";
+    sandbox.write("a.properties", broker);
+    sandbox
+        .run("lint a.properties", 2)
+        .has("A broker ignores max.request.size");
+
+    sandbox.write(
+        "b.properties",
+        "min.insync.replicas=2\nnum.partitions=6\nacks=all",
+    );
+    sandbox
+        .run("lint b.properties", 0)
+        .has("Risks to data: none");
+}
+
+#[test]
+fn a_comment_after_a_value_is_named_as_the_mistake() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("p.properties", "linger.ms=20  # fuller batches");
+    sandbox
+        .run("lint p.properties", 2)
+        .has("a comment needs its own line");
+    sandbox.write("server.properties", "node.id=1\nnum.partitions=6 # six");
+    sandbox
+        .run("new --describe server.properties", 0)
+        .has("a comment needs its own line");
+}
