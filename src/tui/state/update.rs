@@ -121,6 +121,7 @@ impl Model {
         };
         if is_key {
             self.notice = None;
+            self.view_mut().is_save_unread = false;
         }
         // A key can put other rows or another run into a pane.
         if is_key && !matches!(input, InputMsg::Msg(Msg::Edit(_) | Msg::TogglePause)) {

@@ -22,7 +22,6 @@ use crate::tui::state::console::Console;
 use crate::tui::state::demo::Demo;
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::end_card::CardState;
-use crate::tui::state::model::Notice;
 use crate::tui::state::pacing::Pacing;
 use crate::tui::state::pane::{PANES, Pane};
 use crate::tui::state::preset::Preset;
@@ -120,8 +119,8 @@ pub(crate) struct ViewState {
     pub(crate) controls: ControlSet,
     /// Set until the front end has answered it.
     pub(crate) save: Option<SaveRequest>,
-    /// The notice that answered the last one. An end card that opens by itself leaves it in place.
-    pub(crate) save_result: Option<Notice>,
+    /// Whether no key has followed its answer. An end card then leaves that notice in place.
+    pub(crate) is_save_unread: bool,
     /// What the end of the tour restores.
     pub(crate) before_tour: Option<BeforeTour>,
     /// The library scenario that the user has chosen on the end card.

@@ -182,7 +182,7 @@ fn leave(model: &mut Model, session: &Session) -> Option<Task> {
 
 /// Makes room for the card's keys. The result of a save stays until the next key.
 fn clear_notice(model: &mut Model) {
-    if model.notice != model.view().save_result {
+    if !model.view().is_save_unread {
         model.notice = None;
     }
 }

@@ -72,7 +72,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Save(request) => model.view_mut().save = Some(request),
         FrontEndMsg::Saved => {
             model.view_mut().save = None;
-            model.view_mut().save_result = model.notice.clone();
+            model.view_mut().is_save_unread = true;
         }
         FrontEndMsg::Secrets(secrets) => model.prompt.secrets = secrets,
         FrontEndMsg::CompletionNotes(notes) => model.view_mut().completion_notes = notes,
