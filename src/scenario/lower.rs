@@ -204,8 +204,7 @@ fn lower_run(
     let expectations = expect::expectations(&mut world, root, &config);
     let mut translated = None;
     let (root, naming) = prometheus::lower(&mut world, root, &mut translated, config.sample);
-    let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
-    let playbook = rehearsal::playbook(&mut world, root, &config, first);
+    let playbook = rehearsal::playbook(&mut world, root, &config, &timeline);
     // A further warning could change the verdict of a rehearsal or a challenge.
     let is_watched = playbook.is_none() && root.table("challenge").is_none();
     let mut optional_history = topic::histories(&mut world, root, &mut config, declared);

@@ -99,7 +99,7 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "begins",
             DURATION,
             "earliest time at which the outcome can be decided; defaults to the first timeline \
-             entry",
+             entry that is not `routine`",
         ),
         optional(
             "deadline",

@@ -9,6 +9,7 @@ use crate::rehearsal::playbook::{Alert, Check, Playbook, Predicate, Twist, Victo
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
+use crate::sim::command::operation::Operation;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, nearest};
@@ -36,13 +37,12 @@ const FORMS: [(&str, &[&str]); 5] = [
 /// Keys that are allowed with every form of condition.
 const BESIDE: [&str; 4] = ["name", "say", "for", "follow-up"];
 
-/// The rehearsal's playbook; `None` if the scenario is not a rehearsal. `first` is the time of the
-/// first timeline entry.
+/// The rehearsal's playbook; `None` if the scenario is not a rehearsal.
 pub(super) fn playbook(
     world: &mut World<'_>,
     root: Fields<'_>,
     config: &Config,
-    first: SimTime,
+    timeline: &[(SimTime, Operation)],
 ) -> Option<Playbook> {
     // The playbook of a challenge's base would give the answer away.
     if challenge::own(root, world.main).is_some() {
@@ -54,11 +54,16 @@ pub(super) fn playbook(
     }
     let alerts = alerts(world, root, config);
     let alert_names: Vec<&str> = alerts.iter().map(|alert| alert.name.as_str()).collect();
+    let routine = playbook::routine(root, config);
+    let mut faults = timeline
+        .iter()
+        .filter(|(_, it)| !it.steps.iter().all(|step| routine.contains(step)));
+    let first = faults.next().or(timeline.first());
     let mut plan = Playbook {
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
-        begins: first,
-        routine: playbook::routine(root, config),
+        begins: first.map_or(SimTime::ZERO, |(at, _)| *at),
+        routine,
         ..Playbook::default()
     };
     if root

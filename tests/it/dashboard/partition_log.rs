@@ -394,3 +394,30 @@ mod slow {
         }
     }
 }
+
+#[test]
+fn a_failed_record_that_is_stored_twice_counts_once_as_failed_but_written() {
+    let text = r#"scenario.duration = "60s"
+        cluster.brokers = 1
+        topic = [{ name = "t" }]
+        timeline = [{ at = "5s", do = "responses swallow 1 --count 40" }]
+
+        [[producer]]
+        name = "p"
+        config = { enable.idempotence = false, retries = 1, request.timeout.ms = 1000 }
+        load = [{ topic = "t", rate = 20 }]"#;
+    let settings = Settings::new(Colors::None, Charset::Unicode);
+    let stage = expanded(Stage::of(crate::support::written(text), (200, 36), settings).at(18.0));
+
+    let screen = drawn(&stage, 200, 36);
+    let counts = Regex::new(r"(\d+) failed but written").expect("a pattern");
+    let counts: Vec<_> = counts
+        .captures_iter(&screen)
+        .map(|it| it[1].to_owned())
+        .collect();
+    assert!(
+        screen.contains("duplicated") && counts.len() == 2,
+        "{screen}"
+    );
+    assert_eq!(counts[0], counts[1], "{screen}");
+}

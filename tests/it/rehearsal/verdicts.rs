@@ -389,3 +389,13 @@ fn one_groups_skipped_records_do_not_hide_another_groups() {
         assert_eq!(own.count(), 1, "{harm:#?}");
     }
 }
+
+#[test]
+fn an_incident_begins_with_its_first_fault_and_not_with_a_routine_change() {
+    let routine = r#"timeline = [{ at = "1s", do = "rate shop 11", routine = true }, "#;
+    let debrief = attempt(
+        &INCIDENT.replace("timeline = [", routine),
+        &[(10, "rollback billing")],
+    );
+    assert_eq!(debrief["times"]["begins"], 5.0);
+}

@@ -202,6 +202,17 @@ fn an_application_that_reports_its_failed_sends_passes_the_suite() {
 }
 
 #[test]
+fn a_false_count_fails_an_application_that_then_exits_with_an_error() {
+    let boasting = |bootstrap: &str| {
+        let acknowledged = produce(bootstrap, -1);
+        format!("echo kdrill: delivered 9; [ {acknowledged} = 9 ]")
+    };
+    let (code, report) = suite(&Sandbox::empty(), "--only rejected-records", boasting);
+    assert_eq!(code, 1, "{report}");
+    assert!(report.contains("stated as delivered"), "{report}");
+}
+
+#[test]
 fn the_suite_runs_custom_fault_files_on_a_custom_cluster() {
     let sandbox = Sandbox::empty();
     sandbox.write(

@@ -47,6 +47,11 @@ impl Account {
                 absent => not_stored(absent, baseline),
             };
             account.report = Some(format!("reported: {}; {records}", ending(run.ending)));
+            // An exit with an error does not take back a false count.
+            account.findings = absence.findings;
+            account
+                .findings
+                .retain(|it| it.basis == Some(Basis::Statement));
         } else {
             account.weigh(absence, &worker, &letters, run, baseline);
         }

@@ -323,20 +323,24 @@ fn reader(
 fn unacknowledged(ledger: &Ledger, index: PartitionIndex, partition: LogView<'_>) -> Vec<Site> {
     let from = partition.end_offset().saturating_sub(FAILED_OFFSETS_MAX);
     let mut sites: Vec<Site> = Vec::new();
+    let mut seen = SortedSet::new();
     for batch in partition.batches_from(from) {
         let ordinals = batch.first_ordinal..batch.first_ordinal + u64::from(batch.records);
         if !ledger.is_unacknowledged((batch.producer, index), &ordinals) {
             continue;
         }
-        match sites.last_mut() {
-            Some(last) if last.offsets.end == batch.base_offset => {
-                last.offsets.end = batch.end_offset();
+
+        // A further copy of a record is a duplicate, which has a site of its own.
+        let records = (batch.base_offset..).zip(ordinals);
+        for (offset, _) in records.filter(|&(_, ordinal)| seen.insert((batch.producer, ordinal))) {
+            match sites.last_mut() {
+                Some(last) if last.offsets.end == offset => last.offsets.end += 1,
+                _ => sites.push(Site {
+                    offsets: offset..offset + 1,
+                    kind: SiteKind::Unacknowledged,
+                    at: batch.appended,
+                }),
             }
-            _ => sites.push(Site {
-                offsets: batch.base_offset..batch.end_offset(),
-                kind: SiteKind::Unacknowledged,
-                at: batch.appended,
-            }),
         }
     }
     sites
