@@ -28,6 +28,7 @@ mod setting;
 mod tests;
 pub(crate) mod tools;
 pub mod units;
+mod verbs;
 pub mod words;
 
 // Public paths of modules that are defined elsewhere.

@@ -3,6 +3,7 @@
 mod compat;
 
 use std::fmt::Write as _;
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -16,15 +17,18 @@ use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::library::{Entry, Match, Reason};
 use crate::scenario::transplant::standalone;
 use crate::scenario::{self, Overrides, Verdict, library, select};
-use crate::text::strings::escaped;
-use crate::text::wrap::wrapped_command;
+use crate::text::strings::{abridged, escaped};
+use crate::text::wrap::{labelled, wrapped_command};
 
 pub use compat::{check, list, metrics, show};
 
+/// The most matches of a search that a terminal shows.
+const MATCHES_MAX: usize = 15;
+
 #[derive(Default, Args)]
 pub(crate) struct ListOptions {
-    /// List only the scenarios with these words in their name, title, question, description or
-    /// captions, or those for this symptom, error message or class.
+    /// List only this group, the scenarios with these words in their name, title, question,
+    /// description or captions, or those for this symptom, error message or class.
     #[arg(value_name = "TERM", allow_negative_numbers = true)]
     terms: Vec<String>,
 }
@@ -119,33 +123,48 @@ pub(crate) fn print_problems(options: &CheckOptions) -> Exit {
 }
 
 pub(crate) fn print_library(options: &ListOptions) -> Exit {
+    let is_terminal = std::io::stdout().is_terminal();
     let mut entries = library::list();
-    let mut text = String::new();
     let term = options.terms.join(" ");
-    if term.trim().is_empty() {
-        text.push_str("start here\n");
-        for (number, (name, subject)) in (1..).zip(library::PATH) {
-            let entry = entries.iter().find(|it| it.name == name);
-            let title = entry.map_or("", |it| &it.title);
-            let _written = writeln!(text, "  {number}. kdrill {name:<14}  {subject}: {title}");
-        }
-    }
+    let term = term.trim();
+    let mut text = if term.is_empty() {
+        path(&entries)
+    } else {
+        String::new()
+    };
     entries.stable_sort_by_key(|it| (!is_incident(it), it.level.filter(|_| is_incident(it))));
-    let results = library::search(&entries, &term);
+    if is_terminal && term.is_empty() {
+        return print(&(text + &groups(&entries)));
+    }
+
+    // A terminal shows a group whole, and of any other search about a screen and a half.
+    let is_group = is_terminal && entries.iter().any(|it| it.category == term);
+    entries.retain(|it| !is_group || it.category == term);
+    let shown_max = if is_terminal && !is_group {
+        MATCHES_MAX
+    } else {
+        usize::MAX
+    };
+    let results = library::search(&entries, term);
     let matches = results.matches;
     let first = results.diagnoses.first();
     if matches.is_empty() {
         let advice = match first {
             Some(error) => format!("\n{}", symptoms::summary(error)),
-            None => symptoms::suggestions(&explain::symptoms(&term)),
+            None => symptoms::suggestions(&explain::symptoms(term)),
         };
         print_error(format!("no scenario matches\n{advice}").trim_end());
         return Exit::Failed;
     }
-    text.extend(first.filter(|_| results.is_symptom).map(symptoms::summary));
+    text.extend(
+        first
+            .filter(|_| results.is_symptom && !is_group)
+            .map(symptoms::summary),
+    );
     let mut heading = "";
-    for found in &matches {
+    for found in matches.iter().take(shown_max) {
         let own = match found.reason {
+            _ if is_group => term,
             Reason::Error => "scenarios for this error (`kdrill explain` tells them apart)",
             Reason::Title if results.is_symptom => "scenarios with these words",
             Reason::Title => &found.entry.category,
@@ -158,7 +177,35 @@ pub(crate) fn print_library(options: &ListOptions) -> Exit {
         }
         describe(found, &mut text);
     }
+    if let Some(more @ 1..) = matches.len().checked_sub(shown_max) {
+        let _written = writeln!(
+            text,
+            "\n{more} more match; add a word, or pipe the list to see all"
+        );
+    }
     print(text.trim_start())
+}
+
+/// The first lessons, in their order.
+fn path(entries: &[Entry]) -> String {
+    let mut text = "start here\n".to_owned();
+    for (number, (name, subject)) in (1..).zip(library::PATH) {
+        let entry = entries.iter().find(|it| it.name == name);
+        let title = entry.map_or("", |it| &it.title);
+        let _written = writeln!(text, "  {number}. kdrill {name:<14}  {subject}: {title}");
+    }
+    text
+}
+
+/// Each group with its size and its first names. `entries` are sorted by group.
+fn groups(entries: &[Entry]) -> String {
+    let mut text = "\ngroups\n".to_owned();
+    for group in entries.chunk_by(|one, other| one.category == other.category) {
+        let names: Vec<_> = group.iter().map(|it| &it.name).collect();
+        let label = format!("  {}", group[0].category);
+        labelled(&mut text, &label, 18..80, &abridged(&names));
+    }
+    text + "\n`kdrill list GROUP` describes a group, and `kdrill list WORDS` searches them all.\n"
 }
 
 fn is_incident(entry: &Entry) -> bool {

@@ -67,6 +67,9 @@ pub struct Request {
 pub(crate) struct Options {
     #[command(flatten)]
     cluster: ClusterOptions,
+    /// Print only the summaries, the changes and the caveats. Implies --headless.
+    #[arg(long = "brief", short = 'q')]
+    pub(crate) is_brief: bool,
 }
 
 /// One of the two, as people know it.
@@ -110,7 +113,10 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
     let text = match request.format {
-        Format::Text => text::render(&comparison, &summaries, &changes, &caveats, &assumptions),
+        Format::Text => {
+            let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
+            opening + &text::details(&comparison, &summaries, options.is_brief)
+        }
         Format::Json => comparison.json_with(&summaries, &changes, &caveats, &assumptions),
     };
     match destination.write(&text) {

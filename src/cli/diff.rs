@@ -78,6 +78,7 @@ impl Diff {
     pub(super) fn run(self) -> Result<ExitCode, Exit> {
         let args = self.args;
         let wants_report = args.headless || args.format.is_some() || args.output.is_some();
+        let wants_report = wants_report || self.options.is_brief;
         let request = Request {
             b: args.b.unwrap_or_else(|| args.a.clone()),
             a: args.a,

@@ -27,6 +27,7 @@ use super::setting;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
 use super::tools::{Tool, ToolOutput};
+use super::verbs::verb_exists;
 use super::words::{self, Word};
 use crate::secrets::Secrets;
 use crate::text::pattern::is_in;
@@ -152,7 +153,7 @@ fn resolve_unmasked(
         words: &words,
         end: line.trim_end().len(),
     };
-    verb_exists(&place)?;
+    verb_exists(place.words, place.end, &GRAMMAR)?;
     let texts = words.iter().map(|word| word.text.as_str());
     let parsed = PARSER
         .with_borrow_mut(|parser| parser.try_get_matches_from_mut(texts))
@@ -220,68 +221,6 @@ impl Places<'_> {
             .rev()
             .find(same)
             .map_or(self.end..self.end, |word| word.range.clone())
-    }
-}
-
-/// Checks that the command and its subcommands exist.
-fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
-    let mut definition = &*GRAMMAR;
-    let mut words = place.words.iter();
-    while definition.has_subcommands() {
-        let known: Vec<&str> = definition
-            .get_subcommands()
-            .filter(|command| !command.is_hide_set())
-            .map(clap::Command::get_name)
-            .collect();
-        let choices = || format!("expected {}", listed(&known, "or"));
-        let Some(word) = next_verb(&mut words, definition) else {
-            let message = match place.words.last() {
-                Some(last) => format!("missing subcommand after `{}`", last.text),
-                None => "empty command".to_owned(),
-            };
-            return Err(Problem::new(message, place.end..place.end).hint(choices()));
-        };
-        let Some(inner) = definition.find_subcommand(&word.text) else {
-            let message = format!("unknown command `{}`", word.text);
-            let near = nearest(&word.text, known.iter().copied());
-            let resembles = match near {
-                None => Resembles::Nothing,
-                Some(tool) if is_misspelled_tool(&word.text, tool) => Resembles::KafkaTool,
-                Some(_) => Resembles::Command,
-            };
-            let mut problem = Problem::new(message, word.range.clone()).maybe(near, choices);
-            if definition.get_name() == "broker" && word.text.starts_with("roll") {
-                problem = problem.hint("did you mean `broker restart * --roll`?");
-            }
-            return Err(problem.of_kind(Kind::UnknownCommand(resembles)));
-        };
-        definition = inner;
-    }
-    Ok(())
-}
-
-/// A name that is further from a tool's may be a team's own script, such as `kafka-rebalance.sh`.
-fn is_misspelled_tool(written: &str, tool: &str) -> bool {
-    let [written, tool] = [written, tool].map(|name| name.trim_end_matches(".sh"));
-    tool.starts_with("kafka-") && strsim::damerau_levenshtein(written, tool) <= 1 + tool.len() / 20
-}
-
-/// The next subcommand word, skipping any flags of `definition` that precede it.
-fn next_verb<'a>(
-    words: &mut impl Iterator<Item = &'a Word>,
-    definition: &clap::Command,
-) -> Option<&'a Word> {
-    loop {
-        let word = words.next()?;
-        let attached = word.text.split_once('=');
-        let flag = attached.map_or(&*word.text, |(flag, _)| flag);
-        let mut known = definition.get_arguments().filter_map(clap::Arg::get_long);
-        if !known.any(|it| flag.strip_prefix("--") == Some(it)) {
-            return Some(word);
-        }
-        if attached.is_none() {
-            words.next(); // Its value.
-        }
     }
 }
 

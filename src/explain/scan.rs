@@ -108,7 +108,15 @@ pub(crate) fn detections(text: &str) -> Vec<Detection> {
         | \\+ (?:[nrt]|u00[0-9a-fA-F]{2}) | &(?:quot|amp|lt|gt|apos);"
     );
     let original = text;
-    let text = noise.replace_all(text, " ");
+    // A serializer's frame shows that the record was not sent.
+    let text = noise.replace_all(text, |found: &regex::Captures<'_>| {
+        const FRAME: &str = "Serializer.serialize(";
+        if found[0].contains(FRAME) {
+            format!(" {FRAME}) ")
+        } else {
+            " ".to_owned()
+        }
+    });
     // A short text that names no other system is meant to be about Kafka.
     let is_report = text.len() <= REPORT_BYTES_MAX;
     let is_own = is_report && !search::names_other_system(&text);

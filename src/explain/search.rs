@@ -160,6 +160,8 @@ pub(super) fn prose(text: &str) -> String {
             .to_owned()
     };
     let joined = lines.join("\n").replace("topic partition", "partition");
+    let joined =
+        pattern!(r"(?i)\bread[ -]?(committed|uncommitted)\b").replace_all(&joined, "read_$1");
     let joined = Pattern::Homonym.regex().replace_all(&joined, "");
     let long = pattern!(r"(?-u)\b[A-Za-z]{6,12}\b");
     long.replace_all(&joined, corrected).into_owned()
@@ -174,9 +176,10 @@ fn sentences(prose: &str) -> Vec<Vec<Word>> {
 fn words(sentence: &str) -> Vec<Word> {
     let contraction =
         pattern!(r"(?i)\b(?:do|does|did|is|are|was|were|ca|wo|has|have|could|would)n['’`]?t\b");
-    // The names of settings and exceptions are single words. Other identifiers are split.
+    // The names of settings, exceptions and isolation levels are single words. Other identifiers
+    // are split.
     let token = pattern!(
-        r"\w+(?:\.\w+){2,}|\w+(?:Exception|Error)\b|[0-9]+|\p{Lu}+[\p{Ll}0-9]*|\p{L}[\p{Ll}0-9]*|[,;:]"
+        r"(?i:read_(?:un)?committed)|\w+(?:\.\w+){2,}|\w+(?:Exception|Error)\b|[0-9]+|\p{Lu}+[\p{Ll}0-9]*|\p{L}[\p{Ll}0-9]*|[,;:]"
     );
     let mut words = Vec::new();
     let mut clause = 0;

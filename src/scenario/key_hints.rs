@@ -13,12 +13,16 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::secrets::is_plausible_key;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
-use crate::text::pattern::is_in;
+use crate::text::pattern::{is_in, pattern};
 use crate::text::strings::{listed, nearest};
 
 /// A table, the words of keys that it lacks, and what to write instead.
 #[rustfmt::skip]
-const ELSEWHERE: [(&str, &str, &str); 21] = [
+const ELSEWHERE: [(&str, &str, &str); 23] = [
+    ("the scenario", "lag p99 blocked delivered",
+        "a limit belongs in an [[expect]] table; with --set, write 'expect=[{max-lag=5000}]'"),
+    ("value = { … }", "format type json avro protobuf encoding schema compression compressible",
+        COMPRESSIBLE),
     ("[cluster]", "rack racks zone zones az azs",
         "give each broker a table of its own: [[broker]] with id = 1 and rack = \"a\""),
     ("[cluster]", "version kafka", "write kafka = \"3.9\" in [scenario]"),
@@ -54,6 +58,26 @@ const ELSEWHERE: [(&str, &str, &str); 21] = [
 ];
 const KEYS: &str =
     "write key = { uniform = 1000 }, or for a hot key, key = { zipf = 2.0, count = 1000 }";
+
+const COMPRESSIBLE: &str = "the format matters only for compression: write compresses-to = 0.3, \
+    or give real values with value = { sample = \"values.jsonl\" }";
+
+/// A table, and a typical one to show beside its keys.
+#[rustfmt::skip]
+const EXAMPLES: [(&str, &str); 12] = [
+    ("[scenario]", "duration = \"60s\""),
+    ("[cluster]", "brokers = 3"),
+    ("[[topic]]", "name = \"orders\", partitions = 6 and replication-factor = 3"),
+    ("[[producer]]", "config.linger.ms = 20 and load = [{ topic = \"orders\", rate = 1000 }]"),
+    ("[[producer.load]]", "topic = \"orders\", rate = 1000 and value.bytes = 1024"),
+    ("[[consumer]]", "group = \"billing\", topic = \"orders\", members = 3 and rate = 500"),
+    ("[[timeline]]", "at = \"10s\" and do = \"broker kill 1 --for 30s\""),
+    ("[[expect]]", "no = [\"lost\"], or max-p99 = \"500ms\""),
+    ("[[quota]]", "client-id = \"shop\" and producer-byte-rate = \"1MiB/s\""),
+    ("key = { … }", "key = { uniform = 1000 }"),
+    ("value = { … }", "value = { bytes = 1024, compresses-to = 0.3 }"),
+    ("transaction = { … }", "transaction = { every = \"250ms\" }"),
+];
 
 /// A word of a key or metric, and the plain limit that it suggests.
 #[rustfmt::skip]
@@ -115,7 +139,11 @@ pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> Str
     let hint = if is_typo { None } else { specific() };
     hint.or(near.map(did_you_mean)).unwrap_or_else(|| {
         let names: Vec<&str> = spec.names().collect();
-        format!("valid keys in {}: {}", spec.name, listed(&names, "and"))
+        let keys = format!("valid keys in {}: {}", spec.name, listed(&names, "and"));
+        match EXAMPLES.iter().find(|(name, _)| *name == spec.name) {
+            Some((_, example)) => format!("for example, write {example}; {keys}"),
+            None => keys,
+        }
     })
 }
 
@@ -170,10 +198,16 @@ fn as_expectation(spec: &TableSpec, table: &Table, key: &str, node: &Node) -> Op
     Some(format!("write {example}"))
 }
 
+/// What to write instead of a word that a key does not take.
+pub(super) fn for_word(key: &str, word: &str) -> Option<&'static str> {
+    (key == "as" && has_word(word, "json avro protobuf")).then_some(COMPRESSIBLE)
+}
+
 /// What to write instead of a value of the wrong type.
 pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String> {
     let text = written(&node.value);
     match key {
+        _ if let Some(number) = in_digits(&text) => Some(format!("write {key} = {number}")),
         "replicas" if text.parse::<u16>().is_ok() => {
             Some(format!("for a count, write replication-factor = {text}"))
         }
@@ -192,6 +226,29 @@ pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String>
         "below" | "above" | "equals" => Some(in_unit(table.get("metric")?.as_text()?, key, &text)),
         _ => None,
     }
+}
+
+/// A whole number such as `10k` or `10,000` as TOML takes it.
+pub(super) fn in_digits(text: &str) -> Option<String> {
+    if pattern!(r"^[1-9][0-9]{0,2}(,[0-9]{3})+$").is_match(text) {
+        return Some(text.replace(',', ""));
+    }
+    let millionths = units::record_rate(text).ok()?;
+    let is_whole = text.ends_with(['k', 'K', 'M']) && millionths.is_multiple_of(1_000_000);
+    is_whole.then(|| (millionths / 1_000_000).to_string())
+}
+
+/// What to write for a quantity with a comma between its digits. Before three digits, the comma
+/// may separate thousands.
+pub(super) fn without_comma(text: &str) -> Option<String> {
+    let decimals = pattern!(r"^[0-9]+,([0-9]+)").captures(text.trim())?;
+    let text = text.replace(' ', "");
+    let [decimal, whole] = [".", ""].map(|it| text.replace(',', it));
+    Some(match (decimals[1].len(), text.matches(',').count()) {
+        (3, 1) => format!("write \"{whole}\", or \"{decimal}\" with a decimal point"),
+        (_, 1) => format!("write \"{decimal}\""),
+        _ => format!("write \"{whole}\""),
+    })
 }
 
 /// The bare number for a bound that was written with a unit.

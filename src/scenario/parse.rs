@@ -2,7 +2,9 @@
 
 use toml::de::DeTable;
 
+use crate::kafka::config::secrets::suggests_secret;
 use crate::kafka::config::{MASK, is_secret};
+use crate::scenario::key_hints;
 use crate::text::pattern::pattern;
 
 use super::fields::{Kind, TableSpec};
@@ -74,6 +76,13 @@ fn syntax(message: &str, span: Span, text: &str) -> Problem {
             "quote a Kafka property when one name is a prefix of another: config.\"{name}\" \
              ={value}"
         ));
+    }
+    let value = line.rsplit('=').next().unwrap_or_default().trim();
+    let written = [text.get(span.range()).unwrap_or_default(), value];
+    if let Some(number) = written.into_iter().find_map(key_hints::in_digits)
+        && !suggests_secret(line)
+    {
+        return problem.hint(format!("write the number in digits alone: {number}"));
     }
     if message.contains("must be quoted") {
         return problem.hint("quote strings, durations, sizes and names: \"5ms\"");

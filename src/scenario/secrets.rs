@@ -117,7 +117,7 @@ fn search_value(path: &str, node: &Node, found: &mut Edits) {
     }
 }
 
-/// Whether a value is a short number, duration or size under a name that suggests no secret.
+/// Whether a value is a short number or quantity under a name that suggests no secret.
 fn is_harmless_quantity(path: &str, value: &str) -> bool {
     /// An account number or token is longer.
     const CHARS_MAX: usize = 10;
@@ -125,7 +125,10 @@ fn is_harmless_quantity(path: &str, value: &str) -> bool {
 
     let is_quantity = value.parse::<f64>().is_ok_and(f64::is_finite)
         || units::duration(value).is_ok()
-        || units::size(value).is_ok();
+        || units::size(value).is_ok()
+        || units::byte_rate(value).is_ok()
+        || units::record_rate(value).is_ok()
+        || units::share(value).is_ok();
     // The `key` of a load describes record keys.
     let name = path.to_ascii_lowercase().replace("load.key.", "");
     let mut words = name.split(['.', '-', '_']);

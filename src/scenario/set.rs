@@ -294,16 +294,19 @@ fn put_in_item(
         add_item(table, key, name);
         return Ok(());
     }
-    // `quota.N={…}` adds a table after the last numbered one.
+    // `quota.N={…}` replaces a numbered table, or adds one after the last.
     let items = table
         .get(&key.text)
         .and_then(Node::as_array)
         .unwrap_or_default();
     if let (Merge::Replace, [number], Value::Table(_)) = (merge, rest, &node.value)
-        && number.text.parse() == Ok(items.len() + 1)
+        && let Ok(number @ 1..) = number.text.parse::<usize>()
+        && number <= items.len() + 1
     {
         let span = node.span;
-        let value = Value::Array(items.iter().cloned().chain([node]).collect());
+        let mut items = items.to_vec();
+        items.splice(number - 1..number.min(items.len()), [node]);
+        let value = Value::Array(items);
         table.put(Entry {
             key: key.text.clone(),
             key_span: key.span,
@@ -339,6 +342,14 @@ fn put_in_item(
     let (at, taken) = match found {
         Some(found) => found,
         None if items.len() == 1 && spec.field(&rest[0].text).is_some() => (0, 0),
+        None if rest.len() == 1 && names.contains(&rest[0].text) => {
+            let path = format!("{}.{}", key.text, set_value(&rest[0].text));
+            return Err(
+                Problem::of_path(format!("only the keys of `{path}` can be set"))
+                    .at(rest[0].span, "a whole table")
+                    .hint(format!("write {path}.KEY=VALUE")),
+            );
+        }
         None => {
             let near = nearest(&rest[0].text, names.iter().map(String::as_str));
             let names: Vec<&str> = names.iter().map(String::as_str).collect();

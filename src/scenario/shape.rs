@@ -250,6 +250,11 @@ fn is_scalar(kind: &Kind) -> bool {
 fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Problem> {
     let bad = |why: String| Err(Problem::new(why).at(node.span, expected(whole)));
     match (kind, &node.value) {
+        (Kind::Bytes(_) | Kind::Quantity(_), Value::Text(text))
+            if let Some(hint) = key_hints::without_comma(text) =>
+        {
+            bad(format!("`{name}`: a number cannot have a comma")).map_err(|it| it.hint(hint))
+        }
         (Kind::Whole(least, most), Value::Integer(number)) => match number {
             Some(number) if (*least..=*most).contains(number) => Ok(()),
             Some(number) if number < least => bad(format!("`{name}` is too small")),
@@ -282,6 +287,7 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
             let problem = problem.at(node.span, expected(whole));
             Err(match client_advice(text).filter(|_| name == "client") {
                 Some(advice) => problem.hint(advice),
+                None if let Some(hint) = key_hints::for_word(name, text) => problem.hint(hint),
                 None => problem.maybe(nearest(text, words.iter().copied())),
             })
         }

@@ -39,7 +39,8 @@ struct Row {
     numbers: Option<(f64, f64)>,
 }
 
-pub(super) fn render(
+/// The summaries, the changes and the caveats.
+pub(super) fn opening(
     comparison: &Comparison,
     summaries: &[SummaryTable; 2],
     changes: &[Change],
@@ -72,6 +73,22 @@ pub(super) fn render(
             labelled(&mut text, label, 5..COLUMNS, &caveat.text());
         }
     }
+    text
+}
+
+/// Where the runs diverge, and each value that differs. If `is_brief`, only whether nothing does,
+/// and the expectations.
+pub(super) fn details(
+    comparison: &Comparison,
+    summaries: &[SummaryTable; 2],
+    is_brief: bool,
+) -> String {
+    let mut text = String::new();
+    if is_brief && !comparison.is_same() {
+        expectations(&mut text, &comparison.figures);
+        return text;
+    }
+
     // The digest does not cover background flows.
     if comparison.is_same() && summaries[0].json() != summaries[1].json() {
         return text + "\nThe runs have the same events, and differ only in their summaries.\n";

@@ -20,7 +20,7 @@ const GAME_BEGINS: SimTime = SimTime::from_seconds(120);
 
 /// The same in every incident, so that it reveals nothing.
 const BRIEFING: &str = "Several teams share and change this cluster. Restore service, and name the \
-    cause. Producers need acknowledgements within a second at their usual rate, and groups must \
+    cause. Producers need acknowledgements at their usual rate and latency, and groups must \
     keep up. A client that floods a topic or fences another may be throttled or stopped, unless it \
     is that topic's only producer, or only has a wrong setting. Do not lose or duplicate records, \
     or move keys. Leave every broker in sync and leading its partitions, or escalate what you \

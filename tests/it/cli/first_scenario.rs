@@ -50,6 +50,15 @@ fn a_hint_names_what_works() {
         ("[cluster]", "racks = ['a', 'b']", "[[broker]]", "[[broker]]\nid = 1\nrack = 'a'"),
         ("[cluster]", "version = '3.7'", "kafka = \"3.9\" in [scenario]", ""),
         ("[[expect]]", "lost = 0", "no = [\"acknowledged-loss\"]", "no = ['acknowledged-loss']"),
+        ("[[expect]]", "max-lag = 10k", "digits alone: 10000", "max-lag = 10000"),
+        ("[[expect]]", "max-lag = '10k'", "write max-lag = 10000", "max-lag = 10000"),
+        ("[[expect]]", "max-lag = '10,000'", "write max-lag = 10000", "max-lag = 10000"),
+        ("[[expect]]", "min-delivered = '99,9 %'", "write \"99.9%\"", "min-delivered = '99.9%'"),
+        ("[[expect]]", "max-p99 = '1,5s'", "write \"1.5s\"", "max-p99 = '1.5s'"),
+        ("[[expect]]", "min-throughput = '190/s'", "min-throughput = '190/s'", "min-delivered = '95%'"),
+        ("[[producer.load]]", "value = { bytes = 9, format = 'json' }", "compresses-to = 0.3", "value = { bytes = 9, compresses-to = 0.3 }"),
+        ("[[consumer]]", "[[timeline]]\nat = '1s'\ndo = 'load shop 500'", "`rate PRODUCER 5000 --for 5s`", "[[timeline]]\nat = '1s'\ndo = 'rate shop 5000 --for 5s'"),
+        ("[[consumer]]", "[[timeline]]\nat = '1s'\ndo = 'kubectl rollout restart sts/kafka'", "`broker restart * --roll`", "[[timeline]]\nat = '1s'\ndo = 'broker restart * --roll'"),
         ("[[expect]]", "lag = 5", "max-lag = 5000", "max-lag = 5000"),
         ("[[expect]]", "max-latency = '1s'", "max-p99 = \"500ms\"", "max-p99 = '500ms'"),
         ("[[expect]]", "no = ['unsent']", "min-delivered = \"100%\"", "min-delivered = '100%'"),
@@ -196,4 +205,86 @@ fn a_property_of_the_other_client_is_named_as_such() {
     let refused = sandbox.run("s.toml --brief --set buffer.memory=1000000", 2);
     assert!(!refused.err.contains("kdrill serve"), "{}", refused.err);
     refused.has("client = \"java\"");
+}
+
+#[test]
+fn every_example_of_an_unknown_command_works() {
+    let timeline = |line: &str| format!("[[timeline]]\nat = '1s'\ndo = '{line}'");
+    for guess in [
+        "upgrade",
+        "burst",
+        "latency",
+        "isolate 1",
+        "partitions",
+        "group x",
+        "release",
+        "zzzz",
+    ] {
+        let refused = with_line("[[consumer]]", &timeline(guess)).run("check s.toml", 2);
+        let (_, rest) = refused.out.split_once("such as `").expect(&refused.out);
+        let (example, _) = rest.split_once('`').expect("a command");
+        let example = example
+            .replace("PRODUCER", "shop")
+            .replace("TOPIC", "orders")
+            .replace("GROUP", "billing");
+        with_line("[[consumer]]", &timeline(&example)).run("check s.toml", 0);
+    }
+}
+
+#[test]
+fn an_override_replaces_a_numbered_table_and_finds_a_limit_by_its_name() {
+    let sandbox = with_line("[[expect]]", "max-p99 = '10s'");
+    sandbox.run("s.toml -q", 0);
+    for set in ["'expect.1={max-p99=\"1ms\"}'", "max-p99=1ms"] {
+        sandbox
+            .run(&format!("s.toml -q --set {set}"), 1)
+            .has("1 of 1 expectation");
+    }
+    sandbox
+        .run("s.toml -q --set max-lag=10", 2)
+        .has("a limit belongs in an [[expect]] table");
+    sandbox
+        .run("s.toml -q --set 'topic.orders={partitions=2}'", 2)
+        .has("write topic.orders.KEY=VALUE");
+}
+
+#[test]
+fn a_search_leads_to_the_cause_that_its_words_describe() {
+    let sandbox = Sandbox::empty();
+    #[rustfmt::skip]
+    let cases = [
+        ("read_committed consumer is stuck", "transaction"),
+        ("our read committed reader hangs", "transaction"),
+        ("Records wait in the producer buffer until they expire. The sender cannot keep up.", "sends faster than"),
+        ("A new transactional id for each Flink checkpoint leads to OOM of the broker.", "fill the heap"),
+        ("The producer is slow: 500 messages take 3 minutes, even with LingerMs = 0.", "waits for"),
+        ("The producer is slow: 500 messages take 3 minutes with linger.ms=0.5", "linger.ms"),
+    ];
+    for (text, cause) in cases {
+        let printed = sandbox
+            .command(&format!("explain '{text}'"))
+            .output()
+            .expect("it runs");
+        let out = String::from_utf8_lossy(&printed.stdout);
+        let first = out.lines().find(|it| it.starts_with("1. "));
+        assert!(first.is_some_and(|it| it.contains(cause)), "{text}\n{out}");
+    }
+
+    let trace = "java.lang.ClassCastException: class java.lang.Integer cannot be cast to class \
+        java.lang.String\n\tat org.apache.kafka.common.serialization.StringSerializer.serialize(A.java:1)";
+    sandbox.pipe(trace, "explain -", 0).has("Stored? No");
+    sandbox
+        .run("list consistent_random CRC32", 0)
+        .has("two-clients");
+}
+
+#[test]
+fn a_brief_diff_is_the_opening_of_the_whole_one() {
+    let sandbox = with_line("", "");
+    let line = "diff s.toml --b linger.ms=200";
+    let brief = sandbox
+        .run(&format!("{line} --brief"), 1)
+        .has("Changes from A to B");
+    let whole = sandbox.run(line, 1);
+    assert!(whole.out.starts_with(&brief.out) && brief.out.len() < whole.out.len());
 }

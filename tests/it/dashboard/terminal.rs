@@ -825,6 +825,17 @@ fn a_later_step_of_maintenance_clears_a_refusal_that_it_repeats_with_success() {
 }
 
 #[test]
+fn a_terminal_gets_the_groups_of_the_library_and_then_one_group() {
+    let overview = Pty::run(&["list"]).wait_for("searches them all");
+    assert!(overview.lines().count() <= 2 * 24, "{overview}");
+    assert!(overview.contains("transactions "), "{overview}");
+
+    let group = Pty::run(&["list", "transactions"]).wait_for("zombie");
+    assert!(group.starts_with("transactions"), "{group}");
+    Pty::run(&["list", "broker"]).wait_for("more match");
+}
+
+#[test]
 fn a_plain_rehearsal_prints_its_briefing_once() {
     let mut pty = Pty::run(&["rehearse", "frozen-settlement", "--variant", "1", "--plain"]);
     let said = pty.wait_for("Time limit");
