@@ -34,8 +34,8 @@ TASK
 )
 
 sbatch --parsable --job-name kdrill-merge --dependency "afterany:${array%%;*}" \
-  --output "$folder/report.txt" --error "$folder/merge.log" \
-  /dev/stdin "$folder" "$shards" "$kdrill" "${merge_options[@]}" <<'MERGE'
+  --output "$folder/merge.log" \
+  /dev/stdin "$folder" "$shards" "$FINISHED" "$kdrill" "${merge_options[@]}" <<'MERGE'
 #!/usr/bin/env bash
 for shard in $(seq "$2"); do
   if [ ! -e "$1/$shard.finished" ]; then
@@ -43,5 +43,10 @@ for shard in $(seq "$2"); do
     exit 2
   fi
 done
-exec "$3" merge "$1"/*-of-"$2".jsonl "${@:4}"
+"$4" merge "$1"/*-of-"$2".jsonl "${@:5}" >"$1/report.unfinished"
+status=$?
+(exit "$status")
+eval "$3" && mv "$1/report.unfinished" "$1/report.txt"
+rm -f "$1/report.unfinished"
+exit "$status"
 MERGE
