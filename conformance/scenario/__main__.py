@@ -62,6 +62,8 @@ def main() -> int:
     plan = plans.read(arguments.scenario)
     for item in plan.not_played:
         print(f"Not played: {item}", flush=True)
+    for item in plan.substitutes:
+        print(f"Plays {item}", flush=True)
     if arguments.save and plan.not_played:
         raise Unplayable("--save needs a scenario that is played whole")
     path = RECORDINGS / f"{Path(arguments.scenario).stem}.json"

@@ -10,7 +10,7 @@ from harness.node import KAFKA_VERSION
 from scenario import kdrill, support, timeline, units
 from scenario.kdrill import Table, Unplayable
 
-# The patch release that stands for each minor version.
+# The patch release that stands for a version without a patch number.
 RELEASES = "2.8.2 3.0.2 3.1.2 3.2.3 3.3.2 3.4.1 3.5.2 3.6.2 3.7.2 3.8.1 3.9.1 4.0.2 4.1.2 4.2.1"
 RDKAFKA_VERSION = "2.16"
 BROKERS_MAX, PROCESSES_MAX, PARTITIONS_MAX = 9, 24, 1000
@@ -50,6 +50,8 @@ class Plan:
     replicas: dict[str, list[list[int]]] = field(default_factory=dict)
     commands: list[timeline.Command] = field(default_factory=list)
     not_played: list[str] = field(default_factory=list)
+    # Releases that are played in place of the versions that the scenario names.
+    substitutes: list[str] = field(default_factory=list)
 
     @property
     def cluster(self) -> Table:
@@ -86,7 +88,8 @@ def read(scenario: str) -> Plan:
         release=release_of(document["scenario"].get("kafka", KAFKA_VERSION), "3.3"),
         brokers=sorted(named | set(range(1, count + 1))),
     )
-    plan.not_played += support.unsupported_keys(document)
+    note_substitute(plan, "broker", document["scenario"].get("kafka"), plan.release)
+    plan.not_played += support.unsupported_keys(without_idle_consumers(plan))
     for table in [plan.cluster, *plan.tables("broker"), *plan.tables("producer")]:
         plan.not_played += support.unsupported_settings(table)
     for table in plan.tables("producer"):
@@ -98,12 +101,28 @@ def read(scenario: str) -> Plan:
     return plan
 
 
+def without_idle_consumers(plan: Plan) -> Table:
+    """Consumers that never start only name the groups of transactional offset commits."""
+    starts = [units.seconds(it.get("start", "0s")) for it in plan.tables("consumer")]
+    if any(start < plan.duration for start in starts):
+        return plan.document
+    return {key: it for key, it in plan.document.items() if key != "consumer"}
+
+
 def release_of(version: str, oldest: str) -> str:
     """The release to download. As in kdrill, an older version runs as the oldest one."""
-    numbers = max([int(n) for n in it.split(".")[:2]] for it in (version, oldest))
+    numbers = max([int(n) for n in it.split(".")] for it in (version, oldest))
+    if len(numbers) == 3:
+        return ".".join(map(str, numbers))
     minor = "{}.{}.".format(*numbers)
     known = [*RELEASES.split(), KAFKA_VERSION, "4.4.0"]
     return next((it for it in known if it.startswith(minor)), f"{minor}0")
+
+
+def note_substitute(plan: Plan, role: str, version: str | None, release: str) -> None:
+    """kdrill reads a missing patch number as 0."""
+    if version and release not in (version, f"{version}.0"):
+        plan.substitutes.append(f"{role} {release} for version {version}")
 
 
 def add_producers(plan: Plan, table: Table) -> None:
@@ -123,6 +142,7 @@ def add_producers(plan: Plan, table: Table) -> None:
     release = None
     if table.get("client", "java") == "java":
         release = release_of(table.get("version", plan.release), "2.1")
+        note_substitute(plan, f"`{name}` with client", table.get("version"), release)
     elif not table.get("version", RDKAFKA_VERSION).startswith(RDKAFKA_VERSION):
         plan.not_played.append(f"librdkafka {table['version']}; {RDKAFKA_VERSION} runs")
     protocol = config.get("security.protocol", "PLAINTEXT").upper()

@@ -122,6 +122,17 @@ class Forms(unittest.TestCase):
             with self.subTest(line), self.assertRaises(timeline.NotPlayed):
                 timeline.parse(1, line, names)
 
+    def test_a_patch_release_is_played_as_written(self) -> None:
+        versions = ["3.1.0", "3.1", "2.0.1"]
+        releases = [plans.release_of(it, "2.1") for it in versions]
+        self.assertEqual(releases, ["3.1.0", "3.1.2", "2.1.0"])
+
+    def test_only_a_release_that_kdrill_does_not_simulate_is_named(self) -> None:
+        plan = read()
+        for version, release in [("3.1.0", "3.1.0"), ("4.4", "4.4.0"), ("3.9", "3.9.1")]:
+            plans.note_substitute(plan, "broker", version, release)
+        self.assertEqual(plan.substitutes, ["broker 3.9.1 for version 3.9"])
+
     def test_bits_and_bytes_differ_by_case(self) -> None:
         rates = ["8Mb/s", "8Mbit/s", "8mbps", "1MB/s", "1MBps", "1000000 bytes/sec"]
         self.assertEqual({units.amount(it) for it in rates}, {1e6})

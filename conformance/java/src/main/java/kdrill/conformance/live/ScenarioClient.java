@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import kdrill.conformance.Json;
@@ -80,7 +81,7 @@ public final class ScenarioClient {
             case "open" -> open(call.get("config"));
             case "send" -> send(call);
             case "flush" -> producer.flush();
-            case "close" -> producer.close(Duration.ofMillis(call.get("ms").asLong()));
+            case "close" -> close(call.get("ms").asLong());
             case "init_transactions" -> producer.initTransactions();
             case "begin_transaction" -> producer.beginTransaction();
             case "commit_transaction" -> producer.commitTransaction();
@@ -98,6 +99,16 @@ public final class ScenarioClient {
                 waitingThreads = metric;
             }
         });
+    }
+
+    /** Clients before 2.2 have no {@code close(Duration)}. */
+    private void close(long ms) throws ReflectiveOperationException {
+        try {
+            producer.close(Duration.ofMillis(ms));
+        } catch (NoSuchMethodError absent) {
+            KafkaProducer.class.getMethod("close", long.class, TimeUnit.class)
+                .invoke(producer, ms, TimeUnit.MILLISECONDS);
+        }
     }
 
     /** A callback on the calling thread means that {@code send()} rejected the record. */
