@@ -3,6 +3,7 @@
 //! Each predicate cites the change that introduced the behaviour. Back-ports count from the patch
 //! release that has them.
 
+use super::transaction_message::AwaitedOperation;
 use super::version::KafkaVersion;
 
 impl KafkaVersion {
@@ -93,6 +94,33 @@ impl KafkaVersion {
     /// only idempotent (3.1.1). Older clients check transactional producers, before the append.
     pub(crate) fn checks_state_after_append(self) -> bool {
         self >= Self::new(3, 1, 1)
+    }
+
+    /// Whether a timed-out `initTransactions()`, commit or abort must be repeated before any other
+    /// call (3.1.1). Older clients check only the state, and throw a plain `KafkaException`.
+    pub(crate) fn requires_repeated_calls(self) -> bool {
+        self >= Self::new(3, 1, 1)
+    }
+
+    /// Whether `max.block.ms` limits the wait for this operation.
+    pub(crate) fn limits_wait_for(self, operation: AwaitedOperation) -> bool {
+        use AwaitedOperation as O;
+        match operation {
+            O::InitProducerId => true,
+            O::Commit | O::Abort => self.at_least(2, 3),
+            O::AddOffsetsToTxn | O::TxnOffsetCommit => self.at_least(2, 7),
+        }
+    }
+
+    /// Whether `send()` waits for a partition that its topic lacks (2.1.1). Older clients throw
+    /// after one metadata update.
+    pub(crate) fn waits_for_missing_partitions(self) -> bool {
+        self >= Self::new(2, 1, 1)
+    }
+
+    /// Whether the timeout of that wait names the partition, and not only the topic (3.9.1).
+    pub(crate) fn names_missing_partitions(self) -> bool {
+        self >= Self::new(3, 9, 1)
     }
 
     /// Whether the client speaks transaction version 2 (KIP-890).

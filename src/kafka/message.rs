@@ -117,6 +117,18 @@ pub fn partition_not_present(
     )
 }
 
+/// `TimeoutException` of any wait for metadata in 2.1.0 (`KafkaProducer.waitOnMetadata`).
+pub(crate) fn metadata_not_updated(max_block_ms: u64) -> String {
+    format!("Failed to update metadata after {max_block_ms} ms.")
+}
+
+/// `KafkaException` of an explicit partition that the topic lacks, in 2.1.0.
+pub(crate) fn partition_out_of_range(partition: u32, partitions: u32) -> String {
+    format!(
+        "Invalid partition given with record: {partition} is not in the range [0...{partitions})."
+    )
+}
+
 /// `TimeoutException` of a batch older than `delivery.timeout.ms`
 /// (`Sender.getExpiredInflightBatches`, `ProducerBatch`). 4.3 adds a sentence.
 pub fn expiring(
@@ -144,6 +156,14 @@ pub fn larger_than_max_request_size(size_bytes: u64, max_request_size: u64) -> S
     format!(
         "The message is {size_bytes} bytes when serialized which is larger than \
          {max_request_size}, which is the value of the max.request.size configuration."
+    )
+}
+
+/// `RecordTooLargeException` of a record above `max.request.size`, before 2.5.
+pub(crate) fn larger_than_maximum_before_2_5(size_bytes: u64) -> String {
+    format!(
+        "The message is {size_bytes} bytes when serialized which is larger than the maximum \
+         request size you have configured with the max.request.size configuration."
     )
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Invariant: messages are verbatim, including their typos.
 //!
-//! The sentence that 4.3 added to a timed-out transactional call depends on the client's version.
+//! The message of a timed-out transactional call depends on the client's version.
 
 use super::version::KafkaVersion;
 
@@ -40,6 +40,9 @@ pub(crate) const SEND_IN_ERROR_STATE: &str = "Cannot perform send because at lea
 /// `IllegalStateException` of `send()` before `initTransactions()`, up to 3.1.0.
 pub(crate) const SEND_BEFORE_INIT: &str = "Cannot perform a 'send' before completing a call to \
      initTransactions when transactions are enabled.";
+/// `KafkaException` of offsets outside a transaction, up to 3.1.0.
+pub(crate) const OFFSETS_OUTSIDE_TRANSACTION: &str = "Cannot send offsets to transaction either \
+     because the producer is not in an active transaction";
 /// Start of the `KafkaException` of unresolved sequences
 /// (`TransactionManager.maybeResolveSequences`).
 const UNRESOLVED: &str = "The client hasn't received acknowledgment for some previously sent \
@@ -122,8 +125,25 @@ pub fn timeout_awaiting(
     max_block_ms: u64,
     operation: AwaitedOperation,
 ) -> String {
-    let name = operation.name();
-    let text = format!("Timeout expired after {max_block_ms}ms while awaiting {name}");
+    if operation == AwaitedOperation::InitProducerId && !version.at_least(2, 3) {
+        return format!(
+            "Timeout expired while initializing transactional state in {max_block_ms}ms."
+        );
+    }
+
+    let name = match operation {
+        AwaitedOperation::Commit if !version.at_least(2, 5) => "EndTxn(COMMIT)",
+        AwaitedOperation::Abort if !version.at_least(2, 5) => "EndTxn(ABORT)",
+        _ => operation.name(),
+    };
+    let unit = if version >= KafkaVersion::new(3, 1, 1) {
+        "ms"
+    } else if version.at_least(2, 8) {
+        " milliseconds"
+    } else {
+        "milliseconds"
+    };
+    let text = format!("Timeout expired after {max_block_ms}{unit} while awaiting {name}");
     if version.at_least(4, 3) {
         format!("{text}. {}", operation.explanation())
     } else {

@@ -220,7 +220,7 @@ templates! {
     }
     "REQTMOUT" "[thrd:%b]: %b: " {
         RD_TIMED_OUT 5 "Timed out %sRequest in flight (after %dms, timeout #%d)"
-        RD_TIMED_OUT_ALL 4 "Timed out %d in-flight, 0 retry-queued, %d out-queue, 0 partially-sent requests"
+        RD_TIMED_OUT_ALL 4 "Timed out %d in-flight, 0 retry-queued, %d out-queue, %d partially-sent requests"
     }
     "PARTCNT" "[thrd:main]: " {
         RD_PARTITION_COUNT 5 "Topic %s (id %s) partition count changed from %d to %d"

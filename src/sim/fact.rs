@@ -560,7 +560,7 @@ pub enum Disconnect {
     Refused,
     /// `socket.connection.setup.timeout.ms` passed.
     SetupTimeout,
-    /// `request.timeout.ms` passed for a request on it.
+    /// A request on it timed out: after `request.timeout.ms`, or librdkafka's `socket.timeout.ms`.
     RequestTimeout,
     /// `connections.max.idle.ms` passed.
     Idle,

@@ -292,6 +292,19 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
             ("scenarios/timeout-offline-3.9", "failed but stored"),
         ],
     ),
+    (
+        "With acks=0, delivery reports stop sooner than recorded after a link has become slow. The \
+         recording limits the link in a proxy, whose receive buffer takes data at full speed.",
+        &[(
+            "scenarios/acks-0-small-writes-rdkafka",
+            "app: longest gap between acknowledgements, s",
+        )],
+    ),
+    (
+        "A third transaction begins 5 s before a quota is lifted, so it ends close to its timeout. \
+         It commits in the simulator, and timed out in three of four recorded runs.",
+        &[("scenarios/quota-rebuild-rdkafka", "ABORT markers")],
+    ),
 ];
 
 /// Whether a value is a known miss.

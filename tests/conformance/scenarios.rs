@@ -18,7 +18,7 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 11] = [
+const SETS: [(&str, &str); 13] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
@@ -30,6 +30,8 @@ const SETS: [(&str, &str); 11] = [
     ("stalls", "latency by record in a stall"),
     ("batches", "when a batch is sent"),
     ("buffers", "a full buffer pool or socket"),
+    ("writes", "a request that is only partly written"),
+    ("calls", "timeouts and errors of a client's calls"),
 ];
 
 const GAP: &str = "longest gap between acknowledgements, s";

@@ -17,3 +17,4 @@ mod session;
 mod source;
 mod static_members;
 mod swarm;
+mod writes;

@@ -334,11 +334,13 @@ impl Writer<'_> {
                 first,
                 in_flight,
                 queued,
+                has_partial,
             } => {
                 for (number, (api, after_ms)) in first.iter().enumerate() {
                     self.write(t::RD_TIMED_OUT, &[api, after_ms, &number]);
                 }
-                self.write(t::RD_TIMED_OUT_ALL, &[in_flight, queued]);
+                let partial = u8::from(*has_partial);
+                self.write(t::RD_TIMED_OUT_ALL, &[in_flight, queued, &partial]);
             }
             ThreadEvent::Failed {
                 why,

@@ -340,6 +340,8 @@ pub(crate) enum ThreadEvent {
         first: Vec<(&'static str, u64)>,
         in_flight: usize,
         queued: usize,
+        /// Whether one of the queued requests was partly written.
+        has_partial: bool,
     },
 }
 

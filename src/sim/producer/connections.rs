@@ -91,13 +91,15 @@ pub(super) struct NodeLatencyStats {
     pub(super) drained_ms: u64,
 }
 
-/// A request that awaits its response.
+/// A request that awaits its response or, with `acks=0`, the end of its write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InFlight {
     /// The request's id in the request pool.
     pub request: RequestId,
     /// The request's API key.
     pub api: ApiKey,
+    /// Whether it has `acks=0`. Such a request is always the last on its connection.
+    pub(super) is_unanswered: bool,
     /// Its number among all requests of its client.
     pub correlation_id: u32,
     /// The offset in the connection's byte stream at which the request ends.
@@ -284,8 +286,7 @@ impl Connections {
         if let Some(index) = self.busy.iter().position(|it| it.0 == slot) {
             self.busy.swap_remove(index);
         }
-        let blocked = || connection.is_waiting().then_some(SimTime::NEVER);
-        if let Some(waiting_since) = connection.waiting_since().or_else(blocked) {
+        if let Some(waiting_since) = connection.waiting_since() {
             self.busy.push((slot, waiting_since));
         }
         let idle = |(slot, it): (Slot, &Connection)| it.is_idle().then_some((it.used_ms, slot));
@@ -309,21 +310,23 @@ impl Connection {
     }
 
     /// Whether the socket buffers hold all that they can. The broker has read the oldest request
-    /// without a response, and reads no further until it has responded.
+    /// that awaits a response, and reads no further until it has responded.
     pub fn is_socket_full(&self) -> bool {
-        let oldest = self.in_flight.front().map_or(0, |sent| sent.stream_end);
+        let oldest = self.in_flight.front().filter(|sent| !sent.is_unanswered);
+        let oldest = oldest.map_or(0, |sent| sent.stream_end);
         self.written - self.read.max(oldest) > u64::from(self.capacity)
     }
 
     /// The request that the send buffer has not yet taken whole.
     pub(super) fn being_written(&self, now: SimTime) -> Option<&InFlight> {
-        self.in_flight.back().filter(|it| now < it.written)
+        let last = self.in_flight.back();
+        last.filter(|it| it.is_unanswered || now < it.written)
     }
 
-    /// Whether anything that was sent can time out. With `acks=0` only a blocked write can.
-    pub fn is_waiting(&self) -> bool {
-        !self.in_flight.is_empty()
-            || (self.state == ConnectionState::Ready && self.is_socket_full())
+    /// The request with `acks=0` whose write has not ended.
+    #[inline]
+    pub(super) fn unanswered(&self) -> Option<&InFlight> {
+        self.in_flight.back().filter(|it| it.is_unanswered)
     }
 
     /// Whether a request may be sent to this node.
@@ -346,7 +349,7 @@ impl Connection {
         }
     }
 
-    /// When a request, a blocked write or the connection attempt times out, on the client's clock.
+    /// When a request or the connection attempt times out, on the client's clock.
     /// A request times out once it is strictly older than the timeout.
     pub fn deadline_ms(&self, request_timeout_ms: u64) -> u64 {
         let setup = match self.state {
@@ -359,11 +362,7 @@ impl Connection {
             sent_ms.saturating_add(request_timeout_ms + 1)
         };
         let request = self.in_flight.iter().map(deadline).min();
-        let write = || {
-            self.is_waiting()
-                .then(|| self.used_ms.saturating_add(request_timeout_ms + 1))
-        };
-        setup.min(request.or_else(write).unwrap_or(u64::MAX))
+        setup.min(request.unwrap_or(u64::MAX))
     }
 
     fn is_idle(&self) -> bool {

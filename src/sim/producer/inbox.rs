@@ -115,6 +115,7 @@ fn read<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: M
         Message::Refused(_) => client.disconnect(ctx, slot, Disconnect::Refused),
         Message::SynTimeout(_) => client.connections_mut().send_syn(ctx, slot),
         Message::Reset(_) => {
+            client.connections().abandon_writes(ctx, slot);
             client
                 .connections()
                 .discard_unsent(ctx, slot, ClosedBy::Peer);

@@ -6,7 +6,7 @@ use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::producer::connections::{Connections, InFlight, Slot};
 use crate::sim::protocol::SEGMENT_BYTES;
-use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, Part, RequestId};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
@@ -144,11 +144,6 @@ impl Connections {
         }
         unsent.stable_sort_by_key(|&(_, id)| ctx.requests.get(id).stream_end);
 
-        // librdkafka starts to compress its next batch before the last write ends.
-        let connection = self.get(slot);
-        let write_ends = connection.in_flight.iter().map(|it| it.written);
-        let is_writing = ctx.now < write_ends.fold(connection.writable_at, SimTime::max);
-
         let mut reset_at = match by {
             ClosedBy::Client => SimTime::NEVER,
             ClosedBy::Peer => ctx.now,
@@ -157,10 +152,7 @@ impl Connections {
         let mut discarded = Vec::new();
         for (leaves, id) in unsent {
             let request = ctx.requests.get(id);
-            // With `acks=0`, the client has already reported the request as written.
-            let is_incomplete =
-                is_writing && request.stream_end == connection.written && !request.is_unanswered();
-            if is_incomplete || reset_at < leaves {
+            if request.abandoned <= ctx.now || reset_at < leaves {
                 discarded.push(id);
                 continue;
             }
@@ -236,17 +228,113 @@ impl Connections {
         request.bytes = bytes;
         request.sent = ctx.now;
         request.stream_end = connection.written;
+        // With `acks=0`, only a wait for space delays the delivery result.
+        let is_unanswered = request.is_unanswered();
+        let is_done = is_unanswered && written <= copied;
         connection.in_flight.push_back(InFlight {
             request: id,
             api: request.api,
+            is_unanswered,
             correlation_id,
             stream_end: connection.written,
             sent: ctx.now,
-            written,
+            written: if is_done { ctx.now } else { written },
             throttled_ms: 0,
             deadline,
         });
         written
+    }
+
+    /// The in-flight requests that the socket has not taken whole. They are the last ones.
+    pub(super) fn unwritten<'a>(
+        &'a self,
+        ctx: &Context<'_>,
+        slot: Slot,
+    ) -> impl Iterator<Item = &'a InFlight> + use<'a> {
+        let connection = self.get(slot);
+        let capacity = u64::from(connection.capacity);
+        let mut taken = connection.read + capacity;
+        if taken < connection.written {
+            taken = self.read_by_broker(ctx, slot) + capacity;
+        }
+
+        let now = ctx.now;
+        let is_written = move |it: &&InFlight| it.written <= now && it.stream_end <= taken;
+        connection.in_flight.iter().skip_while(is_written)
+    }
+
+    /// The offset in a connection's byte stream up to which its broker makes room for a write.
+    #[cold]
+    fn read_by_broker(&self, ctx: &Context<'_>, slot: Slot) -> u64 {
+        let connection = self.get(slot);
+        let link = ctx.network.client(self.me, self.broker_of(slot));
+        // The client may run ahead of the broker by up to the link's latency.
+        let known_at = ctx.now - ctx.network.latency(link);
+        let is_slow = ctx.network.is_open(link) && ctx.network.is_saturated(link, ctx.now);
+
+        let mut read = connection.read;
+        for sent in &connection.in_flight {
+            let request = ctx.requests.get(sent.request);
+            let was_read = SimTime::ZERO < request.queued && request.queued < known_at;
+            // On a slow link, the broker reads its next request as it arrives. Window updates
+            // lag by less than half of the buffers.
+            let start = sent.stream_end - u64::from(request.bytes);
+            let is_next = start < connection.read + u64::from(connection.capacity / 2);
+            if was_read || (is_slow && is_next) {
+                read = read.max(sent.stream_end);
+            }
+        }
+        read
+    }
+
+    /// Removes a request with `acks=0` once the socket has taken its last byte. The caller
+    /// completes and releases the returned request.
+    #[inline]
+    pub(super) fn finish_write(&mut self, ctx: &mut Context<'_>, slot: Slot) -> Option<RequestId> {
+        let sent = *self.get(slot).unanswered()?;
+        if self.unwritten(ctx, slot).next().is_some() {
+            return None;
+        }
+
+        let connection = self.get_mut(slot);
+        connection.in_flight.pop_back();
+        let made_room = sent.stream_end.saturating_sub(connection.capacity.into());
+        connection.read = connection.read.max(made_room);
+        if sent.sent == ctx.now {
+            return Some(sent.request);
+        }
+        Some(self.without_results(ctx, slot, sent.request))
+    }
+
+    /// Exchanges the client's reference for a copy of the request without the broker's results,
+    /// which a client with `acks=0` never learns.
+    #[cold]
+    fn without_results(&self, ctx: &mut Context<'_>, slot: Slot, id: RequestId) -> RequestId {
+        let parts = ctx.requests.get(id).parts.clone();
+        let as_sent = |part: Part| Part {
+            error: None,
+            current_leader: None,
+            ..part
+        };
+        ctx.requests.release(id);
+
+        let copy = self.open_request(ctx, slot, ApiKey::Produce);
+        ctx.requests.get_mut(copy).parts = parts.into_iter().map(as_sent).collect();
+        // The network does not hold the copy.
+        ctx.requests.release(copy);
+        copy
+    }
+
+    /// Gives up the writes of a connection that is about to close, so that no broker gets their
+    /// requests. Returns how many of the last in-flight requests that concerns.
+    #[cold]
+    pub(super) fn abandon_writes(&self, ctx: &mut Context<'_>, slot: Slot) -> usize {
+        let mut count = 0;
+        for sent in self.unwritten(ctx, slot) {
+            ctx.requests.get_mut(sent.request).abandoned = ctx.now;
+            count += 1;
+        }
+        count
     }
 
     /// Allocates an empty request for a connection.
@@ -258,6 +346,7 @@ impl Connections {
     /// Handles process death: closes all sockets and drops their in-flight requests.
     pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
         for slot in 0..self.count() {
+            self.abandon_writes(ctx, slot);
             let connection = self.get_mut(slot);
             for sent in std::mem::take(&mut connection.in_flight) {
                 ctx.requests.release(sent.request);

@@ -78,6 +78,8 @@ pub struct Request {
     pub stream_end: u64,
     /// When the client handed it to its socket.
     pub sent: SimTime,
+    /// When the client gave up writing it; `NEVER` otherwise. No broker reads it after that.
+    pub(crate) abandoned: SimTime,
     /// When the broker had received all of it.
     pub arrived: SimTime,
     /// Produce only: when it entered the request queue, and when a handler took it.
@@ -214,7 +216,9 @@ impl Requests {
         request.waiting = 0;
         request.holders = 2;
         let not_yet = SimTime::ZERO;
+        request.abandoned = SimTime::NEVER;
         request.arrived = not_yet;
+        request.queued = not_yet;
         request.appended = not_yet;
         request.answered = not_yet;
         request.throttle_ms = 0;
@@ -246,6 +250,11 @@ impl Requests {
     /// Whether the network or broker has dropped a request that its client still waits for.
     pub fn is_lost(&self, id: RequestId) -> bool {
         self.get(id).holders == 1
+    }
+
+    /// Adds a holder's reference.
+    pub(crate) fn hold(&mut self, id: RequestId) {
+        self.get_mut(id).holders += 1;
     }
 
     /// Releases one holder's reference.
@@ -289,6 +298,7 @@ impl Requests {
             bytes: 0,
             response_bytes: 0,
             sent: SimTime::ZERO,
+            abandoned: SimTime::NEVER,
             arrived: SimTime::ZERO,
             queued: SimTime::ZERO,
             dequeued: SimTime::ZERO,

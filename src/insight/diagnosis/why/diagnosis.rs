@@ -256,7 +256,7 @@ impl Diagnoses {
                 error,
                 ..
             } => (producer, Interruption::Error(partition, Some(error))),
-            // Without acknowledgements there are no retries, and a closed connection loses records.
+            // Without acknowledgements, a closed connection loses records and nothing retries them.
             Fact::Disconnected {
                 producer,
                 node: Node::Broker(broker),

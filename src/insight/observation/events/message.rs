@@ -5,7 +5,7 @@ use super::action;
 use crate::insight::names;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::sim::command::{Command, Inquiry};
-use crate::sim::config::Config;
+use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::{
     BlockedOn, BrokerState, Disconnect, Exception, Fact, Limit, LinkState, MemberLoss, Retention,
 };
@@ -162,7 +162,7 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             why,
         } => format!(
             "{}: {} disconnected from node {}",
-            disconnect_reason(*why),
+            disconnect_reason(*why, &config.producers[producer.index()].client),
             producer_name(producer),
             names::node(config, *node)
         ),
@@ -535,12 +535,16 @@ pub(crate) fn link_state(state: LinkState) -> &'static str {
     }
 }
 
-fn disconnect_reason(why: Disconnect) -> &'static str {
+fn disconnect_reason(why: Disconnect, client: &ClientConfig) -> &'static str {
     match why {
         Disconnect::Reset => "connection reset",
         Disconnect::Refused => "connection refused",
         Disconnect::SetupTimeout => "socket.connection.setup.timeout.ms expired",
-        Disconnect::RequestTimeout => "request.timeout.ms expired",
+        Disconnect::RequestTimeout => match client {
+            ClientConfig::Java(_) => "request.timeout.ms expired",
+            // `message.timeout.ms` or `api.version.request.timeout.ms` can end the wait sooner.
+            ClientConfig::Rdkafka(_) => "socket.timeout.ms or a shorter limit expired",
+        },
         Disconnect::Idle => "connections.max.idle.ms expired",
         Disconnect::Local => "connection closed by client",
     }

@@ -54,6 +54,10 @@ impl Cluster {
         let request = ctx.requests.get_mut(id);
         request.arrived = ctx.now;
         let channel = request.channel;
+        if request.abandoned < ctx.now {
+            return ctx.requests.release(id);
+        }
+
         let broker = &mut self.brokers[at.index()];
         let Some(socket) = broker.producers.get_mut(channel) else {
             ctx.requests.release(id);
@@ -75,6 +79,13 @@ impl Cluster {
     /// Queues the request for a handler. A Produce occupies it for `request-time`, for any
     /// recompression and until the disk has written; other requests only if the broker is slowed.
     fn start_request(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
+        let request = ctx.requests.get(id);
+        if request.abandoned < ctx.now {
+            let channel = request.channel;
+            ctx.requests.release(id);
+            return self.unmute(ctx, (at, 0), channel);
+        }
+
         let broker = &mut self.brokers[at.index()];
         let start = broker.handlers.acquire(ctx.now, broker.handler_threads());
         let mut done = start + broker.slowed_by;

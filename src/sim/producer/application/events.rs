@@ -44,7 +44,9 @@ impl Application {
                 _ => count > 0,
             };
             let started = thread.call.map_or(ctx.now, |call| call.started);
-            if is_there || client.metadata.has_error_for(topic, started) {
+            let throws = client.metadata.has_error_for(topic, started)
+                || client.rejects_missing_partition(topic, started);
+            if is_there || throws {
                 self.unblock(ctx, thread_index);
             } else if ctx.now < deadline {
                 client.metadata.request_topic(topic);

@@ -10,7 +10,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::kafka::size::upper_bound_estimate;
 use crate::sim::fact::Exception;
-use crate::sim::ids::PartitionIndex;
+use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::dialect::Dialect;
@@ -90,6 +90,12 @@ impl Client {
             if self.metadata.has_error_for(call.topic, call.started) {
                 return self.metadata_error(ctx, call);
             }
+            if let Route::Partition(number) = call.route
+                && self.rejects_missing_partition(call.topic, call.started)
+            {
+                let text = message::partition_out_of_range(number, count);
+                return self.fail(ctx, ExceptionClass::Kafka, text);
+            }
             return self.wait_for_metadata(call);
         }
         if call
@@ -117,8 +123,12 @@ impl Client {
         let topic = &ctx.config.topics[call.topic.index()].name;
         let max_block_ms = self.settings.max_block_ms;
         let known = self.metadata.partitions(call.topic);
+        let version = self.settings.version;
         let text = match (call.route, known) {
-            (Route::Partition(number), Some(queues)) => {
+            _ if !version.waits_for_missing_partitions() => {
+                message::metadata_not_updated(max_block_ms)
+            }
+            (Route::Partition(number), Some(queues)) if version.names_missing_partitions() => {
                 message::partition_not_present(topic, number, queues.len() as u32, max_block_ms)
             }
             _ => message::topic_not_present(topic, max_block_ms),
@@ -149,6 +159,17 @@ impl Client {
         };
         self.serve_waiters(ctx.now);
         errors::no_memory(&pool, self.settings.version)
+    }
+
+    /// Whether a call that has waited since `started` for a partition of a known topic throws.
+    pub(in crate::sim::producer) fn rejects_missing_partition(
+        &self,
+        topic: TopicIndex,
+        started: SimTime,
+    ) -> bool {
+        !self.settings.version.waits_for_missing_partitions()
+            && self.metadata.partitions(topic).is_some()
+            && self.metadata.last_success_ms >= Some(started.as_millis())
     }
 
     #[cold]
@@ -185,7 +206,9 @@ impl Client {
     fn too_large(&self, payload: u32) -> Option<String> {
         let size = u64::from(upper_bound_estimate(payload));
         let max_request_size = u64::from(self.settings.max_request_size);
-        if size > max_request_size {
+        if size > max_request_size && !self.settings.version.at_least(2, 5) {
+            Some(message::larger_than_maximum_before_2_5(size))
+        } else if size > max_request_size {
             Some(message::larger_than_max_request_size(
                 size,
                 max_request_size,

@@ -73,6 +73,8 @@ pub struct Client {
     pub(crate) time: ThreadTime,
     /// The Produce response whose callbacks the sender is running.
     pub(crate) completing: Option<RequestId>,
+    /// Whether a request with `acks=0` may be waiting for space in its socket.
+    pub(super) has_blocked_write: bool,
     /// When a denied `InitProducerId` is repeated, on the client's clock.
     pub(crate) producer_id_retry_ms: u64,
     /// By connection: its latest authentication failure, until it is ready again.
@@ -190,6 +192,7 @@ impl Client {
             },
             time,
             completing: None,
+            has_blocked_write: false,
             producer_id_retry_ms: 0,
             authentication_errors: SortedMap::new(),
             fatal: None,

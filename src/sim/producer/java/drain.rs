@@ -12,6 +12,7 @@ use crate::kafka::wire::{
     produce_topic_bytes,
 };
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::accumulator::Queue;
 use crate::sim::producer::java::batch::{Batch, BatchId};
 use crate::sim::producer::java::client::Client;
@@ -209,7 +210,7 @@ impl Client {
         }
         self.transmit(ctx, slot, id, bytes);
         if self.settings.acks.code() == 0 {
-            self.complete_without_response(ctx, slot, id);
+            self.finish_write(ctx, slot);
         }
     }
 
@@ -251,12 +252,19 @@ impl Client {
         bytes
     }
 
-    /// acks=0: the request is done when it is written to the socket.
-    fn complete_without_response(&mut self, ctx: &mut Context<'_>, slot: u16, id: RequestId) {
-        self.connections.get_mut(slot).in_flight.pop_back();
-        self.start_callbacks(ctx, id);
-        self.complete_produce(ctx, id);
-        ctx.requests.release(id);
+    /// Completes a request with `acks=0` once the socket has taken its last byte
+    /// (`NetworkClient.handleCompletedSends`). Until then, it can time out.
+    pub(super) fn finish_write(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        if let Some(id) = self.connections.finish_write(ctx, slot) {
+            self.start_callbacks(ctx, id);
+            self.complete_produce(ctx, id);
+            ctx.requests.release(id);
+        } else if let Some(sent) = self.connections.get(slot).unanswered() {
+            self.has_blocked_write = true;
+            if ctx.now < sent.written {
+                self.sleep.wake_by(sent.written);
+            }
+        }
     }
 }
 

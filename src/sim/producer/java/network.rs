@@ -74,7 +74,9 @@ impl Client {
     /// Handles a disconnect: fails in-flight requests, starts the backoff and requests metadata.
     #[cold]
     pub fn disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
+        self.finish_write(ctx, slot);
         self.log_disconnect(ctx, slot, why);
+        self.connections.abandon_writes(ctx, slot);
         let now_ms = ctx.now.as_millis();
         let draw = self.draws.reconnect.bits32();
         let backoff = self.settings.reconnect_backoff;

@@ -74,6 +74,11 @@ impl Client {
         }
 
         self.finish_callbacks(ctx);
+        if std::mem::take(&mut self.has_blocked_write) {
+            for slot in 0..self.connections.count() {
+                self.finish_write(ctx, slot);
+            }
+        }
         if self.timeout_not_before_ms <= ctx.now.as_millis() {
             self.time_out(ctx);
         }
@@ -307,7 +312,7 @@ impl Client {
             next = next.min(connection.setup_deadline_ms);
             // `NetworkClient.poll` sleeps for `request.timeout.ms` at most: a request that times
             // out while nothing else happens is noticed when that sleep is over, not before.
-            if connection.is_waiting() {
+            if !connection.in_flight.is_empty() {
                 next = next.min(now_ms.saturating_add(timeout_ms));
             }
             next = next.min(connection.idle_deadline_ms(idle_ms));

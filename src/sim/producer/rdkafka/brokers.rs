@@ -92,17 +92,23 @@ impl Rdkafka {
         (count > 0).then(|| brokers[self.draws.broker.below(count) as usize])
     }
 
+    /// The least time between two selections of a broker to connect to (`sparse_connect_intvl`).
+    pub(super) fn selection_interval(&self) -> SimSpan {
+        let backoff_ms = self.settings.connections.reconnect_backoff_ms;
+        SimSpan::from_millis((backoff_ms / 2).clamp(11, 1_000))
+    }
+
     /// While no broker is up, connects to one more, without reconnect backoff. Brokers that were
     /// never tried come first.
     fn connect_any(&mut self, now: SimTime) {
         if self.brokers_up().next().is_some() {
             return;
         }
-        let interval_ms = (self.settings.connections.reconnect_backoff_ms / 2).clamp(11, 1_000);
+        let interval = self.selection_interval();
         if let Some(last) = self.bootstrap.selected_at
-            && now.since(last) <= SimSpan::from_millis(interval_ms)
+            && now.since(last) <= interval
         {
-            self.bootstrap.select_at = last + SimSpan::from_millis(interval_ms + 1);
+            self.bootstrap.select_at = last + interval + SimSpan::from_millis(1);
             return self.wake_by(self.bootstrap.select_at);
         }
         self.bootstrap.selected_at = Some(now);

@@ -214,6 +214,12 @@ impl Rdkafka {
         self.clear_down_reports();
         self.bootstrap.reported_at = None;
         self.refresh_uncached(ctx, broker);
+        if self.transactions.is_some() && self.used_topics().is_empty() {
+            // A client without topics requests the brokers, and the response starts the look-up of
+            // the coordinator. Only the connection that replaces the first one lasts long enough.
+            let replaced_at = self.start + self.selection_interval();
+            self.hasten_producer_id(replaced_at.max(ctx.now));
+        }
     }
 
     /// Logs a closed or failed connection, and retries or fails its requests.
@@ -225,6 +231,8 @@ impl Rdkafka {
     fn drop_connection(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         let broker = self.connections.broker_of(slot);
         let spoke_kafka = self.speaks_kafka(slot);
+        self.finish_write(ctx, slot);
+        self.take_back_writes(ctx, slot);
         if !matches!(why, Disconnect::Reset | Disconnect::Refused) {
             self.connections.close(ctx, slot);
         }

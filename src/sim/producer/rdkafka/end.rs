@@ -38,6 +38,7 @@ impl Rdkafka {
             self.expire_unassigned(ctx, topic, count, exception(RdkafkaError::PurgeQueue));
         }
         for slot in 0..self.connections.count() {
+            self.take_back_writes(ctx, slot);
             let in_flight = std::mem::take(&mut self.connections.get_mut(slot).in_flight);
             for sent in in_flight {
                 self.purge_request(ctx, sent.request, RdkafkaError::PurgeInflight);

@@ -146,7 +146,7 @@ impl Rdkafka {
         let (closes_at, why) = self.connection_deadline(slot);
         if closes_at <= ctx.now {
             if why == Disconnect::RequestTimeout {
-                self.fail_late_requests(ctx, slot);
+                self.fail_late_requests(ctx, slot, false);
             }
             return self.lose_connection(ctx, slot, why);
         }
@@ -161,16 +161,23 @@ impl Rdkafka {
             return;
         }
         self.thread_mut(slot).is_scan_due = true;
-        let count = self.fail_late_requests(ctx, slot);
+
+        // Nothing can follow a partly written request, whatever `socket.max.fails` allows.
+        let partial = self.connections.unwritten(ctx, slot).next();
+        let is_partial_late = partial.is_some_and(|it| it.deadline <= ctx.now);
+        if is_partial_late {
+            self.take_back_writes(ctx, slot);
+        }
+        let count = self.fail_late_requests(ctx, slot, is_partial_late);
         self.thread_mut(slot).timed_out += count;
         let fails_max = self.settings.connections.socket_fails_max;
-        if fails_max.is_some_and(|max| self.thread(slot).timed_out >= max) {
+        if is_partial_late || fails_max.is_some_and(|max| self.thread(slot).timed_out >= max) {
             self.lose_connection(ctx, slot, Disconnect::RequestTimeout);
         }
     }
 
     /// Times out overdue in-flight and unsent requests, and returns their number.
-    fn fail_late_requests(&mut self, ctx: &mut Context<'_>, slot: Slot) -> u32 {
+    fn fail_late_requests(&mut self, ctx: &mut Context<'_>, slot: Slot, has_partial: bool) -> u32 {
         let now = ctx.now;
         let is_late = |sent: &InFlight| sent.deadline <= now;
         let connection = self.connections.get_mut(slot);
@@ -191,7 +198,7 @@ impl Rdkafka {
             return 0;
         }
         self.is_main_due = true;
-        self.log_timeouts(ctx, slot, &late, late_out.len());
+        self.log_timeouts(ctx, slot, &late, late_out.len(), has_partial);
         self.statistics_of(slot).request_timeouts += u64::from(count);
         for sent in late {
             self.give_up(ctx, (sent.request, sent.api), Lost::TimedOut);

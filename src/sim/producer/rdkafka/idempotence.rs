@@ -168,10 +168,10 @@ impl Rdkafka {
         at
     }
 
-    /// A wanted producer id is requested without waiting for the timer.
-    pub(super) fn hasten_producer_id(&mut self, now: SimTime) {
+    /// A wanted producer id is requested by this time, without waiting for the timer.
+    pub(super) fn hasten_producer_id(&mut self, by: SimTime) {
         if let State::Wanted { at } = &mut self.producer_ids.state {
-            *at = now;
+            *at = by.min(*at);
         }
     }
 
@@ -349,7 +349,7 @@ impl Rdkafka {
             persisted: Persisted::No,
             leader: Leader::Same,
             error,
-            code,
+            code: Some(code),
         };
         self.send_again(ctx, batch, terms);
         if self.transactions.is_some() {

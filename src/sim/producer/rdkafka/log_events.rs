@@ -118,6 +118,7 @@ impl Rdkafka {
         slot: Slot,
         late: &[InFlight],
         queued: usize,
+        has_partial: bool,
     ) {
         let named = |it: &InFlight| {
             let api = match it.api {
@@ -141,6 +142,7 @@ impl Rdkafka {
                 first,
                 in_flight: late.len(),
                 queued,
+                has_partial,
             },
         );
     }

@@ -44,8 +44,8 @@ pub struct RetryTerms {
     pub leader: Leader,
     /// The error to report once `retries` is exhausted.
     pub error: RdkafkaError,
-    /// The error code shown in facts and traces.
-    pub code: ErrorCode,
+    /// The error code shown in facts and traces. Messages that are only taken back have none.
+    pub code: Option<ErrorCode>,
 }
 
 /// Whether a retry counts against `retries`.
@@ -103,7 +103,7 @@ impl Lost {
             persisted,
             leader,
             error,
-            code,
+            code: Some(code),
         }
     }
 }
@@ -131,7 +131,7 @@ pub fn retry_terms(code: ErrorCode) -> Option<RetryTerms> {
         persisted,
         leader,
         error: RdkafkaError::of_broker(code),
-        code,
+        code: Some(code),
     })
 }
 
@@ -228,7 +228,7 @@ impl Rdkafka {
                 persisted: Persisted::No,
                 leader: Leader::Same,
                 error: RdkafkaError::MsgTimedOut,
-                code: ErrorCode::NotLeaderOrFollower,
+                code: None,
             };
             let jitter = self.jitter_percent();
             let last = batch
@@ -295,15 +295,19 @@ impl Rdkafka {
         if self.toppars[toppar_index as usize].thread.is_none() {
             self.metadata.leaderless_expiry = ctx.now;
         }
+
+        let Some(error) = terms.code else {
+            return;
+        };
         let partition = self.partition_at(toppar_index);
         let fact = Fact::BatchRetried {
             producer: self.me,
             partition,
             records: run.count,
             attempts: retries,
-            error: terms.code,
+            error,
         };
-        let step = TraceStep::Retried { error: terms.code };
+        let step = TraceStep::Retried { error };
         ctx.trace_now(self.me, partition, run.first, run.count, step);
         ctx.fact(self.rank, fact);
     }

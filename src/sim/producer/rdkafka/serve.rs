@@ -174,8 +174,9 @@ impl Rdkafka {
     /// Runs one broker thread until it has to sleep.
     fn serve(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         self.statistics.brokers[broker.index()].wakeups += 1;
-        self.alarms.set(broker, SimTime::NEVER);
         let slot = self.connections.slot_of(broker);
+        self.finish_write(ctx, slot);
+        self.alarms.set(broker, SimTime::NEVER);
         self.time_out_requests(ctx, slot);
         if std::mem::take(&mut self.threads[broker.index()].is_scan_due) {
             self.expire_messages(ctx, broker);
@@ -235,8 +236,9 @@ impl Rdkafka {
     /// How many requests may be built: as many as may wait for the socket, less those that do.
     fn space(&self, now: SimTime, broker: BrokerIndex) -> usize {
         let slot = self.connections.slot_of(broker);
-        let being_written = usize::from(self.connections.get(slot).writable_at > now);
-        let waiting = self.threads[broker.index()].outbufs.len() + being_written;
+        let connection = self.connections.get(slot);
+        let is_writing = connection.writable_at > now || connection.unanswered().is_some();
+        let waiting = self.threads[broker.index()].outbufs.len() + usize::from(is_writing);
         (self.settings.backpressure_requests_max as usize).saturating_sub(waiting)
     }
 
@@ -361,6 +363,7 @@ impl Rdkafka {
                 || is_full
                 || connection.writable_at > ctx.now
                 || connection.is_socket_full()
+                || connection.unanswered().is_some()
             {
                 return;
             }
@@ -375,12 +378,41 @@ impl Rdkafka {
                 self.counts.batches.request_bytes += u64::from(out.bytes);
                 self.count_cross_rack(ctx, ctx.requests.get(out.request).broker, out.bytes);
             }
-            if out.api == ApiKey::Produce && ctx.requests.get(out.request).acks == 0 {
-                self.connections.get_mut(slot).in_flight.pop_back();
-                self.complete_produce(ctx, out.request);
-                ctx.requests.release(out.request);
-            }
+            self.finish_write(ctx, slot);
         }
+    }
+
+    /// Completes a request with `acks=0` once the socket has taken its last byte (`rd_kafka_send`).
+    #[inline]
+    pub(super) fn finish_write(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        if let Some(id) = self.connections.finish_write(ctx, slot) {
+            self.complete_produce(ctx, id);
+            ctx.requests.release(id);
+        } else if let Some(&sent) = self.connections.get(slot).unanswered() {
+            self.connections.get_mut(slot).writable_at = sent.written;
+        }
+    }
+
+    /// Returns the requests that the socket has not taken whole to the output buffers, where
+    /// librdkafka keeps them. The caller must close the connection if there are any.
+    #[cold]
+    pub(super) fn take_back_writes(&mut self, ctx: &mut Context<'_>, slot: Slot) -> bool {
+        let count = self.connections.abandon_writes(ctx, slot);
+        let in_flight = &mut self.connections.get_mut(slot).in_flight;
+        let unwritten = in_flight.split_off(in_flight.len() - count);
+
+        for sent in unwritten.into_iter().rev() {
+            // The output buffers own two references, and the network still has its own.
+            ctx.requests.hold(sent.request);
+            self.thread_mut(slot).outbufs.push_front(Outgoing {
+                request: sent.request,
+                api: sent.api,
+                bytes: ctx.requests.get(sent.request).bytes,
+                queued: sent.sent,
+                deadline: sent.deadline,
+            });
+        }
+        count > 0
     }
 
     /// Bytes of a Produce request to a broker of another rack, where both racks are known.

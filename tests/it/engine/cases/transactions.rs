@@ -331,18 +331,18 @@ fn shared_id_case(client: &str, ids: [&str; 2]) -> Vec<Fact> {
 
 const JAVA: &str = "version = \"3.9\"";
 const LIBRDKAFKA: &str = "client = \"librdkafka\"";
+/// Turns in 61 s. Each takes the second until the rebuild, and up to one transaction of 200 ms.
+const TURNS: RangeInclusive<usize> = 50..=62;
 
 #[test]
 fn producers_that_share_a_transactional_id_fence_each_other_about_once_a_second() {
-    // librdkafka retries `InitProducerId` 500 ms after the other's open transaction blocked it, so
-    // a turn takes 1.5 s.
-    for (client, turns) in [(JAVA, 50..=62), (LIBRDKAFKA, 38..=42)] {
+    for client in [JAVA, LIBRDKAFKA] {
         let facts = shared_id_case(client, ["fares", "fares"]);
-        they_take_turns(&facts, &turns);
+        they_take_turns(&facts);
     }
 }
 
-fn they_take_turns(facts: &[Fact], turns: &RangeInclusive<usize>) {
+fn they_take_turns(facts: &[Fact]) {
     let inits: Vec<(ProducerIndex, i64, i16)> = facts
         .iter()
         .filter_map(|fact| match *fact {
@@ -355,7 +355,7 @@ fn they_take_turns(facts: &[Fact], turns: &RangeInclusive<usize>) {
         })
         .collect();
     assert!(
-        turns.contains(&inits.len()),
+        TURNS.contains(&inits.len()),
         "{} inits in a minute",
         inits.len()
     );
@@ -393,7 +393,8 @@ fn a_fenced_librdkafka_producer_fails_with_the_fenced_error() {
             fenced += 1;
         }
     }
-    assert!((37..=41).contains(&fenced), "{fenced} times in a minute");
+    // Every turn but the first fences a client.
+    assert!(TURNS.contains(&(fenced + 1)), "{fenced} times in a minute");
 }
 
 // === A `transactional.id` expires

@@ -21,7 +21,7 @@ use crate::sim::producer::java::transaction::state::State;
 use crate::sim::producer::java::transaction::{Awaited, EpochBump, Started, TransactionManager};
 use crate::sim::producer::memberships::Membership;
 use crate::sim::runtime::context::Context;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 
 impl Client {
     /// A transactional call of the application.
@@ -56,10 +56,11 @@ impl Client {
         match self.transacted(ctx) {
             Some(Ok(())) => Transacted::Returned,
             Some(Err(thrown)) => Transacted::Threw(thrown),
-            None => {
+            None if self.settings.version.limits_wait_for(operation) => {
                 let max_block = SimSpan::from_millis(self.settings.max_block_ms);
                 Transacted::Waits(operation, ctx.now + max_block)
             }
+            None => Transacted::Waits(operation, SimTime::NEVER),
         }
     }
 
@@ -80,11 +81,13 @@ impl Client {
     pub fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception> {
         let version = self.settings.version;
         let text = message::timeout_awaiting(version, self.settings.max_block_ms, operation);
-        let is_offsets = matches!(
-            operation,
-            AwaitedOperation::AddOffsetsToTxn | AwaitedOperation::TxnOffsetCommit
-        );
-        if is_offsets && let Some(manager) = &mut self.transaction {
+        let keeps_result = match operation {
+            AwaitedOperation::AddOffsetsToTxn | AwaitedOperation::TxnOffsetCommit => false,
+            // Before 2.3, `KafkaProducer` itself keeps this result.
+            AwaitedOperation::InitProducerId if !version.at_least(2, 3) => true,
+            _ => version.requires_repeated_calls(),
+        };
+        if !keeps_result && let Some(manager) = &mut self.transaction {
             manager.awaited = None;
         }
         Exception::shared(ExceptionClass::Timeout, text)
@@ -114,7 +117,8 @@ impl Client {
 impl TransactionManager {
     /// Rejects any call but the one that timed out (`throwIfPendingState`).
     fn check_pending(&self, attempted: &str) -> Outcome {
-        let Some(awaited) = &self.awaited else {
+        let awaited = self.awaited.as_ref();
+        let Some(awaited) = awaited.filter(|_| self.client.requires_repeated_calls()) else {
             return Ok(());
         };
         let pending = awaited.operation.method();
@@ -123,9 +127,18 @@ impl TransactionManager {
     }
 
     /// Whether this call resumes an earlier one of the same kind
-    /// (`handleCachedTransactionRequestResult`).
-    fn is_reattached(&self, operation: AwaitedOperation) -> Result<bool, Arc<Exception>> {
+    /// (`handleCachedTransactionRequestResult`). Up to 3.1.0 it does so only while the client is
+    /// still in the call's `target` state.
+    fn reattach(
+        &mut self,
+        operation: AwaitedOperation,
+        target: State,
+    ) -> Result<bool, Arc<Exception>> {
         match &self.awaited {
+            None if self.state == target && !self.client.requires_repeated_calls() => {
+                self.wait_for(operation);
+                Ok(true)
+            }
             None => Ok(false),
             Some(awaited) if awaited.operation.method() == operation.method() => Ok(true),
             Some(_) => self.check_pending(operation.method()).map(|()| false),
@@ -141,8 +154,10 @@ impl TransactionManager {
 
     fn init_transactions(&mut self) -> Result<AwaitedOperation, Arc<Exception>> {
         let operation = AwaitedOperation::InitProducerId;
-        self.check_error()?;
-        if self.is_reattached(operation)? {
+        if self.client.requires_repeated_calls() {
+            self.check_error()?;
+        }
+        if self.reattach(operation, State::Initializing)? {
             return Ok(operation);
         }
         self.move_to(State::Initializing)?;
@@ -212,6 +227,10 @@ impl TransactionManager {
         }
         self.check_pending("sendOffsetsToTransaction")?;
         self.check_error()?;
+        if self.state != State::InTransaction && !self.client.requires_repeated_calls() {
+            let text = message::OFFSETS_OUTSIDE_TRANSACTION;
+            return Err(Exception::shared(ExceptionClass::Kafka, text));
+        }
         if self.state != State::InTransaction {
             let text = message::cannot_send_offsets(self.state.name());
             return Err(Exception::shared(ExceptionClass::IllegalState, text));
@@ -237,17 +256,17 @@ impl TransactionManager {
 
     /// `commitTransaction()` and `abortTransaction()` (`beginCommit`, `beginAbort`).
     fn end(&mut self, result: TransactionResult) -> Result<AwaitedOperation, Arc<Exception>> {
-        let operation = match result {
-            TransactionResult::Commit => AwaitedOperation::Commit,
-            TransactionResult::Abort => AwaitedOperation::Abort,
+        let (operation, target) = match result {
+            TransactionResult::Commit => (AwaitedOperation::Commit, State::CommittingTransaction),
+            TransactionResult::Abort => (AwaitedOperation::Abort, State::AbortingTransaction),
         };
-        if self.is_reattached(operation)? {
+        if self.reattach(operation, target)? {
             return Ok(operation);
         }
         match result {
             TransactionResult::Commit => {
                 self.check_error()?;
-                self.move_to(State::CommittingTransaction)?;
+                self.move_to(target)?;
             }
             TransactionResult::Abort => self.begin_abort()?,
         }

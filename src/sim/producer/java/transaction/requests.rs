@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::producer::api::Outcome;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::producer::java::transaction::{Started, TransactionManager};
@@ -190,21 +191,30 @@ impl TransactionManager {
         if let Some(error) = self.last_error.clone().filter(|_| self.has_error()) {
             let finds = matches!(request.kind, TxnRequestKind::FindCoordinator(_));
             if !finds || self.state == State::FatalError {
-                if request.is_for == Requester::Call {
-                    self.finish(Err(error));
-                }
+                self.finish_call_of(&request, Err(error));
                 return NextRequest::GivenUp;
             }
         }
         if is_end && self.started == Started::No {
             // The coordinator never heard of this transaction, so there is nothing to end.
             self.reset();
-            if request.is_for == Requester::Call {
-                self.finish(Ok(()));
-            }
+            self.finish_call_of(&request, Ok(()));
             return NextRequest::GivenUp;
         }
         NextRequest::Request(request)
+    }
+
+    /// Gives a request's result to the call that made it. Offsets whose call has timed out do not
+    /// complete a later commit or abort.
+    pub(super) fn finish_call_of(&mut self, request: &TxnRequest, outcome: Outcome) {
+        let has_offsets = matches!(
+            request.kind,
+            TxnRequestKind::AddOffsets | TxnRequestKind::CommitOffsets
+        );
+        let is_stale = has_offsets && self.is_completing();
+        if request.is_for == Requester::Call && !is_stale {
+            self.finish(outcome);
+        }
     }
 
     /// The `transactional.id`.

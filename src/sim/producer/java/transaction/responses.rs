@@ -139,9 +139,7 @@ impl Client {
             }
             _ => {}
         }
-        if request.is_for == Requester::Call {
-            manager.finish(Ok(()));
-        }
+        manager.finish_call_of(&request, Ok(()));
     }
 
     /// Adopts a producer id and epoch. The per-transaction epoch bumps of version 2 are not logged.
@@ -197,9 +195,7 @@ impl TransactionManager {
                 self.give_up(&request, error);
             }
             Verdict::Fatal(error) => {
-                if request.is_for == Requester::Call {
-                    self.finish(Err(Arc::clone(&error)));
-                }
+                self.finish_call_of(&request, Err(Arc::clone(&error)));
                 self.fatal(error);
             }
         }
@@ -211,9 +207,7 @@ impl TransactionManager {
                 self.memberships.set(queue, Membership::Out);
             }
         }
-        if request.is_for == Requester::Call {
-            self.finish(Err(Arc::clone(&error)));
-        }
+        self.finish_call_of(request, Err(Arc::clone(&error)));
         self.abortable(error);
     }
 }

@@ -80,7 +80,12 @@ impl TransactionManager {
             let from = self.state.name();
             let to = target.name();
             let text = message::invalid_transition(&self.transactional_id, from, to);
-            return Err(Exception::shared(ExceptionClass::IllegalState, text));
+            let class = if self.client.requires_repeated_calls() {
+                ExceptionClass::IllegalState
+            } else {
+                ExceptionClass::Kafka
+            };
+            return Err(Exception::shared(class, text));
         }
         self.state = target;
         self.last_error = None;

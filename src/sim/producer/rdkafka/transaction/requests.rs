@@ -213,7 +213,9 @@ impl Rdkafka {
             return false;
         };
         if own.coordinator.is_none() {
-            own.schedule_query(ctx.now);
+            if own.query != RequestStage::Requested {
+                own.query = RequestStage::At(ctx.now);
+            }
             self.serve_query(ctx);
             return false;
         }
