@@ -20,7 +20,7 @@ use super::grammar::{
     TopicVerb, Verb,
 };
 use super::names::Names;
-use super::problem::{CommandProblem, Kind, Problem, Resembles};
+use super::problem::{CommandProblem, Problem};
 use super::reference::usage;
 use super::roles::{Roles, is_role};
 use super::setting;
