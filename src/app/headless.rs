@@ -89,17 +89,7 @@ impl Request {
 
 /// Runs the requested scenarios and writes the report.
 pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, Exit> {
-    if options.logs.is_some() && select::is_several(&request.scenarios) {
-        return Err(refuse("error: --logs takes one scenario"));
-    }
-    let has_files = options.logs.is_some() || request.outputs.trace.is_some();
-    if options.seeds.is_some() && (has_files || request.format.shows_series()) {
-        return Err(refuse(
-            "error: a trace, logs and metric samples describe one run, so they cannot be used \
-             with --seeds\n\nchoose the run with --seed",
-        ));
-    }
-
+    check_outputs(request, options)?;
     let (scenarios, skipped) = scenarios(request, options).map_err(refuse)?;
     let interrupted = listen_for_signals(&request.outputs, options);
     let destination = open_output(request.output.as_deref(), &request.scenarios)?;
@@ -164,6 +154,21 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let written = destination.write(&text[printed..]);
     written.map_err(|error| exit.merge(unwritten(error)))?;
     Ok(exit)
+}
+
+/// Refuses the outputs of a single run if there are several.
+fn check_outputs(request: &Request, options: &RunOptions) -> Result<(), Exit> {
+    if options.logs.is_some() && select::is_several(&request.scenarios) {
+        return Err(refuse("error: --logs takes one scenario"));
+    }
+    let has_files = options.logs.is_some() || request.outputs.trace.is_some();
+    if options.seeds.is_some() && (has_files || request.format.shows_series()) {
+        return Err(refuse(
+            "error: a trace, logs and metric samples describe one run, so they cannot be used \
+             with --seeds\n\nchoose the run with --seed",
+        ));
+    }
+    Ok(())
 }
 
 /// The scenarios that the arguments name, and those that do not apply to the chosen cluster.

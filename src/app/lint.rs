@@ -94,7 +94,7 @@ fn guarantees(text: String, is_idempotent: bool, client: Configured<'_>) -> Mean
     }
     let advice = match missing_settings(Remedy::Idempotence, client) {
         Some(settings) => format!("Set {settings}."),
-        None => Remedy::UpgradeClient.plain_advice().to_owned(),
+        None => Remedy::UpgradeClient.plain_advice(),
     };
     risk("guarantees", format!("{text} {advice}"))
 }

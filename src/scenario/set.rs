@@ -342,28 +342,29 @@ fn put_in_item(
     let (at, taken) = match found {
         Some(found) => found,
         None if items.len() == 1 && spec.field(&rest[0].text).is_some() => (0, 0),
-        None if rest.len() == 1 && names.contains(&rest[0].text) => {
-            let path = format!("{}.{}", key.text, set_value(&rest[0].text));
-            return Err(
-                Problem::of_path(format!("only the keys of `{path}` can be set"))
-                    .at(rest[0].span, "a whole table")
-                    .hint(format!("write {path}.KEY=VALUE")),
-            );
-        }
-        None => {
-            let near = nearest(&rest[0].text, names.iter().map(String::as_str));
-            let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            let title = format!("unknown {} `{}`", key.text, rest[0].text);
-            return Err(Problem::of_path(title)
-                .at(rest[0].span, "not defined")
-                .maybe(near)
-                .hint(format!("available: {}", listed(&names, "and"))));
-        }
+        None => return Err(no_item(key, rest, &names)),
     };
     match items.get_mut(at).map(|item| &mut item.value) {
         Some(Value::Table(inner)) => put(spec, inner, &rest[taken..], node),
         _ => Err(none()),
     }
+}
+
+/// The error for a path that does not continue inside one of the tables with these `names`.
+fn no_item(key: &Part, rest: &[Part], names: &[String]) -> Problem {
+    let name = &rest[0];
+    if rest.len() == 1 && names.contains(&name.text) {
+        let path = format!("{}.{}", key.text, set_value(&name.text));
+        return Problem::of_path(format!("only the keys of `{path}` can be set"))
+            .at(name.span, "a whole table")
+            .hint(format!("write {path}.KEY=VALUE"));
+    }
+
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    Problem::of_path(format!("unknown {} `{}`", key.text, name.text))
+        .at(name.span, "not defined")
+        .maybe(nearest(&name.text, names.iter().copied()))
+        .hint(format!("available: {}", listed(&names, "and")))
 }
 
 /// The position of the `[[consumer]]` table of a group, if it has exactly one.

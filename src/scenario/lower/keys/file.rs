@@ -35,7 +35,9 @@ impl List {
         let dropped: f64 = pairs.drain(limit..).map(|it| it.1).sum();
         let lighter = &mut pairs[limit / 2..];
         let extra = dropped / lighter.len() as f64;
-        lighter.iter_mut().for_each(|it| it.1 += extra);
+        for (_, weight) in lighter {
+            *weight += extra;
+        }
         (self.keys, self.weights) = pairs.into_iter().unzip();
 
         Some(format!(
