@@ -324,7 +324,11 @@ fn report(
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     let mut details = Details::tested(&session, &summary, budget);
     details.style = options.style;
-    details.is_strict = options.is_strict;
+    if let Outcome::Ran(report) = &outcome
+        && (options.is_strict || options.seeds.is_some())
+    {
+        details.begin_check(report, options.is_strict);
+    }
     if !is_printed || request.format.shows_series() {
         details.strict_failures().for_each(|it| print_error(&it));
     }

@@ -4,6 +4,7 @@
 //! assignments are not guessed. Files are written atomically, and rows stop at the first key that
 //! cannot be serialized.
 
+mod block;
 mod compat;
 mod csv_rows;
 mod input;

@@ -95,7 +95,7 @@ pub(crate) enum Kind {
 /// What the hint suggests for an unknown command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Resembles {
-    /// The hint lists all commands.
+    /// No command is close to it.
     Nothing,
     Command,
     /// It is a misspelling of one of Kafka's tools.

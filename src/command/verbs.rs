@@ -5,6 +5,9 @@ use super::words::Word;
 use crate::text::pattern::is_in;
 use crate::text::strings::{listed, nearest};
 
+const ANY_COMMAND: &str = "write a command such as `broker kill 1 --for 30s`; others begin with \
+    link, disk, producer, consumer, topic, rate, deploy or a Kafka tool";
+
 /// Checks that the command and its subcommands exist. `end` is the length of the line in bytes.
 pub(super) fn verb_exists(
     line: &[Word],
@@ -21,7 +24,7 @@ pub(super) fn verb_exists(
             .collect();
         let choices = || {
             if std::ptr::eq(definition, grammar) {
-                return example_for(line);
+                return example_for(line).unwrap_or_else(|| ANY_COMMAND.to_owned());
             }
             format!("expected {}", listed(&known, "or"))
         };
@@ -41,8 +44,8 @@ pub(super) fn verb_exists(
                 Some(_) => Resembles::Command,
             };
             let mut problem = Problem::new(message, word.range.clone()).maybe(near, choices);
-            if definition.get_name() == "broker" && word.text.starts_with("roll") {
-                problem = problem.hint("did you mean `broker restart * --roll`?");
+            if let Some(example) = example_for(std::slice::from_ref(word)) {
+                problem = problem.hint(example);
             }
             return Err(problem.of_kind(Kind::UnknownCommand(resembles)));
         };
@@ -76,26 +79,26 @@ fn next_verb<'a>(
     }
 }
 
-/// A hint with the command that the words suggest.
-fn example_for(words: &[Word]) -> String {
+/// A hint with the command that the words suggest, if any.
+fn example_for(words: &[Word]) -> Option<String> {
     #[rustfmt::skip]
-    const EXAMPLES: [(&str, &str); 7] = [
+    const EXAMPLES: [(&str, &str); 10] = [
         ("rollout rolling roll upgrade", "broker restart * --roll"),
-        ("load traffic burst spike surge", "rate PRODUCER 5000 --for 5s"),
+        ("load rate traffic burst spike surge", "rate PRODUCER 5000 --for 5s"),
         ("latency delay lag", "link delay * * 50ms --for 30s"),
         ("network isolate cut netsplit", "link cut * 1 --for 30s"),
+        ("rack zone az", "broker kill rack:RACK --for 30s"),
+        ("scale members instances", "deploy GROUP members=6"),
         ("partitions", "kafka-topics.sh --alter --topic TOPIC --partitions 12"),
         ("group consumers", "consumer pause GROUP --for 30s"),
+        ("set tune", "set producer PRODUCER linger.ms=20"),
         ("config release", "deploy PRODUCER linger.ms=20"),
-    ];
-    let parts = || words.iter().flat_map(|it| it.text.split(['-', '_', '.']));
-    match EXAMPLES
+        ];
+    // A name such as `kafka-rebalance-partitions.sh` is a team's own script.
+    let plain = words.iter().filter(|it| !it.text.contains(['.', '/']));
+    let parts = || plain.clone().flat_map(|it| it.text.split(['-', '_']));
+    let (_, example) = EXAMPLES
         .iter()
-        .find(|(cues, _)| parts().any(|it| is_in(it, cues)))
-    {
-        Some((_, example)) => format!("write a command such as `{example}`"),
-        None => "write a command such as `broker kill 1 --for 30s`; others begin with link, disk, \
-                 producer, consumer, topic, rate, deploy or a Kafka tool"
-            .to_owned(),
-    }
+        .find(|(cues, _)| parts().any(|it| is_in(it, cues)))?;
+    Some(format!("write a command such as `{example}`"))
 }

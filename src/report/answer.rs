@@ -173,7 +173,9 @@ impl<'a> Answer<'a> {
             }
             main.write_fix(text, details);
             for (index, section) in others.iter().enumerate() {
-                section.write_briefly(text, &shown[..=index]);
+                if !section.only_repeats(main) {
+                    section.write_briefly(text, &shown[..=index]);
+                }
             }
         }
         if let omitted @ 1.. = self.sections.len() - shown.len() {
@@ -343,6 +345,17 @@ impl<'a> Section<'a> {
             "Better",
             self.fix.after.as_deref().unwrap_or_default(),
         );
+    }
+
+    /// Whether it has no harm, chain or tested fix of its own, and the root of `other`.
+    fn only_repeats(&self, other: &Self) -> bool {
+        let Some((own, other)) = self.problem.zip(other.problem) else {
+            return false;
+        };
+        own.headline.is_empty()
+            && self.chain.is_empty()
+            && self.fix.tried.is_none()
+            && own.tested.faults == other.tested.faults
     }
 
     /// A further problem: its harm, its root, and what to do.

@@ -79,7 +79,7 @@ pub(crate) struct Details {
     pub(super) real_clients: Option<RealClients>,
     pub(super) seeds: Option<Seeds>,
     /// Whether a caveat fails the run.
-    pub(crate) is_strict: bool,
+    pub(super) is_strict: bool,
 }
 
 /// A problem with what only the run could say about it.
@@ -88,7 +88,7 @@ pub(super) struct Described<'a> {
     pub(super) tested: &'a TestedProblem,
     /// Whom it harmed and how, escaped. It is empty if a warning or hazard says that.
     pub(super) headline: &'a str,
-    /// Whether it is beside the point of a lesson.
+    /// Whether it is beside the point of a lesson or a check.
     pub(super) is_side_effect: bool,
 }
 
@@ -242,6 +242,25 @@ impl Details {
 
             question: session.scenario().asks().to_owned(),
             findings,
+        }
+    }
+
+    /// Makes it the report of a check, with `--strict` or `--seeds`.
+    pub(crate) fn begin_check(&mut self, report: &Report, is_strict: bool) {
+        self.is_strict = is_strict;
+        if report.expectations.is_empty() {
+            let summary = "the scenario has no expectations";
+            let detail = "nothing is checked; add an [[expect]] table, such as no = [\"lost\"]";
+            self.caveats
+                .push(Caveat::new(CaveatKind::NoExpectations, summary, detail));
+        } else if self.fails_by_caveats()
+            && report.verdict() == Outcome::Held
+            && self.outlook.is_empty()
+        {
+            // The fix of a problem that the expectations allow would not pass the check.
+            for (_, is_side_effect) in &mut self.descriptions {
+                *is_side_effect = true;
+            }
         }
     }
 

@@ -104,18 +104,20 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
 /// The sentences on what `--strict` and `--seeds` add to the verdict.
 fn of_check(report: &Report, details: &Details) -> Vec<String> {
     let mut sentences = Vec::new();
-    if details.fails_by_caveats() && report.verdict() != Outcome::Failed {
-        let caveats = count(details.caveats.len() as u64, "caveat");
+    if let Some(first) = details.caveats.first().filter(|_| details.is_strict)
+        && report.verdict() != Outcome::Failed
+    {
+        let caveats = and_more(&first.summary, details.caveats.len());
         sentences.push(format!(
-            "The check fails, because --strict counts {caveats}"
+            "The check fails, because --strict counts a caveat: {caveats}"
         ));
     }
-    if let Some(seeds) = &details.seeds {
-        sentences.push(if report.expectations.is_empty() {
-            "No seed can fail without an expectation".to_owned()
-        } else {
-            format!("{}; this is seed {}", seeds.summary(), report.seed)
-        });
+    if let Some(seeds) = details
+        .seeds
+        .as_ref()
+        .filter(|_| !report.expectations.is_empty())
+    {
+        sentences.push(format!("{}; this is seed {}", seeds.summary(), report.seed));
     }
     sentences
 }

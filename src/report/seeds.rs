@@ -52,7 +52,7 @@ impl Seeds {
         let all = count(self.count.into(), "seed");
         let (seeds, verb) = match self.outcome() {
             Outcome::Failed => (&self.failed, "failed"),
-            Outcome::Held => return format!("No run failed, with {all}"),
+            Outcome::Held => return format!("The expectations held with {all}"),
             _ => (&self.inconclusive, "left an expectation inconclusive"),
         };
         format!("{} of {all} {verb}", number::count(seeds.len() as u64))

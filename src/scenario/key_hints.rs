@@ -5,8 +5,8 @@ use strum::VariantArray;
 use super::fields::{EXPECT, Field, Kind, TableSpec};
 use super::shape::{fits, written};
 use super::timing;
-use super::tree::{Entry, Node, Table};
-use crate::command::units;
+use super::tree::{Entry, Node, Table, Value};
+use crate::command::units::{self, Quantity};
 use crate::insight::metrics::registry::Scope;
 use crate::insight::outcome::RecordOutcome;
 use crate::kafka::config::catalog::Component;
@@ -18,7 +18,19 @@ use crate::text::strings::{listed, nearest};
 
 /// A table, the words of keys that it lacks, and what to write instead.
 #[rustfmt::skip]
-const ELSEWHERE: [(&str, &str, &str); 23] = [
+const ELSEWHERE: [(&str, &str, &str); 30] = [
+    ("the scenario", "network links latency rtt wan",
+        "write [[link]] with between = [\"shop\", \"*\"], rtt = \"80ms\" and bandwidth = \"20Mbit/s\""),
+    ("the scenario", "fault faults event events incident action actions chaos",
+        "write [[timeline]] with at = \"10s\" and do = \"broker kill 1 --for 30s\""),
+    ("the scenario", "assert assertion assertions check checks slo",
+        "write [[expect]] with no = [\"lost\"], or max-p99 = \"500ms\""),
+    ("[[link]]", "from to source target", "name both ends: between = [\"shop\", \"*\"]"),
+    ("[[link]]", "latency delay", ROUND_TRIP),
+    ("link = { … }", "latency delay", ROUND_TRIP),
+    ("[[expect]]", "throttle throttled quota",
+        "in an [[expect]] of its own, write metric = \"producer.*.produce-throttle-time-max\", \
+         below = 500 and reduce = \"max\""),
     ("the scenario", "lag p99 blocked delivered",
         "a limit belongs in an [[expect]] table; with --set, write 'expect=[{max-lag=5000}]'"),
     ("value = { … }", "format type json avro protobuf encoding schema compression compressible",
@@ -45,13 +57,15 @@ const ELSEWHERE: [(&str, &str, &str); 23] = [
     ("key = { … }", "distribution hot skew exponent", KEYS),
     ("[[expect]]", "error errors failure failures", "write no = [\"failed\", \"refused\"]"),
     ("[[expect]]", "skew imbalance hot",
-        "write metric = \"topic.*.kdrill-max-over-mean\" and below = 1.5"),
+        "in an [[expect]] of its own, write metric = \"topic.*.kdrill-max-over-mean\", below = 1.5 \
+         and reduce = \"mean\""),
     ("[[expect]]", "throughput rate",
         "write min-delivered = \"95%\", which is a share of the load's rate"),
     ("[[expect]]", "end e2e freshness",
         "limit the producer with max-p99 = \"500ms\", and the consumers with max-lag = 5000"),
     ("[[expect]]", "isr replicas replicated",
-        "write metric = \"broker.*.UnderMinIsrPartitionCount\", below = 1 and reduce = \"max\""),
+        "in an [[expect]] of its own, write metric = \"broker.*.UnderMinIsrPartitionCount\", \
+         below = 1 and reduce = \"max\""),
     ("[[expect]]", "min max",
         "the limits are min-delivered, max-p99, max-blocked and max-lag; for any other value, \
          write `metric` and `below` or `above`, with a path from `kdrill metrics`"),
@@ -60,7 +74,9 @@ const KEYS: &str =
     "write key = { uniform = 1000 }, or for a hot key, key = { zipf = 2.0, count = 1000 }";
 
 const COMPRESSIBLE: &str = "the format matters only for compression: write compresses-to = 0.3, \
-    or give real values with value = { sample = \"values.jsonl\" }";
+    which holds for every codec. To compare codecs, give real values, one in each line: \
+    value = { sample = \"values.jsonl\" }";
+const ROUND_TRIP: &str = "write the time of a round trip, such as rtt = \"80ms\"";
 
 /// A table, and a typical one to show beside its keys.
 #[rustfmt::skip]
@@ -119,7 +135,15 @@ pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> Str
     let near = near
         .or_else(|| nearest(&whole, spec.names()))
         .or(first_part);
-    let did_you_mean = |near| format!("did you mean `{near}`?");
+    let did_you_mean = |near| match (spec.field(near).map(|it| it.kind), &entry.node.value) {
+        (
+            Some(Kind::Quantity(it @ (Quantity::ByteRate | Quantity::Duration))),
+            Value::Integer(_),
+        ) => {
+            format!("did you mean `{near}`? It takes {}", it.expected())
+        }
+        _ => format!("did you mean `{near}`?"),
+    };
     // `end` is near `at-end`, but only `at_end` is a way to mistype it.
     let is_typo = near.is_some_and(|it| {
         let takes_value = |field: &Field| fits(&field.kind, &entry.node.value);
@@ -184,6 +208,16 @@ fn as_expectation(spec: &TableSpec, table: &Table, key: &str, node: &Node) -> Op
         ));
     }
 
+    if let Some(percentile) = ["p50", "p95", "p999"]
+        .into_iter()
+        .find(|it| has_word(key, it))
+    {
+        return Some(format!(
+            "in an [[expect]] of its own, write metric = \
+             \"producer.*.kdrill-record-latency-{percentile}-ms\" and below = 500"
+        ));
+    }
+
     let outcome = RecordOutcome::suggested(key).or_else(|| {
         let mut words = key.split(['-', '_']);
         words.find_map(RecordOutcome::suggested)
@@ -200,7 +234,11 @@ fn as_expectation(spec: &TableSpec, table: &Table, key: &str, node: &Node) -> Op
 
 /// What to write instead of a word that a key does not take.
 pub(super) fn for_word(key: &str, word: &str) -> Option<&'static str> {
-    (key == "as" && has_word(word, "json avro protobuf")).then_some(COMPRESSIBLE)
+    match key {
+        "as" if has_word(word, "json avro protobuf") => Some(COMPRESSIBLE),
+        "key" => Some(KEYS),
+        _ => None,
+    }
 }
 
 /// What to write instead of a value of the wrong type.
@@ -212,6 +250,9 @@ pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String>
             Some(format!("for a count, write replication-factor = {text}"))
         }
         "key" if text.parse::<u32>().is_ok() => Some(KEYS.to_owned()),
+        "bytes" if node.as_table().is_some() => {
+            Some("for a range of sizes, write value = { min = 100, max = 2000 }".to_owned())
+        }
         "rate" if node.as_table().is_some() && table.get("group").is_none() => Some(
             "for a rate that changes, write rate = [{ from = \"0s\", rate = 200 }, \
              { from = \"10s\", rate = 3000, ramp = \"60s\" }]"

@@ -17,11 +17,11 @@ use crate::os::output::{Stream, Tap};
 use crate::os::{Exit, paint_for, print_error};
 use crate::text::number::count;
 
+use super::block::KEYS_MAX;
 use super::csv_rows::CsvRows;
 use super::input::{self, Input, Source};
 use super::json_rows::JsonRows;
 use super::lines::Lines;
-use super::merge::EXACT_KEYS_MAX;
 use super::pass::{Ended, literal_reader, pass_arguments, pass_with};
 use super::place::Placed;
 use super::tally::Tally;
@@ -100,7 +100,8 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
             writing
                 .finish(&tally)
                 .map_err(|it| unwritten_to(output, &it))?;
-            if let Some(note) = note(request, &tally) {
+            let doubt = doubt(&tally).filter(|_| options.input_format.is_none());
+            for note in doubt.into_iter().chain(note(request, &tally)) {
                 print_error(&format!("note: {note}"));
             }
             Ok(Exit::Held)
@@ -114,6 +115,16 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     }
 }
 
+/// A list of counts has each key once, so the numbers of a list with repeats may be values.
+fn doubt(tally: &Tally) -> Option<String> {
+    let has_counts = !tally.is_estimate && tally.all.records != tally.all.keys + tally.repeats;
+    (has_counts && tally.repeats > 0).then(|| {
+        "keys repeat, and their numbers were added up as record counts. If those are the \
+         records' values, remove them or use --input-format console"
+            .to_owned()
+    })
+}
+
 /// How the keys of the result differ from the lines of the input.
 fn note(request: &Request, tally: &Tally) -> Option<String> {
     if tally.all.keys == 0 {
@@ -125,7 +136,7 @@ fn note(request: &Request, tally: &Tally) -> Option<String> {
             "equal keys are merged exactly up to {} different keys or 64 MiB. This input has \
              more, so the numbers of keys are estimates within about 2%, and a key can have \
              several rows. The records per partition are exact",
-            count(EXACT_KEYS_MAX as u64)
+            count(KEYS_MAX as u64)
         ));
     }
 

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::merge::hash;
+use super::block::Keys;
 use super::place::{Placed, Places};
 use super::tally::{Large, Tally};
 use crate::compact::Sort;
@@ -14,6 +14,8 @@ use crate::compact::Sort;
 const SAMPLED_MAX: usize = 16_384;
 /// The most heavy keys. One that has 1/N of the records of every block is counted exactly.
 const HEAVY_MAX: usize = 64;
+/// A key with less than 1/N of all records is not listed, because its rank would be chance.
+const LISTED_PARTS: u64 = 10_000;
 
 #[derive(Default)]
 pub(super) struct Sample {
@@ -37,10 +39,12 @@ fn least_heavy(counts: impl Iterator<Item = u64>) -> u64 {
 
 impl Sample {
     /// The keys of one block are all different.
-    pub(super) fn add_block<'a>(&mut self, block: impl Iterator<Item = Placed<'a>> + Clone) {
-        let least = least_heavy(block.clone().map(|it| it.records));
-        for placed in block {
-            self.add_to_sample(&placed);
+    pub(super) fn add_block(&mut self, block: &Keys) {
+        let least = least_heavy(block.iter().map(|(it, _)| it.records));
+        for (placed, hash) in block.iter() {
+            if self.zeros <= hash.leading_zeros() && placed.key.is_some_and(|it| !it.is_empty()) {
+                self.add_to_sample(&placed, hash);
+            }
             if least <= placed.records {
                 self.add_heavy(&placed);
             }
@@ -50,11 +54,8 @@ impl Sample {
         self.heavy.retain(|_, it| least <= it.records);
     }
 
-    fn add_to_sample(&mut self, placed: &Placed<'_>) {
-        let hash = placed.key.filter(|it| !it.is_empty()).map(hash);
-        if let Some(hash) = hash.filter(|it| self.zeros <= it.leading_zeros()) {
-            self.keys.insert(hash, (placed.places, placed.grown));
-        }
+    fn add_to_sample(&mut self, placed: &Placed<'_>, hash: u64) {
+        self.keys.insert(hash, (placed.places, placed.grown));
         if SAMPLED_MAX < self.keys.len() {
             self.zeros += 1;
             self.keys.retain(|it, _| self.zeros <= it.leading_zeros());
@@ -72,7 +73,9 @@ impl Sample {
 
     /// Replaces what a tally has counted once for each block.
     pub(super) fn correct(self, tally: &mut Tally) {
-        let mut heavy: Vec<_> = self.heavy.into_values().collect();
+        let least = tally.all.records / LISTED_PARTS;
+        let heavy = self.heavy.into_values().filter(|it| least <= it.records);
+        let mut heavy: Vec<_> = heavy.collect();
         heavy.stable_sort_by_key(|it| Reverse(it.records));
         tally.estimate(self.keys.into_values(), 1 << self.zeros, heavy);
     }

@@ -42,6 +42,7 @@ pub(super) fn meanings(
     let retries = has_retries.then_some(&retries);
     let mut meanings = vec![guarantees(promise(settings), settings.idempotence, client)];
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
+    meanings.extend(retries.and_then(Retries::short_expiry));
     meanings.extend(record_size(
         record_bytes(options),
         ("max.request.size", settings.max_request_size),

@@ -34,6 +34,7 @@ pub(super) fn meanings(
         client,
     )];
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
+    meanings.extend(retries.and_then(Retries::short_expiry));
     meanings.extend(record_size(
         options.value_bytes,
         ("message.max.bytes", settings.message_max_bytes),

@@ -6,6 +6,9 @@ use crate::remedy::Remedy;
 
 /// After this many retries, every backoff has reached its maximum.
 const DOUBLINGS_MAX: u32 = 64;
+/// How long a crashed broker can stay leader with default settings: `broker.session.timeout.ms` of
+/// 9 s, up to an eighth more until the controller checks, and a second for the client's retry.
+const FAILOVER_MS: u64 = 9_000 + 9_000 / 8 + 1_000;
 
 /// A producer's limits on sending a batch again. Times are in milliseconds.
 pub(super) struct Retries<'a> {
@@ -69,6 +72,18 @@ impl Retries<'_> {
             self.limit,
         );
         Some(risk("retries", text))
+    }
+
+    /// The finding that records expire before a crashed broker has a successor, if they do.
+    pub(super) fn short_expiry(&self) -> Option<Meaning> {
+        let key = self.expiry_key.filter(|_| self.expiry < FAILOVER_MS)?;
+        let text = format!(
+            "records fail after {} ({key}), but a crashed broker can stay leader for {}. Raise \
+             the timeout, unless the application must fail fast and handles the error.",
+            span(self.expiry),
+            span(FAILOVER_MS.next_multiple_of(1_000)),
+        );
+        Some(risk("timeout", text))
     }
 
     /// How often a batch is sent if no response arrives.

@@ -5,6 +5,8 @@ use serde_json::json;
 
 use super::{LintOptions, Meaning, java, meaning, rdkafka};
 use crate::explain::client::{Configured, Library};
+use crate::import::config::Imported;
+use crate::kafka::config::catalog::Component;
 use crate::os::Exit;
 use crate::scenario::ProducerFile;
 use crate::sim::config::ClientConfig;
@@ -16,7 +18,8 @@ use crate::text::wrap::labelled;
 const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
 /// The settings that decide whether there is a risk, in the spellings of both clients.
 const DECISIVE_KEYS: &str = "acks request.required.acks enable.idempotence retries \
-    message.send.max.retries max.in.flight.requests.per.connection max.in.flight";
+    message.send.max.retries max.in.flight.requests.per.connection max.in.flight \
+    delivery.timeout.ms message.timeout.ms";
 
 #[derive(Serialize)]
 pub(super) struct Review<'a> {
@@ -29,6 +32,8 @@ pub(super) struct Review<'a> {
     risks: Vec<Meaning>,
     /// The decisive settings whose values are placeholders that the file does not resolve.
     undecided: Vec<&'a str>,
+    /// Whether the file has several keys that only a consumer reads, and none of a producer's.
+    is_for_consumer: bool,
     /// The rendered notes on settings that the client changes, ignores or warns of.
     warnings: &'a [String],
     explanations: Vec<Meaning>,
@@ -62,6 +67,7 @@ impl<'a> Review<'a> {
             partitions: options.partitions,
             risks,
             undecided: unknown.filter(|it| is_in(it, DECISIVE_KEYS)).collect(),
+            is_for_consumer: is_for_consumer(&file.imported),
             warnings,
             explanations,
             notes,
@@ -70,7 +76,9 @@ impl<'a> Review<'a> {
 
     /// The exit code with `--strict`.
     pub(super) const fn exit(&self) -> Exit {
-        if !self.risks.is_empty() {
+        if self.is_for_consumer {
+            Exit::Inconclusive
+        } else if !self.risks.is_empty() {
             Exit::Failed
         } else if !self.undecided.is_empty() {
             Exit::Inconclusive
@@ -105,6 +113,11 @@ impl<'a> Review<'a> {
             _ => self.risks.len().to_string(),
         };
         append(&mut text, format_args!("Risks to data: {count}\n"));
+        if self.is_for_consumer {
+            let why = "this seems to be a consumer's file. Everything below describes a producer \
+                       with default settings.";
+            labelled(&mut text, "undecided", TEXT_COLUMNS, why);
+        }
         write(&mut text, &self.risks);
         if !self.undecided.is_empty() {
             let keys = self.undecided.join(", ");
@@ -126,6 +139,16 @@ impl<'a> Review<'a> {
         }
         text
     }
+}
+
+fn is_for_consumer(imported: &Imported) -> bool {
+    let only_of = |own: Component, other: Component| {
+        let keys = imported.settings.iter().map(|it| it.key.as_str());
+        keys.filter(|it| own.accepts(it) && !other.accepts(it))
+            .count()
+    };
+    only_of(Component::Consumer, Component::Producer) >= 2
+        && only_of(Component::Producer, Component::Consumer) == 0
 }
 
 /// The paragraph that tells the file's own settings from the defaults.

@@ -5,6 +5,7 @@ use crate::compact::{Sort, SortedMap};
 use crate::import::document::{Entry, Syntax};
 use crate::import::pattern;
 use crate::kafka::config::catalog::Component;
+use crate::text::pattern::is_in;
 use crate::text::strings::abridged;
 
 use super::Selection;
@@ -190,5 +191,13 @@ fn configures(role: Component, entries: &[&Entry], bindings: &[Binding<'_>]) -> 
     let known = || bindings.iter().filter(|it| is_known(it.key));
     let own = known().filter(|it| !Component::Broker.accepts(it.key));
     // A few stray keys do not make a broker's file a client's.
-    known().next().is_some() && broker_keys(entries) <= (2 * own.count()).max(1)
+    let has_id = entries
+        .iter()
+        .any(|it| is_in(&normalized(&it.key), "broker.id node.id"));
+    let broker_keys_max = match own.count() {
+        0 => 1,
+        _ if has_id => 2,
+        own => 2 * own,
+    };
+    known().next().is_some() && broker_keys(entries) <= broker_keys_max
 }

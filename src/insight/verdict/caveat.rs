@@ -49,6 +49,7 @@ pub(crate) enum CaveatKind {
     UnreadableRecords,
     FailsLater,
     StillInForce,
+    NoExpectations,
 }
 
 /// A caveat about an expectation, before that is named.
@@ -89,7 +90,10 @@ impl Caveat {
         !self.is_about_command()
             && !matches!(
                 self.kind,
-                Kind::ExpectationLeftOut | Kind::FaultRefitted | Kind::LessonChanged
+                Kind::ExpectationLeftOut
+                    | Kind::FaultRefitted
+                    | Kind::LessonChanged
+                    | Kind::NoExpectations
             )
     }
 

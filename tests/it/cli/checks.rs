@@ -61,7 +61,7 @@ fn a_check_fails_with_the_seeds_that_fail_alone_and_says_how_to_replay_the_first
     sandbox.run(&single, 0).has(&advice);
     sandbox
         .run(&format!("{single} --strict"), 1)
-        .has("The check fails, because --strict counts 1 caveat");
+        .has("The check fails, because --strict counts a caveat: \"no acknowledged-loss\" may hold by chance").has("Set acks=all");
     let single = format!("gate.toml --strict --seed {}", lucky[0]);
     sandbox
         .run(&format!("{single} --format junit"), 1)
@@ -105,7 +105,8 @@ fn seeds_that_stop_before_their_verdict_are_inconclusive() {
         .has("0 held, 0 failed, 3 inconclusive");
     sandbox
         .run("gate.toml --seeds 3 --set expect=[] -q", 0)
-        .has("No seed can fail");
+        .has("nothing is checked");
+    sandbox.run("gate.toml --strict --set expect=[] -q", 1);
 }
 
 #[test]
@@ -130,7 +131,9 @@ fn lint(settings: &str, options: &str, code: i32) -> Value {
 fn a_strict_lint_fails_for_each_risk_to_data_and_for_nothing_else() {
     let with_secret = format!("acks=all ssl.key.password={SECRET}");
     #[rustfmt::skip]
-    let cases: [(&str, &str, &[&str]); 10] = [
+    let cases: [(&str, &str, &[&str]); 12] = [
+        ("delivery.timeout.ms=5000 request.timeout.ms=1000", "", &["timeout"]),
+        ("delivery.timeout.ms=12000 request.timeout.ms=1000", "", &[]),
         ("acks=1 retries=3", "", &["guarantees", "retries"]),
         ("acks=0", "", &["guarantees"]),
         ("enable.idempotence=false", "", &["guarantees"]),
@@ -151,6 +154,26 @@ fn a_strict_lint_fails_for_each_risk_to_data_and_for_nothing_else() {
 
     let open = lint("linger.ms=5 acks=${ACKS}", "", 3);
     assert_eq!(open["undecided"], json!(["acks"]));
+    lint(
+        "group.id=g auto.offset.reset=earliest bootstrap.servers=a:1",
+        "",
+        3,
+    );
+    lint("group.id=g auto.offset.reset=earliest acks=all", "", 0);
+}
+
+#[test]
+fn lint_faults_the_delivery_timeout_that_a_crash_outlasts() {
+    let sandbox = gate();
+    for (timeout, code) in [(5_000, 1), (11_200, 0)] {
+        let settings = format!("request.timeout.ms=1000 delivery.timeout.ms={timeout}");
+        lint(&settings, "", code);
+
+        let set = settings.replace(' ', " --set ");
+        let expectation = r#"--set 'expect.1={no=["failed"]}' --set duration=30s"#;
+        let line = format!("gate.toml --seeds 6 --set acks=all --set {set} {expectation}");
+        sandbox.run(&format!("{line} --replay-budget 0"), code);
+    }
 }
 
 #[test]
@@ -179,6 +202,13 @@ fn lint_tells_a_brokers_file_with_a_stray_key_from_a_producers() {
     sandbox
         .run("lint a.properties", 2)
         .has("A broker ignores max.request.size");
+    sandbox.write(
+        "a.properties",
+        format!("{broker}\nacks=1\nlinger.ms=5\nbatch.size=9"),
+    );
+    sandbox
+        .run("lint a.properties", 2)
+        .has("a broker's configuration");
 
     sandbox.write(
         "b.properties",

@@ -59,6 +59,13 @@ fn a_hint_names_what_works() {
         ("[[producer.load]]", "value = { bytes = 9, format = 'json' }", "compresses-to = 0.3", "value = { bytes = 9, compresses-to = 0.3 }"),
         ("[[consumer]]", "[[timeline]]\nat = '1s'\ndo = 'load shop 500'", "`rate PRODUCER 5000 --for 5s`", "[[timeline]]\nat = '1s'\ndo = 'rate shop 5000 --for 5s'"),
         ("[[consumer]]", "[[timeline]]\nat = '1s'\ndo = 'kubectl rollout restart sts/kafka'", "`broker restart * --roll`", "[[timeline]]\nat = '1s'\ndo = 'broker restart * --roll'"),
+        ("[[expect]]", "max-p999 = '1s'", "producer.*.kdrill-record-latency-p999-ms", "metric = 'producer.*.kdrill-record-latency-p999-ms'\nbelow = 500"),
+        ("[[expect]]", "max-throttle = '1s'", "producer.*.produce-throttle-time-max", "metric = 'producer.*.produce-throttle-time-max'\nbelow = 500\nreduce = 'max'"),
+        ("[[consumer]]", "[network]\nlatency = '9ms'", "between = [\"shop\", \"*\"]", "[[link]]\nbetween = ['shop', '*']\nrtt = '80ms'\nbandwidth = '20Mbit/s'"),
+        ("[[consumer]]", "[[link]]\nbetween = ['shop', '*']\nlatency = '9ms'", "rtt = \"80ms\"", ""),
+        ("[[consumer]]", "[[quota]]\nclient-id = 'shop'\nproducer_byte_rate = 9999", "such as \"2MiB/s\"", "[[quota]]\nclient-id = 'shop'\nproducer-byte-rate = '2MiB/s'"),
+        ("[[producer.load]]", "value.bytes = { min = 1, max = 9 }", "value = { min = 100, max = 2000 }", "value = { min = 100, max = 2000 }"),
+        ("[[producer.load]]", "key = 'uuid'", "key = { uniform = 1000 }", ""),
         ("[[expect]]", "lag = 5", "max-lag = 5000", "max-lag = 5000"),
         ("[[expect]]", "max-latency = '1s'", "max-p99 = \"500ms\"", "max-p99 = '500ms'"),
         ("[[expect]]", "no = ['unsent']", "min-delivered = \"100%\"", "min-delivered = '100%'"),
@@ -218,6 +225,9 @@ fn every_example_of_an_unknown_command_works() {
         "partitions",
         "group x",
         "release",
+        "consumer scale billing 6",
+        "producer set shop",
+        "producer rate shop 5",
         "zzzz",
     ] {
         let refused = with_line("[[consumer]]", &timeline(guess)).run("check s.toml", 2);

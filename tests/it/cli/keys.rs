@@ -346,3 +346,10 @@ fn beyond_the_limit_keys_are_estimated_and_records_stay_exact() {
     assert_eq!(summary["keys"], 250_000);
     assert_eq!(summary["keys_estimated"], false);
 }
+
+#[test]
+fn numbers_beside_repeated_keys_get_a_note_because_they_may_be_values() {
+    let has_note = |lines: &[u8]| stderr(&piped(lines, &[])).contains("--input-format console");
+    assert!(has_note(b"a\t70\nb\t5\na\t900\n"));
+    assert!(!has_note(b"a\t70\nb\t5\n") && !has_note(b"a\nb\na\n"));
+}

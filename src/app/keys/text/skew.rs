@@ -150,13 +150,7 @@ impl Table<'_> {
         self.line(text, "stddev/mean", |column| {
             (figure(column.now.cv()), Tone::Plain)
         });
-        self.line(text, "busiest", |column| match column.now.fullest() {
-            Some((partition, records)) if records > 0 => {
-                let share = percent(records, column.now.total());
-                (format!("{partition}: {share}"), Tone::Plain)
-            }
-            _ => ("–".to_owned(), Tone::Dim),
-        });
+        self.line(text, "busiest", |column| busiest(Some(&column.now)));
         self.line(text, "unused", |column| {
             (count(column.now.idle() as u64), Tone::Plain)
         });
@@ -192,6 +186,18 @@ impl Table<'_> {
             let cv = column.grown.as_ref().and_then(Spread::cv);
             (figure(cv), Tone::Plain)
         });
+        self.line(text, "busiest", |column| busiest(column.grown.as_ref()));
+    }
+}
+
+/// The fullest partition, and its share of the records.
+fn busiest(spread: Option<&Spread>) -> (String, Tone) {
+    match spread.and_then(|it| Some((it.fullest()?, it.total()))) {
+        Some(((partition, records), all)) if records > 0 => (
+            format!("{partition}: {}", percent(records, all)),
+            Tone::Plain,
+        ),
+        _ => ("–".to_owned(), Tone::Dim),
     }
 }
 
@@ -220,7 +226,11 @@ fn largest(text: &mut String, tally: &Tally, ink: Ink) {
         return;
     }
     text.push('\n');
-    let heading = "keys with the most records";
+    let heading = if tally.is_estimate {
+        "keys with the most records, at least"
+    } else {
+        "keys with the most records"
+    };
     append(
         text,
         format_args!("{}\n", ink.paint(Tone::Heading, heading)),

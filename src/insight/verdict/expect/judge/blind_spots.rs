@@ -169,8 +169,9 @@ impl Run<'_> {
             kind: CaveatKind::WeakAcks,
             claim: "may hold by chance".to_owned(),
             detail: format!(
-                "`{name}` lacks acks=all, so a crash at another instant can lose its records; \
-                 delay the followers' links before the crash to test that"
+                "`{name}` lacks acks=all, so a crash at another instant can lose its records. \
+                 Set acks=all to prevent that. To test it, delay the followers' links before the \
+                 crash"
             ),
         })
     }
