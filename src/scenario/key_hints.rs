@@ -128,8 +128,14 @@ fn whole_key(entry: &Entry) -> String {
 /// What to write instead of an unknown key.
 pub(super) fn for_unknown(spec: &TableSpec, table: &Table, entry: &Entry) -> String {
     let whole = whole_key(entry);
-    let is_typo_of =
-        |typed: &str, known| typed.len() > 3 && strsim::osa_distance(typed, known) == 1;
+    // `max-p999` asks for another percentile than `max-p99`.
+    let is_typo_of = |typed: &str, known: &str| {
+        typed.len() > 3
+            && strsim::osa_distance(typed, known) == 1
+            && typed
+                .matches(char::is_numeric)
+                .eq(known.matches(char::is_numeric))
+    };
     let first_part = nearest(&entry.key, spec.names());
     let near = first_part.filter(|it| is_typo_of(&entry.key, it));
     let near = near

@@ -150,7 +150,9 @@ impl Table<'_> {
         self.line(text, "stddev/mean", |column| {
             (figure(column.now.cv()), Tone::Plain)
         });
-        self.line(text, "busiest", |column| busiest(Some(&column.now)));
+        self.line(text, "busiest", |column| {
+            busiest(Some(&column.now), self.cell)
+        });
         self.line(text, "unused", |column| {
             (count(column.now.idle() as u64), Tone::Plain)
         });
@@ -186,19 +188,22 @@ impl Table<'_> {
             let cv = column.grown.as_ref().and_then(Spread::cv);
             (figure(cv), Tone::Plain)
         });
-        self.line(text, "busiest", |column| busiest(column.grown.as_ref()));
+        self.line(text, "busiest", |column| {
+            busiest(column.grown.as_ref(), self.cell)
+        });
     }
 }
 
-/// The fullest partition, and its share of the records.
-fn busiest(spread: Option<&Spread>) -> (String, Tone) {
-    match spread.and_then(|it| Some((it.fullest()?, it.total()))) {
-        Some(((partition, records), all)) if records > 0 => (
-            format!("{partition}: {}", percent(records, all)),
-            Tone::Plain,
-        ),
-        _ => ("–".to_owned(), Tone::Dim),
-    }
+/// The share of the fullest partition, after its number if a cell of `room` columns holds both.
+fn busiest(spread: Option<&Spread>, room: usize) -> (String, Tone) {
+    let fullest = spread.and_then(|it| Some((it.fullest()?, it.total())));
+    let Some(((partition, records @ 1..), all)) = fullest else {
+        return ("–".to_owned(), Tone::Dim);
+    };
+
+    let share = percent(records, all);
+    let whole = format!("{partition}: {share}");
+    (if whole.len() < room { whole } else { share }, Tone::Plain)
 }
 
 fn ratio(value: Option<f64>) -> (String, Tone) {
