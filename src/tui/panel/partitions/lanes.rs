@@ -487,7 +487,7 @@ impl<'a> Reader<'a> {
         let (value, scope) = if self.shows_totals {
             (sum, "in all")
         } else {
-            (sum / units.len() as f64, "each")
+            (sum / units.len() as f64, "mean")
         };
         let impacts: Vec<_> = units.iter().map(|it| self.current(it)).collect();
         let worst = impacts.iter().copied().max().unwrap_or_default();
