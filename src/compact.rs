@@ -21,3 +21,12 @@ pub(crate) fn push_new<T: PartialEq>(items: &mut Vec<T>, item: T) {
         items.push(item);
     }
 }
+
+/// The output function of the `SplitMix64` generator: neighbouring inputs give unrelated results,
+/// the same on every platform.
+pub(crate) const fn mix(state: u64) -> u64 {
+    let state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let state = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let state = (state ^ (state >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    state ^ (state >> 31)
+}

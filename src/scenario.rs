@@ -280,6 +280,7 @@ fn open_with(
         optional_history: lowered.optional_history,
         python_clients: lowered.python_clients,
         platforms: lowered.platforms,
+        file_caveats: lowered.file_caveats,
         scenario: Arc::new(scenario),
         setup: lowered.setup,
         specs: lowered.expectations.into(),

@@ -40,7 +40,7 @@ pub struct AlertsOptions {
     /// rules.
     #[arg(value_name = "RULES")]
     pub file: PathBuf,
-    /// Scenario files, folders or library names; by default the library's incidents, except
+    /// Scenario files, folders or built-in names; by default the built-in incidents, except
     /// `waiting-*`.
     #[arg(value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,

@@ -54,14 +54,14 @@ pub(crate) struct ShowOptions {
 #[derive(Default, Args)]
 #[non_exhaustive]
 pub(crate) struct MetricsOptions {
-    /// List only the metric paths of this scenario file or library name.
+    /// List only the metric paths of this scenario file or built-in name.
     scenario: Option<PathBuf>,
 }
 
 #[derive(Default, Args)]
 #[non_exhaustive]
 pub(crate) struct CheckOptions {
-    /// Scenario files, library names, or folders of `*.toml` files.
+    /// Scenario files, built-in names, or folders of `*.toml` files.
     #[arg(required = true, value_name = "FILE|FOLDER")]
     paths: Vec<PathBuf>,
 }
@@ -168,7 +168,7 @@ pub(crate) fn print_library(options: &ListOptions) -> Exit {
             Reason::Error => "scenarios for this error (`kdrill explain` tells them apart)",
             Reason::Title if results.is_symptom => "scenarios with these words",
             Reason::Title => &found.entry.category,
-            Reason::Text => "lessons that mention these words",
+            Reason::Text => "examples that mention these words",
             Reason::Symptom => "scenarios for this symptom",
         };
         if own != heading {
@@ -197,7 +197,7 @@ fn path(entries: &[Entry]) -> String {
     text
 }
 
-/// Each group with its size and its first names. `entries` are sorted by group.
+/// Each group with its first names. `entries` are sorted by group.
 fn groups(entries: &[Entry]) -> String {
     let mut text = "\ngroups\n".to_owned();
     for group in entries.chunk_by(|one, other| one.category == other.category) {

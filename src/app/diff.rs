@@ -4,6 +4,7 @@
 //! Each run is identical to `kdrill run`. The report is written atomically.
 
 mod compat;
+mod consumers;
 mod differences;
 mod text;
 
@@ -90,9 +91,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),
     );
-    let until = request
-        .until
-        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let until = SimTime::limit(request.until);
     let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
     let _settling = supervise(&pair.a.scenario().name, Some(interrupted.clone()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
@@ -107,13 +106,16 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         Format::Json => Summary::of(run.simulation(), run.insight())
             .with_instances(run.simulation(), run.insight()),
     });
-    let changes = changes(&before, &after);
-    let caveats = runs.map(|(run, it)| run.untested_caveats(&it.triage));
     let [a, b] = [&pair.a, &pair.b];
+    let mut changes = changes(&before, &after);
+    let mut caveats = runs.map(|(run, it)| run.untested_caveats(&it.triage));
+    caveats[0].extend(consumers::later_starts(a, b));
+    caveats[1].extend(consumers::later_starts(b, a));
     let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
     let text = match request.format {
         Format::Text => {
+            changes.retain(|it| !consumers::is_commit_timing(it, [a, b]));
             let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
             opening + &text::details(&comparison, &summaries, options.is_brief)
         }

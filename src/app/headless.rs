@@ -36,6 +36,7 @@ use crate::session::replay::findings::Findings;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::escaped;
 
 use crate::os::{interrupt, open_output};
 
@@ -83,7 +84,7 @@ pub struct Request {
 impl Request {
     /// The time of `--until`.
     fn stop(&self) -> SimTime {
-        self.until.map_or(SimTime::NEVER, |it| SimTime::ZERO + it)
+        SimTime::limit(self.until)
     }
 }
 
@@ -153,6 +154,11 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let text = backfill.map_or_else(render, Backfill::text);
     let written = destination.write(&text[printed..]);
     written.map_err(|error| exit.merge(unwritten(error)))?;
+    if let (Some(path), Format::Junit, Exit::Failed) = (&request.output, request.format, exit) {
+        // A CI job's log would otherwise show only the exit code.
+        let path = escaped(&path.to_string_lossy());
+        print_error(&format!("note: the check failed; the report is in {path}"));
+    }
     Ok(exit)
 }
 

@@ -45,7 +45,7 @@ impl Course {
             let name = numbered(&stem).map_or(stem.as_str(), |it| it.1).to_owned();
             if entries.iter().any(|it| it.name == name) {
                 let name = escaped(&name);
-                return Err(format!("error: two challenges are named `{name}`"));
+                return Err(format!("error: two exercises are named `{name}`"));
             }
             entries.push(Entry {
                 name,
@@ -94,7 +94,7 @@ impl Course {
                 None => format!("--list shows all {}", self.entries.len()),
             };
             format!(
-                "error: there is no challenge `{}`\n\n{hint}",
+                "error: there is no exercise `{}`\n\n{hint}",
                 escaped(wanted)
             )
         })

@@ -51,7 +51,7 @@ pub struct RunbookOptions {
     /// The runbook, or - for standard input.
     #[arg(value_name = "FILE.md")]
     file: PathBuf,
-    /// Scenario file or library name.
+    /// Scenario file or built-in name.
     #[arg(value_name = "SCENARIO")]
     scenario: PathBuf,
     #[command(flatten)]

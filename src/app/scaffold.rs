@@ -187,9 +187,7 @@ impl Writer {
     /// Marks a setting that keeps its default, because the inputs leave its value open. An explicit
     /// default would override a `config-file`, and clients validate it more strictly.
     fn guess_default(&mut self, component: Component, key: &str) {
-        // Where the brokers are, and what a client or broker is called, decides no result.
-        const NAMES: [&str; 4] = ["bootstrap.servers", "client.id", "node.id", "broker.id"];
-        if component.simulates(key) && !NAMES.contains(&key) {
+        if component.needs_value(key) {
             self.line(format_args!(
                 "{MARK}: config.{}; no input gives a usable value",
                 escaped(key)

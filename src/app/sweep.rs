@@ -46,7 +46,7 @@ use subject::Subject;
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct SweepOptions {
-    /// Scenario file or library name.
+    /// Scenario file or built-in name.
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
     /// Try these values of a setting, such as producer.trips.config.linger.ms=0,5,20; repeat it for

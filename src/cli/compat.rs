@@ -40,9 +40,9 @@ pub enum Action {
         #[arg(required = true, value_name = "FILE|FOLDER")]
         paths: Vec<PathBuf>,
     },
-    /// List the library scenarios.
+    /// List the built-in scenarios.
     List,
-    /// Print the TOML source of a library scenario.
+    /// Print the TOML source of a built-in scenario.
     Show {
         /// Scenario name.
         name: String,

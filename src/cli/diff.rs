@@ -22,7 +22,7 @@ use crate::tui::Start;
      scenario, 4 the report could not be written."
 )]
 pub struct DiffArgs {
-    /// Scenario file or library name; an existing path takes precedence.
+    /// Scenario file or built-in name; an existing path takes precedence.
     #[arg(value_name = "A")]
     pub a: PathBuf,
     /// Scenario to compare with; A by default.

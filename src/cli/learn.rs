@@ -19,16 +19,17 @@ use crate::tui::state::pace::Speed;
 /// Without a terminal, it reads commands from standard input, as with --plain.
 #[derive(Args)]
 #[command(
-    after_help = "Exit codes: 0 success, 1 a challenge failed --verify, 2 invalid usage or challenge."
+    after_help = "Exit codes: 0 success, 1 an exercise failed --verify, 2 invalid usage or \
+                  exercise."
 )]
 pub(super) struct Learn {
-    /// Challenge name or number; by default the first unsolved one.
-    #[arg(value_name = "CHALLENGE")]
+    /// Exercise name or number; by default the first unsolved one.
+    #[arg(value_name = "EXERCISE")]
     challenge: Option<String>,
-    /// List the challenges and your progress.
+    /// List the exercises and your progress.
     #[arg(long, conflicts_with_all = ["challenge", "verify"])]
     list: bool,
-    /// Take the challenges from FOLDER instead of the built-in course.
+    /// Take the exercises from FOLDER instead of the built-in course.
     #[arg(long, value_name = "FOLDER")]
     course: Option<PathBuf>,
     /// Check that the solutions pass, that the wrong answers fail, and that one choice is right.
@@ -52,7 +53,7 @@ impl Learn {
             return Ok(course.list().into());
         }
         let Some(index) = named.or(course.next()) else {
-            let text = "You have solved the whole course. Name a challenge to repeat it.\n";
+            let text = "You have solved the whole course. Name an exercise to repeat it.\n";
             return Ok(catalog::print(text).into());
         };
         show(course, index, &self.screen, None)

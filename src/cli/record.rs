@@ -29,7 +29,7 @@ use crate::tui::state::pace::Speed;
  say \"The pool is full.\"     a caption\n  \
  wait 2s                     seconds of the recording")]
 pub struct RecordArgs {
-    /// Scenario file or library name; an existing path takes precedence.
+    /// Scenario file or built-in name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
     /// Terminal size in columns and rows.
@@ -85,7 +85,7 @@ pub(super) struct Record {
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,
     /// Play the run again with a change, below the first on the same time axis; implies --auto.
-    /// CHANGE is PATH=VALUE or the number of a lesson's suggestion; by default the first that
+    /// CHANGE is PATH=VALUE or the number of an example's suggestion; by default the first that
     /// helps.
     #[arg(long, value_name = "CHANGE", num_args = 0..=1, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter", "script", "to"])]

@@ -41,7 +41,7 @@ const DRAWN_VARIANTS: u64 = 9_999;
  be written."
 )]
 pub struct RehearseArgs {
-    /// Incident file or library name; a random incident by default.
+    /// Incident file or built-in name; a random incident by default.
     #[arg(value_name = "NAME")]
     pub scenario: Option<PathBuf>,
     /// Pick a random incident (the default without NAME).
@@ -95,7 +95,7 @@ pub(super) struct Rehearse {
     /// library. With --twist, list the combinations that apply. Exits with 1 if something is wrong.
     #[arg(long, conflicts_with_all = ["random", "level", "script", "debrief", "runbook", "serve_metrics"])]
     verify: bool,
-    /// List the incidents with your record: attempts, wins, best score and twists won.
+    /// List the incidents with your rehearsals, wins, best score and complications won.
     #[arg(long, conflicts_with_all = ["scenario", "verify", "script", "debrief", "variant", "twist", "on"])]
     list: bool,
 }

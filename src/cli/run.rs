@@ -19,7 +19,7 @@ use crate::tui::Start;
 /// Options of `kdrill run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// Scenario file, folder or library name; an existing path takes precedence.
+    /// Scenario file, folder or built-in name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// Run without the dashboard and print a report.

@@ -17,7 +17,7 @@ use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 #[derive(Clone, Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct ScreenArgs {
-    /// Simulated seconds per real second, such as 4, 1/2 or max. Without it, a lesson paces itself.
+    /// Simulated seconds per real second, such as 4, 1/2 or max. By default, captions set the pace.
     #[arg(long, value_name = "FACTOR", value_parser = super::speed)]
     pub speed: Option<f64>,
     /// Print one line per change, for screen readers and logs; implied by TERM=dumb.

@@ -32,7 +32,7 @@ use crate::wire::ServeFrame;
 #[derive(Args)]
 #[command(mut_arg("presenter", |it| it.hide(true)))]
 pub(super) struct Serve {
-    /// Scenario file or library name.
+    /// Scenario file or built-in name.
     #[arg(value_name = "SCENARIO", required_unless_present = "suite")]
     scenario: Option<PathBuf>,
     #[command(flatten)]

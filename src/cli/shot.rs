@@ -24,7 +24,7 @@ const CELLS_MAX: u16 = 1_000;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "The file extension selects the format: .svg, .png, .ansi or .txt.")]
 pub struct ShotArgs {
-    /// Scenario file or library name; an existing path takes precedence.
+    /// Scenario file or built-in name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
     /// Simulated time, such as 61s; the end of the run by default.

@@ -25,7 +25,7 @@ const SUMMARY: &str = "Invariants: each record has exactly one outcome; offsets 
 #[derive(Clone, Debug, Args)]
 #[command(after_help = SUMMARY)]
 pub struct SwarmArgs {
-    /// Check these scenario files, folders or library names instead of random scenarios.
+    /// Check these scenario files, folders or built-in names instead of random scenarios.
     #[arg(value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// Number of runs.

@@ -11,9 +11,9 @@ use crate::app::import_options::{LintOptions, NewOptions};
 use crate::app::{alerts, catalog, explain, lint, runbook, scaffold};
 use crate::os::Exit;
 
-pub(super) const EXIT_CODES: &str = "Exit codes of headless runs: 0 all expectations passed, 1 an \
+pub(super) const EXIT_CODES: &str = "Exit codes of headless runs: 0 all expectations held, 1 an \
     expectation failed with any seed, or --strict met a caveat, 2 invalid usage or scenario, 3 \
-    the run ended with an expectation undecided, 4 the report could not be written.";
+    the run ended with an expectation inconclusive, 4 the report could not be written.";
 
 /// Rehearse Kafka producer incidents in a terminal.
 ///
@@ -38,9 +38,9 @@ enum Subcommand {
     Run(Box<run::Run>),
     Learn(learn::Learn),
     Explain(explain::ExplainOptions),
-    /// List or search the library scenarios.
+    /// List or search the built-in scenarios.
     List(catalog::ListOptions),
-    /// Print the TOML source of a library scenario.
+    /// Print the TOML source of a built-in scenario.
     Show(catalog::ShowOptions),
     /// Compare two runs side by side or in a report.
     Diff(diff::Diff),

@@ -43,10 +43,12 @@ pub(super) fn verb_exists(
                 Some(tool) if is_misspelled_tool(&word.text, tool) => Resembles::KafkaTool,
                 Some(_) => Resembles::Command,
             };
-            let mut problem = Problem::new(message, word.range.clone()).maybe(near, choices);
-            if let Some(example) = example_for(std::slice::from_ref(word)) {
-                problem = problem.hint(example);
-            }
+            let problem = Problem::new(message, word.range.clone());
+            // A word that means something, such as `latency`, is no typo of a similar command.
+            let problem = match example_for(std::slice::from_ref(word)) {
+                Some(example) => problem.hint(example),
+                None => problem.maybe(near, choices),
+            };
             return Err(problem.of_kind(Kind::UnknownCommand(resembles)));
         };
         definition = inner;
@@ -93,7 +95,7 @@ fn example_for(words: &[Word]) -> Option<String> {
         ("group consumers", "consumer pause GROUP --for 30s"),
         ("set tune", "set producer PRODUCER linger.ms=20"),
         ("config release", "deploy PRODUCER linger.ms=20"),
-        ];
+    ];
     // A name such as `kafka-rebalance-partitions.sh` is a team's own script.
     let plain = words.iter().filter(|it| !it.text.contains(['.', '/']));
     let parts = || plain.clone().flat_map(|it| it.text.split(['-', '_']));

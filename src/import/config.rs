@@ -7,6 +7,7 @@ pub(super) mod names;
 pub(super) mod placeholders;
 mod profiles;
 mod python_clients;
+mod role;
 mod sections;
 mod values;
 
@@ -368,10 +369,10 @@ fn listing(entries: &[&Entry], component: Component) -> String {
 fn mismatch(entries: &[Entry], syntax: Syntax, role: Component) -> String {
     let entries: Vec<_> = entries.iter().collect();
     let role_word = layout::role_word(role);
-    if role != Component::Broker && sections::broker_keys(&entries) > 0 {
+    if role != Component::Broker && role::broker_keys(&entries) > 0 {
         let keys = entries.iter().map(|it| it.key.as_str());
         let stray: Vec<_> = keys
-            .filter(|it| sections::is_client_key(it) && !Component::Broker.accepts(it))
+            .filter(|it| role::is_client_key(it) && !Component::Broker.accepts(it))
             .collect();
         let ignored = match stray[..] {
             [] => String::new(),

@@ -60,15 +60,19 @@ impl Insight {
         }
 
         self.with_judge(simulation, contents, |judge, records, insight| {
-            let is_crash = |step: &Step| {
+            let stops_broker = |step: &Step| {
                 matches!(
                     step,
-                    Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))
+                    Step::Command(Command::Broker(
+                        _,
+                        BrokerFault::Kill { .. } | BrokerFault::Stop
+                    )) | Step::Restart(_)
+                        | Step::RestartInTurn(_)
                 )
             };
             let circumstances = Circumstances {
                 ending: &insight.ending(simulation),
-                has_crash: insight.applied_steps().any(|(_, step)| is_crash(step)),
+                has_stopped_broker: insight.applied_steps().any(|(_, step)| stops_broker(step)),
             };
             judge.finish(records, &insight.monitor, circumstances);
         });

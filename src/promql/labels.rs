@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::compact::Sort;
+use crate::compact::{Sort, mix};
 
 pub(super) const NAME: &str = "__name__";
 pub(super) const NAME_KEY: u64 = key(NAME);
@@ -29,14 +29,6 @@ const fn hash(seed: u64, text: &str) -> u64 {
         bytes = rest;
     }
     mix(state ^ word)
-}
-
-/// The output function of the `SplitMix64` generator.
-const fn mix(state: u64) -> u64 {
-    let state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let state = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let state = (state ^ (state >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    state ^ (state >> 31)
 }
 
 /// What [`Labels::name_id`] returns for a metric of this name.

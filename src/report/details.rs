@@ -250,12 +250,14 @@ impl Details {
         self.is_strict = is_strict;
         if report.expectations.is_empty() {
             let summary = "the scenario has no expectations";
-            let detail = "nothing is checked; add an [[expect]] table, such as no = [\"lost\"]";
+            let detail = "nothing is checked; add an [[expect]] table, such as \
+                no = [\"acknowledged-loss\"]";
             self.caveats
                 .push(Caveat::new(CaveatKind::NoExpectations, summary, detail));
         } else if self.fails_by_caveats()
             && report.verdict() == Outcome::Held
             && self.outlook.is_empty()
+            && !self.caveats.iter().any(Caveat::is_about_harm)
         {
             // The fix of a problem that the expectations allow would not pass the check.
             for (_, is_side_effect) in &mut self.descriptions {

@@ -127,17 +127,17 @@ impl<'a> Tried<'a> {
             sentences
                 .push("The worse figures belong to another problem, and may be chance.".to_owned());
         }
-        match trial.failed_expectations {
-            _ if let Some(name) = &trial.broken => {
+        match (&trial.broken, trial.failed_expectations) {
+            (Some(name), _) => {
                 sentences.push(format!(
                     "The expectation \"{}\" fails with it.",
                     escaped(name)
                 ));
             }
-            [0, _] => {}
-            [_, 0] => sentences.push("No expectation fails with it.".to_owned()),
-            [_, 1] => sentences.push("1 expectation still fails.".to_owned()),
-            [_, failed] => sentences.push(format!("{failed} expectations still fail.")),
+            (None, [0, _]) => {}
+            (None, [_, 0]) => sentences.push("No expectation fails with it.".to_owned()),
+            (None, [_, 1]) => sentences.push("1 expectation still fails.".to_owned()),
+            (None, [_, failed]) => sentences.push(format!("{failed} expectations still fail.")),
         }
         sentences
     }
@@ -360,6 +360,7 @@ impl CommandLine {
             .map(|it| self.document.shortened(it))
             .collect();
         let is_kept = |set: &&str| {
+            let set = self.document.shortened(set);
             changes
                 .iter()
                 .all(|it| it.split('=').next() != set.split('=').next())

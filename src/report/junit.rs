@@ -94,7 +94,7 @@ fn of_seeds(seeds: &Seeds, shown: u64) -> TestCaseStatus {
         judge::Outcome::Failed => NonSuccessKind::Failure,
         _ => NonSuccessKind::Error,
     };
-    let replay = seeds.replay.as_deref().unwrap_or_default();
+    let replay = seeds.command().unwrap_or_default();
     let mut status = TestCaseStatus::non_success(kind);
     status
         .set_message(seeds.summary())

@@ -28,34 +28,44 @@ pub(crate) struct Seeds {
 }
 
 impl Seeds {
-    pub(crate) const fn outcome(&self) -> Outcome {
-        if !self.failed.is_empty() {
-            Outcome::Failed
-        } else if !self.inconclusive.is_empty() {
-            Outcome::Inconclusive
-        } else {
-            Outcome::Held
+    /// The worst outcome. Unless all held, its seeds come with it.
+    fn worst(&self) -> (Outcome, &[u64]) {
+        match (&self.failed[..], &self.inconclusive[..]) {
+            ([], []) => (Outcome::Held, &[]),
+            ([], seeds) => (Outcome::Inconclusive, seeds),
+            (seeds, _) => (Outcome::Failed, seeds),
         }
+    }
+
+    pub(crate) fn outcome(&self) -> Outcome {
+        self.worst().0
     }
 
     /// The seeds that decide a check, in the order in which to try them for its report.
     pub(crate) fn deciding(&self, is_strict: bool) -> Vec<u64> {
-        match self.failed.first().or(self.inconclusive.first()) {
-            Some(&worst) => vec![worst],
-            None if is_strict => self.by_caveats.clone(),
-            None => vec![self.first],
+        match self.worst() {
+            (_, &[first, ..]) => vec![first],
+            _ if is_strict => self.by_caveats.clone(),
+            _ => vec![self.first],
         }
     }
 
     /// A sentence without its full stop.
     pub(super) fn summary(&self) -> String {
         let all = count(self.count.into(), "seed");
-        let (seeds, verb) = match self.outcome() {
-            Outcome::Failed => (&self.failed, "failed"),
+        let (outcome, seeds) = self.worst();
+        let verb = match outcome {
             Outcome::Held => return format!("The expectations held with {all}"),
-            _ => (&self.inconclusive, "left an expectation inconclusive"),
+            Outcome::Failed => "failed",
+            _ => "left an expectation inconclusive",
         };
         format!("{} of {all} {verb}", number::count(seeds.len() as u64))
+    }
+
+    /// The command that [`Seeds::sentences`] announces, if any.
+    pub(super) fn command(&self) -> Option<&str> {
+        let replay = self.replay.as_deref();
+        replay.filter(|_| self.outcome() != Outcome::Held)
     }
 
     pub(super) fn heading(&self) -> String {
@@ -87,7 +97,7 @@ impl Seeds {
         sentences.push(match self.replay {
             Some(_) => format!("This report describes seed {shown}. To replay it:"),
             None => format!(
-                "This report describes seed {shown}. All seeds have the same victims. To replay \
+                "This report describes seed {shown}. All seeds have the same targets. To replay \
                  it, save what `kdrill show` prints with the same --on, --variant, --seed and \
                  --set, and run that file with `--seed {shown}`."
             ),

@@ -118,11 +118,7 @@ fn one(text: &mut String, report: &Report, details: &Details, verbosity: Verbosi
     if let Some(seeds) = &details.seeds {
         append(text, format_args!("\n{}\n", seeds.heading()));
         line(text, "  ", &seeds.sentences(report.seed));
-        if let Some(command) = seeds
-            .replay
-            .as_ref()
-            .filter(|_| seeds.outcome() != judge::Outcome::Held)
-        {
+        if let Some(command) = seeds.command() {
             append(text, format_args!("{}\n", wrapped_command(command, 4)));
         }
     }

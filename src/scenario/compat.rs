@@ -92,6 +92,7 @@ impl Loaded {
                 optional_history: loaded.optional_history,
                 python_clients: loaded.python_clients,
                 platforms: loaded.platforms,
+                file_caveats: loaded.file_caveats,
                 ..Arc::new(scenario).into()
             },
             _ => Arc::new(scenario).into(),
@@ -132,6 +133,7 @@ impl From<Arc<Scenario>> for Loaded {
             optional_history: Vec::new(),
             python_clients: SortedMap::new(),
             platforms: SortedMap::new(),
+            file_caveats: Vec::new(),
             note_producers: Vec::new(),
             files: scenario.path.iter().cloned().collect(),
             scenario,

@@ -24,7 +24,7 @@ const ELSEWHERE: [(&str, &str, &str); 30] = [
     ("the scenario", "fault faults event events incident action actions chaos",
         "write [[timeline]] with at = \"10s\" and do = \"broker kill 1 --for 30s\""),
     ("the scenario", "assert assertion assertions check checks slo",
-        "write [[expect]] with no = [\"lost\"], or max-p99 = \"500ms\""),
+        "write [[expect]] with no = [\"acknowledged-loss\"], or max-p99 = \"500ms\""),
     ("[[link]]", "from to source target", "name both ends: between = [\"shop\", \"*\"]"),
     ("[[link]]", "latency delay", ROUND_TRIP),
     ("link = { … }", "latency delay", ROUND_TRIP),
@@ -88,7 +88,7 @@ const EXAMPLES: [(&str, &str); 12] = [
     ("[[producer.load]]", "topic = \"orders\", rate = 1000 and value.bytes = 1024"),
     ("[[consumer]]", "group = \"billing\", topic = \"orders\", members = 3 and rate = 500"),
     ("[[timeline]]", "at = \"10s\" and do = \"broker kill 1 --for 30s\""),
-    ("[[expect]]", "no = [\"lost\"], or max-p99 = \"500ms\""),
+    ("[[expect]]", "no = [\"acknowledged-loss\"], or max-p99 = \"500ms\""),
     ("[[quota]]", "client-id = \"shop\" and producer-byte-rate = \"1MiB/s\""),
     ("key = { … }", "key = { uniform = 1000 }"),
     ("value = { … }", "value = { bytes = 1024, compresses-to = 0.3 }"),
@@ -250,8 +250,11 @@ pub(super) fn for_word(key: &str, word: &str) -> Option<&'static str> {
 /// What to write instead of a value of the wrong type.
 pub(super) fn for_value(table: &Table, key: &str, node: &Node) -> Option<String> {
     let text = written(&node.value);
+    if let Some(number) = in_digits(&text) {
+        return Some(format!("write {key} = {number}"));
+    }
+
     match key {
-        _ if let Some(number) = in_digits(&text) => Some(format!("write {key} = {number}")),
         "replicas" if text.parse::<u16>().is_ok() => {
             Some(format!("for a count, write replication-factor = {text}"))
         }

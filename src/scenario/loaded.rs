@@ -61,6 +61,8 @@ pub struct Loaded {
     pub(crate) changes: Changes,
     /// What moving the scenario to another cluster has left out or changed.
     pub(crate) caveats: Vec<Caveat>,
+    /// The settings in each `config-file` that the run cannot use.
+    pub(crate) file_caveats: Vec<Caveat>,
     /// The values that are still marked as guessed, such as `partitions=12`.
     pub(crate) guesses: Vec<String>,
     /// For each note, whether it only says how a client's file was read.

@@ -47,6 +47,7 @@ use super::view::View;
 use super::{Clients, Overrides, key_tracking};
 use crate::compact::SortedMap;
 use crate::import::config::PythonClient;
+use crate::insight::caveat::Caveat;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
@@ -90,6 +91,7 @@ pub(crate) struct Lowered {
     pub(crate) optional_history: Vec<TopicIndex>,
     pub(crate) python_clients: SortedMap<String, PythonClient>,
     pub(crate) platforms: SortedMap<String, &'static str>,
+    pub(crate) file_caveats: Vec<Caveat>,
     pub(crate) end: SimTime,
 }
 
@@ -132,6 +134,7 @@ struct World<'w> {
     watched_clients: Vec<Peer>,
     python_clients: SortedMap<String, PythonClient>,
     platforms: SortedMap<String, &'static str>,
+    file_caveats: Vec<Caveat>,
 }
 
 pub(crate) fn lower(
@@ -235,6 +238,7 @@ fn lower_run(
         optional_history,
         python_clients: world.python_clients,
         platforms: world.platforms,
+        file_caveats: world.file_caveats,
         end: world.end,
         lesson,
         challenge,
@@ -297,6 +301,7 @@ impl<'w> World<'w> {
             watched_clients: Vec::new(),
             python_clients: SortedMap::new(),
             platforms: SortedMap::new(),
+            file_caveats: Vec::new(),
         }
     }
 

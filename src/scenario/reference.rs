@@ -8,7 +8,7 @@ use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
 
 const INTRODUCTION: &str = r#"# Scenario reference
 
-A scenario is a TOML file. This page lists every key; [the guide](../how-to/write-a-scenario.md)
+A scenario is a TOML file. This page lists every key; [the guide](../tasks/write-a-scenario.md)
 has examples. `kdrill check FILE` validates a scenario, and `kdrill schema` prints a JSON Schema for
 editors. A required key may be inherited through `extends`.
 

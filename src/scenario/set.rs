@@ -42,17 +42,49 @@ pub(crate) fn apply(
         paths.extend(tables.iter().map(|it| format!("{it}.topic")));
     }
 
+    if paths.is_empty()
+        && let Some(key) = misspelled_property(name.trim())
+    {
+        let problem = Problem::of_path(format!("unknown key `{}` in --set", name.trim()));
+        diagnostics.problem(problem.hint(format!("did you mean `{key}`?")));
+        return set.to_owned();
+    }
+
     let full = match &paths[..] {
         [] => set.to_owned(),
         [path] => format!("{path}={value}"),
         paths => {
-            let problem = Problem::of_path(format!("`{}` is ambiguous in --set", name.trim()));
+            let problem = Problem::of_path(format!("the path `{}` is ambiguous", name.trim()));
             diagnostics.problem(problem.hint(did_you_mean(paths.iter().cloned())));
             return set.to_owned();
         }
     };
     apply_full(root, &full, sources, diagnostics);
     full
+}
+
+/// The Kafka property that a name resembles, unless the name contains one or begins a full path.
+fn misspelled_property(name: &str) -> Option<&'static str> {
+    let (first, rest) = name.split_once('.')?;
+    if ROOT.field(first).is_some() {
+        return None;
+    }
+
+    let components = [
+        Component::Producer,
+        Component::Librdkafka,
+        Component::Consumer,
+        Component::Topic,
+        Component::Broker,
+    ];
+    let keys = components.into_iter().flat_map(Component::keys);
+    let keys: Vec<_> = keys.map(|(key, _)| key).collect();
+    // In `shop.linger.ms`, only the path before the property is wrong.
+    let has_property = |path: &str| keys.contains(&path);
+    if has_property(name) || has_property(rest) {
+        return None;
+    }
+    nearest(name, keys)
 }
 
 fn did_you_mean(paths: impl Iterator<Item = String>) -> String {

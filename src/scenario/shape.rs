@@ -249,12 +249,13 @@ fn is_scalar(kind: &Kind) -> bool {
 /// which `kind` may be one alternative.
 fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Problem> {
     let bad = |why: String| Err(Problem::new(why).at(node.span, expected(whole)));
+    if let (Kind::Bytes(_) | Kind::Quantity(_), Value::Text(text)) = (kind, &node.value)
+        && let Some(hint) = key_hints::without_comma(text)
+    {
+        return bad(format!("`{name}`: a number cannot have a comma")).map_err(|it| it.hint(hint));
+    }
+
     match (kind, &node.value) {
-        (Kind::Bytes(_) | Kind::Quantity(_), Value::Text(text))
-            if let Some(hint) = key_hints::without_comma(text) =>
-        {
-            bad(format!("`{name}`: a number cannot have a comma")).map_err(|it| it.hint(hint))
-        }
         (Kind::Whole(least, most), Value::Integer(number)) => match number {
             Some(number) if (*least..=*most).contains(number) => Ok(()),
             Some(number) if number < least => bad(format!("`{name}` is too small")),
@@ -285,11 +286,13 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
         (Kind::Word(words), Value::Text(text)) if kind.word(text).is_none() => {
             let problem = Problem::unknown(format!("`{name}` \"{text}\""));
             let problem = problem.at(node.span, expected(whole));
-            Err(match client_advice(text).filter(|_| name == "client") {
-                Some(advice) => problem.hint(advice),
-                None if let Some(hint) = key_hints::for_word(name, text) => problem.hint(hint),
-                None => problem.maybe(nearest(text, words.iter().copied())),
-            })
+            let advice = client_advice(text).filter(|_| name == "client");
+            Err(
+                match advice.or_else(|| key_hints::for_word(name, text).map(String::from)) {
+                    Some(advice) => problem.hint(advice),
+                    None => problem.maybe(nearest(text, words.iter().copied())),
+                },
+            )
         }
         (Kind::Outcome, Value::Text(text)) if RecordOutcome::named(text).is_none() => {
             let problem = Problem::unknown(format!("`{name}` \"{text}\""));

@@ -3,18 +3,18 @@
 
 use std::sync::LazyLock;
 
+use strum::VariantArray;
+
 use super::fields::{CLUSTER, Kind, LOAD, Merge, ROOT, SCENARIO};
 use super::read::table_spec;
 use super::secrets::redact_override;
 use super::set::{name_of, set_value};
 use super::tree::{Node, Table};
+use crate::insight::expect::limit::LimitKind;
 use crate::kafka::config::catalog::Component;
-use crate::text::pattern::is_in;
 
 /// The arrays of tables whose keys have short names, apart from loads.
 const OWNERS: [&str; 3] = ["producer", "topic", "consumer"];
-/// The keys of `[[expect]]` that have short names.
-const LIMITS: &str = "min-delivered max-p99 max-blocked max-lag";
 
 /// The short names of scenario keys whose values are no secret, such as `partitions` and
 /// `throttle.above`.
@@ -90,9 +90,10 @@ pub(super) fn full_paths(root: &Table, name: &str) -> Vec<String> {
         tables.push("scenario".to_owned());
     }
 
+    let is_limit = LimitKind::VARIANTS.iter().any(|it| it.key() == name);
     let expectations = root.get("expect").and_then(Node::as_array);
     for (number, item) in (1..).zip(expectations.unwrap_or_default()) {
-        if is_in(name, LIMITS) && item.as_table().is_some_and(|it| it.get(name).is_some()) {
+        if is_limit && item.as_table().is_some_and(|it| it.get(name).is_some()) {
             tables.push(format!("expect.{number}"));
         }
     }

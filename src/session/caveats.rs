@@ -5,6 +5,7 @@ use super::faults::Fault;
 use super::replay::outlook::Outlook;
 use crate::command::render_action;
 use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::insight::names;
 use crate::insight::triage::Triage;
 use crate::scenario::document::short_time;
 use crate::secrets::masked;
@@ -12,7 +13,8 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::time::SimTime;
+use crate::sim::log::segments::Retention;
+use crate::sim::time::{SimSpan, SimTime};
 
 impl Session {
     /// The commands that were refused or tested nothing, and then all other caveats.
@@ -24,6 +26,8 @@ impl Session {
         let mut caveats: Vec<_> = self.refused_commands().collect();
         caveats.extend(self.late_commands());
         caveats.extend(self.idle_commands());
+        caveats.extend_from_slice(&self.spec.scenario.file_caveats);
+        caveats.extend(self.unapplied_retention());
         caveats.extend(self.insight.judge().caveats(self.simulation.config()));
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
@@ -37,10 +41,46 @@ impl Session {
     /// The caveat for a report whose expectations describe a lesson that the run has changed.
     pub(crate) fn lesson_caveat(&self) -> Option<Caveat> {
         let label = self.change_label().map(|it| format!(" ({it})"));
-        let summary = format!("the lesson is changed{}", label.unwrap_or_default());
+        let summary = format!("the example is changed{}", label.unwrap_or_default());
         let detail = "its expectations describe the unchanged run, so a fix can fail them";
         self.are_expectations_outdated()
             .then(|| Caveat::new(CaveatKind::LessonChanged, &summary, detail))
+    }
+
+    /// The caveat for a finished run that is shorter than the interval between retention checks,
+    /// and that ends with segments beyond a topic's limit.
+    fn unapplied_retention(&self) -> Option<Caveat> {
+        let config = self.simulation.config();
+        let interval_ms = config.brokers.first()?.settings.retention_check_interval_ms;
+        if !self.is_finished || SimTime::ZERO + SimSpan::from_millis(interval_ms) < self.now() {
+            return None;
+        }
+
+        let limits = [
+            (Retention::Time, "retention.ms"),
+            (Retention::Bytes, "retention.bytes"),
+        ];
+        let (partition, key) = self.simulation.partitions().find_map(|index| {
+            let log = self.simulation.partition_log(index);
+            let is_exceeded = |limit| {
+                let start = log.start_after_retention(limit, self.now());
+                start.is_some_and(|it| log.log.start_offset() < it)
+            };
+            let (_, key) = limits.into_iter().find(|&(limit, _)| is_exceeded(limit))?;
+            Some((index, key))
+        })?;
+
+        let name = names::partition(config, partition);
+        let summary = format!("{name} still has records beyond its {key}");
+        let detail = format!(
+            "brokers delete only every {interval_ms} ms. To see the deletions in this run, add \
+             `--set cluster.config.log.retention.check.interval.ms=1000`"
+        );
+        Some(Caveat::new(
+            CaveatKind::RetentionNotApplied,
+            &summary,
+            &detail,
+        ))
     }
 
     pub(crate) fn refused_commands(&self) -> impl Iterator<Item = Caveat> {

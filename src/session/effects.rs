@@ -79,8 +79,8 @@ pub(crate) struct Aim<'a> {
 impl MeasuredChange {
     fn of(change: &Change) -> Self {
         use Measure::{
-            Blocked, BufferFull, Commits, Consumed, Delivered, Lag, Pending, ReadersBlocked,
-            Requests, Skew, Written,
+            Blocked, BufferFull, Commits, Consumed, Delivered, Lag, LagGrowth, Pending,
+            ReadersBlocked, Requests, Skew, Written,
         };
         let measure = change.measure();
         let amounts = change
@@ -100,18 +100,13 @@ impl MeasuredChange {
             is_adverse: change.is_worse(),
             role: match measure {
                 Some(it) if change.is_worse() && it.is_harm() => Role::Harm,
-                Some(BufferFull | Pending | Consumed | Commits) => Role::Detail,
+                Some(BufferFull | Pending | Consumed | Commits | LagGrowth) => Role::Detail,
                 Some(Blocked) if change.is_better() => Role::Detail,
                 Some(Delivered) if change.is_worse() => Role::Detail,
                 Some(Delivered) => Role::Gain,
                 Some(Measure::Throughput) if change.is_better() => Role::Gain,
                 Some(Lag | Requests | Written | Skew) if !is_large(amounts) => Role::Detail,
-                Some(ReadersBlocked)
-                    if !is_large(amounts)
-                        || amounts.iter().all(|&it| it < Some(BLOCKED_SECONDS)) =>
-                {
-                    Role::Detail
-                }
+                Some(ReadersBlocked) if !changes_wait(amounts) => Role::Detail,
                 _ => Role::Other,
             },
         }
@@ -138,6 +133,16 @@ impl MeasuredChange {
 
 fn is_large(amounts: [Option<f64>; 2]) -> bool {
     exceeds(amounts, LARGE)
+}
+
+/// Whether the readers' longest waits, in seconds, differ by more than the wait for one commit, or
+/// by a large ratio.
+fn changes_wait(amounts: [Option<f64>; 2]) -> bool {
+    let [Some(before), Some(after)] = amounts else {
+        return false;
+    };
+    BLOCKED_SECONDS <= (after - before).abs()
+        || (is_large(amounts) && BLOCKED_SECONDS <= before.max(after))
 }
 
 /// Whether the larger amount is at least `ratio` times the smaller.
@@ -214,7 +219,9 @@ fn measures_of(symptom: Symptom) -> impl Iterator<Item = Measure> {
         Symptom::Warning(WarningKind::ReadersWaitForTransaction) => Some(Measure::ReadersBlocked),
         _ => None,
     };
-    first.into_iter().chain(symptom.measure())
+    // Only a finished run has measured the growth.
+    let growth = (symptom == Symptom::Ending(Hazard::RisingLag)).then_some(Measure::LagGrowth);
+    growth.into_iter().chain(first).chain(symptom.measure())
 }
 
 fn ordered(

@@ -113,7 +113,7 @@ impl Fix {
     /// What to do, in whole sentences.
     pub(crate) fn advice(&self) -> String {
         match &self.suggestion {
-            Some(it) => format!("The lesson suggests: {}.", it.say.trim_end_matches('.')),
+            Some(it) => format!("The example suggests: {}.", it.say.trim_end_matches('.')),
             None => self
                 .remedies
                 .iter()

@@ -110,7 +110,7 @@ impl Session {
             && let Some(lesson) = scenario.unchanged_lesson()
         {
             let mut unchanged = Self::open(lesson, Memory::ForwardsOnly);
-            unchanged.run_to("playing the unchanged lesson", SimTime::NEVER)?;
+            unchanged.run_to("playing the unchanged example", SimTime::NEVER)?;
             self.unchanged = Some(Box::new(unchanged));
         }
         Ok(())

@@ -26,6 +26,11 @@ impl SimTime {
     /// Later than everything that happens: "never".
     pub const NEVER: Self = Self(u64::MAX);
 
+    /// The time at which a run stops after an optional length.
+    pub(crate) fn limit(length: Option<SimSpan>) -> Self {
+        length.map_or(Self::NEVER, |it| Self::ZERO + it)
+    }
+
     /// The time `nanos` nanoseconds after the start.
     #[inline]
     pub const fn from_nanos(nanos: u64) -> Self {

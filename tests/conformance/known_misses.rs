@@ -1,22 +1,22 @@
-//! The conformance values known to be outside their tolerance. `docs/explanation/conformance.md`
+//! The conformance values known to be outside their tolerance. `docs/reference/conformance.md`
 //! publishes each one, which also pins it: the page goes stale if the simulated value changes. The
 //! other values of a case must still agree.
 
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
 pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
     (
-        "Kafka counts an ISR change only if the `AlterPartition` response reaches the leader before \
-         the new metadata. On a broker that is not the active controller, either can come first; \
-         in the simulator the response always does.",
+        "A real leader counts an ISR change only if it receives the `AlterPartition` response \
+         before it receives the new metadata. On a real broker that is not the active controller, \
+         either can arrive first. In kdrill, the response always arrives first.",
         &[(
             "exporter/recovered/jmx/2",
             "kafka_server_replicamanager_isrexpandspersec",
         )],
     ),
     (
-        "A controlled shutdown is faster and cleaner in the simulator. The recorded times \
-         include signal handling, shutdown hooks and metadata log writes. Some recorded runs \
-         also had duplicates or reordering that no simulated run shows.",
+        "A controlled shutdown is faster and cleaner in kdrill than on a real broker. The \
+         recorded times include signal handling, shutdown hooks and metadata log writes. Some \
+         recorded runs also had duplicates or reordering that no simulated run shows.",
         &[
             ("failover/isr-shutdown", "time to ISR shrink, ms"),
             ("failover/isr-shutdown", "longest gap between acks, ms"),
@@ -33,8 +33,9 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "A leader crash duplicates fewer records than recorded, and a crash of the active \
-         controller loses more with acks=1. The cause is not known.",
+        "A leader crash duplicates fewer records in kdrill than in the recordings. With acks=1, a \
+         crash of the active controller loses more records in kdrill than in the recordings. The \
+         cause of these differences is not known.",
         &[
             (
                 "failover/crash-of-controller/acks-1",
@@ -48,30 +49,31 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "A slow follower rejoins the ISR sooner than recorded. The recording delays fetches in \
-         a proxy, whereas the simulation cuts the link.",
+        "A slow follower rejoins the ISR sooner in kdrill than in the recording. In the \
+         recording, a proxy delays the follower's fetches, whereas the simulation cuts the link.",
         &[("failover/isr-slow", "time to full ISR, ms")],
     ),
     (
-        "After one kind of connection reset, the median run finishes later than recorded. The \
-         real broker's request time and connection setup time were not recorded.",
+        "After one kind of connection reset, the median simulated run finishes later than the \
+         median recorded run. The real broker's request time and connection setup time were not \
+         recorded.",
         &[(
             "retries-live/reset-after-acks-all-in-flight-5",
             "last callback, ms",
         )],
     ),
     (
-        "Round-robin batches are smaller than recorded, probably because the real partitioner \
-         visits partitions in hash map order.",
+        "With the round-robin partitioner, batches are smaller in kdrill than in the recordings. \
+         The probable reason is that the real partitioner visits partitions in hash map order.",
         &[
             ("sticky/exact-far-round-robin", "batch-size-avg"),
             ("sticky/exact-uniform-round-robin", "batch-size-avg"),
         ],
     ),
     (
-        "Transaction call and consumer latencies differ by milliseconds to tens of \
-         milliseconds. The recorded values include the recording machine's processing time, \
-         which is not modelled.",
+        "The simulated latencies of transaction calls and of consumers differ from the recorded \
+         latencies by milliseconds to tens of milliseconds. The recorded values include the \
+         processing time of the machine that made the recording, which kdrill does not model.",
         &[
             ("transactions/java-1/back-to-back", "first produce, ms"),
             ("transactions/rdkafka/back-to-back", "first produce, ms"),
@@ -95,26 +97,29 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "A simulated broker exits as soon as its leaders have moved, or at once without \
-         controlled shutdown. A real one needs another 1 to 2 s to stop its threads and its JVM.",
+        "In a controlled shutdown, a simulated broker exits as soon as other brokers lead its \
+         partitions. Without controlled shutdown, it exits at once. A real broker needs another 1 \
+         to 2 s to stop its threads and its JVM.",
         &[
             ("disks/controlled-shutdown-false", "time to exit, s"),
             ("disks/controlled-shutdown-true", "time to exit, s"),
         ],
     ),
     (
-        "Simulated log recovery costs time per byte. Real recovery also costs time per batch, so \
-         a segment of small batches takes longer.",
+        "In kdrill, log recovery takes a fixed time per byte. A real broker also spends time on \
+         each batch, so it takes longer to recover a segment of small batches.",
         &[("disks/recovery-128-mib-1-per-batch", "recovery time, ms")],
     ),
     (
-        "While authentication fails, each send() blocks until the next attempt has failed. The \
-         recorded attempts took longer, probably because of cryptography on a busy machine, which \
-         is not modelled. More simulated calls therefore fail in the same time.",
+        "While authentication fails, each send() blocks until the next authentication attempt has \
+         failed. The real attempts took longer than the simulated attempts, probably because of \
+         cryptography on a busy machine, which kdrill does not model. In the same period, more \
+         calls of send() therefore fail in kdrill.",
         &[("security/scram-late-no-idempotence-java", "failed")],
     ),
     (
-        "kafka-acls.sh rejects these commands for the same reason, but in other words.",
+        "The real kafka-acls.sh and kdrill's simulated tool reject these commands for the same \
+         reason, but their error messages are worded differently.",
         &[
             ("security/tool-028-bad-principal", "output"),
             ("security/tool-034-unknown-option", "output"),
@@ -122,8 +127,10 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "With 64 KiB segmentation offload, the recorded kernel lets a 1 MB write overfill the \
-         send buffer. The model follows the send-buffers recording, in which it does not.",
+        "With a TCP segmentation offload size of 64 KiB, the real kernel in these recordings lets \
+         a 1 MB write overfill the socket's send buffer. kdrill's model follows a different \
+         recording, `send-buffers`, in which a write does not overfill the buffer. The case \
+         without offload misses by almost as much, and the reason for that is not known.",
         &[
             ("throughput/calibration/consumer-auto", "records per second"),
             ("throughput/calibration/send-512k", "records per second"),
@@ -139,22 +146,23 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "A 32 KiB send buffer carries less per round trip than the formula gives. No buffer \
-         this small was used for calibration.",
+        "A real send buffer of 32 KiB carries less data per round trip than kdrill's formula \
+         predicts. The formula was not calibrated with any buffer this small.",
         &[(
             "throughput/grid/java-40ms-128k-5-send-32k",
             "records per second",
         )],
     ),
     (
-        "The request is within 0.1% of four receive windows. It takes four round trips in the \
-         model and five in the recording.",
+        "The size of the request is within 0.1% of the size of four TCP receive windows. Sending \
+         the request takes four round trips in kdrill and five in the recording.",
         &[("throughput/grid/java-50ms-512k-1", "records per second")],
     ),
     (
-        "The compression table is for a fast desktop core and native libraries. The recording \
-         ran on shared virtual cores, and includes each client's copying. The order of the \
-         codecs agrees.",
+        "kdrill's compression speeds are those of native libraries on a fast desktop core. The \
+         recording ran on shared virtual cores, and its times include the time that each client \
+         spends copying data. The codecs rank in the same order of speed in kdrill and in the \
+         recording.",
         &[
             ("threads/compression/java-lz4", "added ns per byte"),
             ("threads/compression/java-zstd", "added ns per byte"),
@@ -165,19 +173,21 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "The simulated value is the remaining wait of the newest queued request, and its \
-         handler never waits for a core.",
+        "The simulated value is the time that the newest request in the queue still has to wait \
+         for a request handler. A simulated handler never waits for a CPU core, whereas the real \
+         broker ran on shared cores.",
         &[("threads/handlers/1", "RequestQueueTimeMs")],
     ),
     (
-        "Every producer id costs the same heap. A real one grows with each of its last five \
-         batches.",
+        "In kdrill, every producer id uses the same amount of heap. A real broker needs more for \
+         each of the producer's last five batches.",
         &[("threads/producer-ids/heap-5", "heap bytes per producer id")],
     ),
     (
-        "Random choices decide the outcome: when a refused client rebootstraps, which brokers it is \
-         already connected to, and the backoffs. Each of these agrees with at least half of eight \
-         other seeds.",
+        "Random choices decide the outcome of these scenarios: when a client rebootstraps after \
+         its connections are refused, which brokers the client is already connected to, and how \
+         long its backoffs are. Each case was also simulated with eight other seeds, and agrees \
+         with the recording for at least half of them.",
         &[
             ("scenarios/refused-rebootstrap-java", "app: failed"),
             (
@@ -204,8 +214,9 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "The backoffs decide whether a batch of 75 records is acknowledged just before it expires. \
-         It is in the recordings, and with 22 of 31 seeds.",
+        "The random lengths of the backoffs decide whether a batch of 75 records is acknowledged \
+         just before it would expire. The batch is acknowledged in the recordings. In kdrill, it \
+         is acknowledged with 22 of 31 seeds, but not with the seed of these cases.",
         &[
             ("scenarios/move-lagging-3.8", "app: failed"),
             ("scenarios/move-lagging-3.8", "failed but stored"),
@@ -216,24 +227,28 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "A real tool takes a few tenths of a second, so the first failed message expires just after \
-         a timeout scan instead of at it. With the command 0.2 s later, the simulated errors agree.",
+        "A real Kafka tool takes a few tenths of a second to run its command. In the recording, \
+         the first failed message therefore expires just after one of librdkafka's timeout scans, \
+         whereas in kdrill it expires at that scan. If the simulated command runs 0.2 s later, \
+         the simulated errors agree with the recording.",
         &[(
             "scenarios/min-isr-transaction-timeout-rdkafka",
             "app: errors",
         )],
     ),
     (
-        "A real `commitTransaction()` fails about 0.4 s after its batch expires, and the simulated one \
-         at once. The next transaction therefore expires just before the run ends, not just after.",
+        "A real `commitTransaction()` fails about 0.4 s after its batch expires, whereas the \
+         simulated call fails at once. The next transaction therefore expires just before the end \
+         of the simulated run, but would expire just after the end of the real run.",
         &[
             ("scenarios/crash-restart-offline-java", "app: failed"),
             ("scenarios/crash-restart-offline-java", "ABORT markers"),
         ],
     ),
     (
-        "The real client learns of the deletion before it sends the last batch, which the abort then \
-         fails. The simulated one has usually sent it, so it expires.",
+        "The real client learns that the topic was deleted before it sends the last batch, so \
+         that batch fails when the transaction is aborted. The simulated client has usually sent \
+         the batch by then, so the batch expires instead.",
         &[
             ("scenarios/recreate-transaction-java", "app: errors"),
             (
@@ -243,22 +258,25 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "Real brokers apply a leader change at different times, so the old leader can acknowledge a \
-         record that the new one never fetches. kdrill loses none, and raises `handover-loss-risk`.",
+        "Real brokers apply a leader change at different times, so the old leader can acknowledge \
+         a record that the new leader never fetches. kdrill loses no record in this way, and \
+         raises the warning `handover-loss-risk` instead.",
         &[("scenarios/rolling-acks-1-java", "acknowledged but lost")],
     ),
     (
-        "With `max.in.flight=1`, cycling keys and an exact round trip, librdkafka's simulated \
-         partition rotation repeats itself and starves some partitions. With 205 ms in place of \
-         200 ms, it agrees.",
+        "This scenario has `max.in.flight=1`, keys that repeat in a cycle, and a constant \
+         round-trip time of 200 ms. Under these conditions, the simulated librdkafka client \
+         rotates through the partitions in a repeating pattern that starves some of them. With a \
+         round-trip time of 205 ms, the simulated latency agrees with the recording.",
         &[(
             "scenarios/rotation-rdkafka",
             "app: p99 latency by record, ms",
         )],
     ),
     (
-        "These values vary between the real runs. The simulated one lies within or near their range, \
-         but no single run agrees as a whole.",
+        "These values vary between the real runs. Each simulated value lies within or near the \
+         range of the real values, but no single real run agrees with the simulation in all of \
+         its values.",
         &[
             (
                 "scenarios/delay-timeout-duplicates-java",
@@ -271,38 +289,41 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     (
-        "The player's proxy has already received the requests of a closed connection, and forwards \
-         them all. On the limited interface of the slow-link probe, only the next one arrives, as in \
-         the model.",
+        "In the recording of this scenario, a proxy slows the link. When the client closes a \
+         connection, the proxy has already received that connection's requests, and forwards them \
+         all to the broker. The `slow-link` probe limits the rate of a network interface instead. \
+         In that probe, as in kdrill, only the next request reaches the broker.",
         &[
             ("scenarios/slow-link-java", "failed but stored"),
             ("scenarios/slow-link-java", "log end of orders"),
         ],
     ),
     (
-        "After a timeout on a saturated link, the first Produce request of the simulated client's new \
-         connection waits for the last request of the closed one. Real connections share the link.",
+        "After a timeout on a saturated link, the client closes its connection and opens a new \
+         one. In kdrill, the first Produce request on the new connection waits for the last \
+         request on the closed connection. On a real network, the two connections share the link.",
         &[("slow-link/java-16k-5-timeout", "request latency, ms")],
     ),
     (
-        "A few records are in flight at a fault, and their number differs by a factor of about three. \
-         The cause is not known.",
+        "A few records are in flight when the fault happens. Their number differs between kdrill \
+         and the recording by a factor of about three. The cause is not known.",
         &[
             ("scenarios/acks-0-crash-rdkafka", "acknowledged but lost"),
             ("scenarios/timeout-offline-3.9", "failed but stored"),
         ],
     ),
     (
-        "With acks=0, delivery reports stop sooner than recorded after a link has become slow. The \
-         recording limits the link in a proxy, whose receive buffer takes data at full speed.",
+        "With acks=0, after a link has become slow, delivery reports stop sooner in kdrill than \
+         in the recording. In the recording, a proxy limits the link's rate, and the proxy's \
+         receive buffer still accepts data at full speed.",
         &[(
             "scenarios/acks-0-small-writes-rdkafka",
             "app: longest gap between acknowledgements, s",
         )],
     ),
     (
-        "A third transaction begins 5 s before a quota is lifted, so it ends close to its timeout. \
-         It commits in the simulator, and timed out in three of four recorded runs.",
+        "The third transaction begins 5 s before a quota is lifted, so the transaction ends close \
+         to its timeout. It commits in kdrill, but it timed out in three of four recorded runs.",
         &[("scenarios/quota-rebuild-rdkafka", "ABORT markers")],
     ),
 ];

@@ -3,7 +3,7 @@
 //!
 //! `conformance/run` records them into `tests/golden/real`. Every recorded case is either compared
 //! here or listed in [`not_yet_modelled::NOT_YET_MODELLED`], where it may stay only while it has no
-//! passing comparison. The table of `docs/explanation/conformance.md` is generated from the same
+//! passing comparison. The table of `docs/reference/conformance.md` is generated from the same
 //! comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` rewrites it.
 
 mod acks_matrix;

@@ -39,7 +39,7 @@ pub fn compare() -> Vec<Comparison> {
     golden.cases.iter().map(compare).collect()
 }
 
-/// The section of `docs/explanation/conformance.md` on the sequences that the model had not seen.
+/// The section of `docs/reference/conformance.md` on the sequences that the model had not seen.
 pub fn first_try() -> String {
     let mut recordings = golden::of(PROBE).cases;
     recordings.retain(|name, _| name.starts_with(HOLDOUT));

@@ -11,5 +11,7 @@ mod safety;
 mod saved;
 mod secrets;
 mod settings;
+mod side_effects;
 mod sweep;
 mod trace;
+mod untested;

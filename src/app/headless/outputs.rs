@@ -132,9 +132,7 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
     let from = args
         .trace_from
         .map_or(SimTime::ZERO, |from| SimTime::ZERO + from);
-    let to = args
-        .trace_to
-        .map_or(SimTime::NEVER, |to| SimTime::ZERO + to);
+    let to = SimTime::limit(args.trace_to);
     if to < from {
         return Err(refuse(format!(
             "error: --trace-to {to} is before --trace-from {from}: swap them"

@@ -8,6 +8,7 @@ use std::ops::Range;
 use prefetch_index::prefetch_index;
 
 use super::place::{Placed, Places};
+use crate::compact::mix;
 
 /// The most keys of a block.
 pub(super) const KEYS_MAX: usize = 250_000;
@@ -46,10 +47,7 @@ pub(super) struct Block {
 
 /// A hash that is the same on every platform. CRC-32C alone keeps the patterns of numbered keys.
 pub(super) fn hash(key: Option<&[u8]>) -> u64 {
-    const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
-    let mixed = u64::from(crc32c::crc32c(key.unwrap_or_default())).wrapping_mul(GOLDEN_RATIO);
-    let mixed = (mixed ^ (mixed >> 32)).wrapping_mul(GOLDEN_RATIO);
-    mixed ^ (mixed >> 32)
+    mix(crc32c::crc32c(key.unwrap_or_default()).into())
 }
 
 const fn first_slot(hash: u64) -> usize {

@@ -1,8 +1,8 @@
 //! The paragraphs of `kdrill lint` for a Java producer: the guarantees, buffer capacity, batching
 //! and timeouts that its configuration gives.
 
-use super::retries::Retries;
-use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
+use super::retries::{FAILOVER_MS, Retries};
+use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, risk, seconds, span};
 use crate::explain::client::Configured;
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
@@ -61,7 +61,7 @@ pub(super) fn meanings(
         buffer(settings, options),
         partitions(settings, options),
         batches(settings, options),
-        blocking(settings),
+        blocking(settings, options),
         delivery(settings, retries),
         in_flight(settings),
     ]);
@@ -118,9 +118,15 @@ fn record_bytes(options: &LintOptions) -> u32 {
     upper_bound_estimate(payload_bytes(None, Some(options.value_bytes), &[]))
 }
 
-fn buffer(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+/// The batches and the records that fit into the buffer.
+fn capacity(settings: &JavaProducerSettings, options: &LintOptions) -> (u64, u64) {
     let batches = settings.buffer_memory / batch_bytes(settings, options);
     let records = batches * u64::from(records_in_batch(settings, options));
+    (batches, records)
+}
+
+fn buffer(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+    let (batches, records) = capacity(settings, options);
     let lasts = records as f64 / options.rate as f64;
     let text = format!(
         "{} holds {batches} batches of {}, or {records} records: {} of this load if \
@@ -182,13 +188,30 @@ fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
     meaning("batches", text)
 }
 
-fn blocking(settings: &JavaProducerSettings) -> Meaning {
+fn blocking(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
     let text = format!(
         "send() blocks the calling thread while it waits for metadata and buffer memory. The \
          combined limit is {} (max.block.ms); the record then fails with a TimeoutException.",
         span(settings.max_block_ms),
     );
-    meaning("blocking", text)
+    if settings.max_block_ms == 0 {
+        let first = "A new client has no metadata yet, so even its first send() fails.";
+        return risk("blocking", format!("{text} {first}"));
+    }
+
+    let (_, records) = capacity(settings, options);
+    let bridged_ms = settings.max_block_ms as f64 + 1e3 * records as f64 / options.rate as f64;
+    if FAILOVER_MS as f64 <= bridged_ms {
+        return meaning("blocking", text);
+    }
+
+    let text = format!(
+        "{text} At this rate, that can happen {} after a broker crashes, which can stay leader for \
+         {}. Raise buffer.memory or max.block.ms, unless the application handles the error.",
+        seconds(bridged_ms / 1e3),
+        span(FAILOVER_MS.next_multiple_of(1_000)),
+    );
+    risk("blocking", text)
 }
 
 fn delivery(settings: &JavaProducerSettings, retries: Option<&Retries<'_>>) -> Meaning {

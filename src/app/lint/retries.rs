@@ -8,7 +8,7 @@ use crate::remedy::Remedy;
 const DOUBLINGS_MAX: u32 = 64;
 /// How long a crashed broker can stay leader with default settings: `broker.session.timeout.ms` of
 /// 9 s, up to an eighth more until the controller checks, and a second for the client's retry.
-const FAILOVER_MS: u64 = 9_000 + 9_000 / 8 + 1_000;
+pub(super) const FAILOVER_MS: u64 = 9_000 + 9_000 / 8 + 1_000;
 
 /// A producer's limits on sending a batch again. Times are in milliseconds.
 pub(super) struct Retries<'a> {

@@ -5,21 +5,23 @@ use serde_json::json;
 
 use super::{LintOptions, Meaning, java, meaning, rdkafka};
 use crate::explain::client::{Configured, Library};
-use crate::import::config::Imported;
 use crate::kafka::config::catalog::Component;
 use crate::os::Exit;
 use crate::scenario::ProducerFile;
 use crate::sim::config::ClientConfig;
-use crate::text::pattern::is_in;
 use crate::text::strings::{append, escaped, escaped_json};
 use crate::text::wrap::labelled;
 
 /// The columns of a paragraph, to the right of its label.
 const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
-/// The settings that decide whether there is a risk, in the spellings of both clients.
-const DECISIVE_KEYS: &str = "acks request.required.acks enable.idempotence retries \
-    message.send.max.retries max.in.flight.requests.per.connection max.in.flight \
-    delivery.timeout.ms message.timeout.ms";
+/// The settings that decide whether there is a risk, by their Java names.
+const DECISIVE_KEYS: [&str; 5] = [
+    "acks",
+    "enable.idempotence",
+    "retries",
+    "max.in.flight.requests.per.connection",
+    "delivery.timeout.ms",
+];
 
 #[derive(Serialize)]
 pub(super) struct Review<'a> {
@@ -66,8 +68,8 @@ impl<'a> Review<'a> {
             value_bytes: options.value_bytes,
             partitions: options.partitions,
             risks,
-            undecided: unknown.filter(|it| is_in(it, DECISIVE_KEYS)).collect(),
-            is_for_consumer: is_for_consumer(&file.imported),
+            undecided: unknown.filter(|it| is_decisive(it)).collect(),
+            is_for_consumer: file.imported.is_for_consumer(),
             warnings,
             explanations,
             notes,
@@ -141,14 +143,12 @@ impl<'a> Review<'a> {
     }
 }
 
-fn is_for_consumer(imported: &Imported) -> bool {
-    let only_of = |own: Component, other: Component| {
-        let keys = imported.settings.iter().map(|it| it.key.as_str());
-        keys.filter(|it| own.accepts(it) && !other.accepts(it))
-            .count()
-    };
-    only_of(Component::Consumer, Component::Producer) >= 2
-        && only_of(Component::Producer, Component::Consumer) == 0
+/// librdkafka has all these keys too, and further aliases of them.
+fn is_decisive(key: &str) -> bool {
+    let property = |name| Component::Librdkafka.find(name).map(|it| it.name);
+    DECISIVE_KEYS
+        .iter()
+        .any(|&it| property(it) == property(key))
 }
 
 /// The paragraph that tells the file's own settings from the defaults.

@@ -41,7 +41,7 @@ pub(crate) fn save(session: &Session, review: &Review, incident: &str) -> Option
     let _created = std::fs::create_dir_all(&folder);
     Some(
         match Destination::file(&file).and_then(|it| it.write(&text)) {
-            Ok(()) => format!("To record this attempt for a review: {command}"),
+            Ok(()) => format!("To record this rehearsal for a review: {command}"),
             Err(error) => format!("warning: {error}"),
         },
     )
@@ -55,7 +55,7 @@ pub(super) fn compare(noted: &ResultNote, recorded: Option<&ResultNote>) -> Exit
         None => "no verdict".to_owned(),
     };
     print_error(&format!(
-        "error: the recording differs from the saved attempt\n  \
+        "error: the recording differs from the saved rehearsal\n  \
          saved:    {}\n  \
          recorded: {shown}\n\n\
          check that the incident's arguments and kdrill's version are the same,\n\

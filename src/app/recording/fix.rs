@@ -66,7 +66,7 @@ impl Wanted {
             _ => settings(),
         };
         wanted.ok_or(
-            "error: --fix takes PATH=VALUE, or the number of one of the lesson's suggestions",
+            "error: --fix takes PATH=VALUE, or the number of one of the example's suggestions",
         )
     }
 
@@ -75,7 +75,7 @@ impl Wanted {
         let session = &run.session;
         if run.model.what_if_obstacle(session).is_some() {
             return Err(
-                "error: an incident is fixed with commands\n\nrecord an attempt with --script"
+                "error: an incident is fixed with commands\n\nrecord a rehearsal with --script"
                     .to_owned(),
             );
         }

@@ -134,7 +134,7 @@ impl Storyboard {
         stops.extend(outcome.map(|text| {
             Stop::new(
                 scene.now(),
-                format!("Against the lesson as written, {text}"),
+                format!("Against the example as written, {text}"),
             )
         }));
         stops.stable_sort_by_key(|stop| stop.at);

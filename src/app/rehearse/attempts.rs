@@ -119,7 +119,7 @@ fn parse(file: &Path) -> io::Result<Vec<Stored>> {
     match value {
         Value::Object(fields) if !fields.is_empty() => Err(io::Error::new(
             ErrorKind::Unsupported,
-            "it is from a newer kdrill, so this attempt is not added",
+            "it is from a newer kdrill, so this rehearsal is not added",
         )),
         list => Ok(serde_json::from_value(list)?),
     }

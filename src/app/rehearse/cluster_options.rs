@@ -23,14 +23,14 @@ use crate::text::strings::escaped;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ClusterOptions {
-    /// Apply the incident to the cluster and clients of your own scenario, with victims chosen by
+    /// Apply the faults to the cluster and clients of your own scenario, with targets chosen by
     /// the seed.
     #[arg(long, value_name = "SCENARIO")]
     pub(crate) on: Option<PathBuf>,
-    /// Change the incident's victims, names and timing; 0 is the incident as written.
+    /// Change the incident's targets, names and timing; 0 is the incident as written.
     #[arg(long, value_name = "N", value_parser = variant_number())]
     pub(crate) variant: Option<u64>,
-    /// Play the variant as a game with this complication; `any` draws one. All games have the same
+    /// Add this complication to the variant; `any` draws one. All complications have the same
     /// playbook, hint count and time limit.
     #[arg(long, value_name = "NAME", value_parser = twist_name())]
     pub(crate) twist: Option<Twists>,
@@ -196,6 +196,7 @@ impl ClusterOptions {
                         ));
                     }
                     let (source, mut caveats) = standalone::with_expectations(&fitted, &trial.host);
+                    caveats.extend(standalone::spared_brokers(&loaded, &trial.host));
                     if may_refit && let Some(plain) = plain.as_ref() {
                         caveats.extend(standalone::refitted(&fitted, plain));
                     }

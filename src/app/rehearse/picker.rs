@@ -2,7 +2,7 @@
 
 mod compat;
 
-use crate::compact::Sort;
+use crate::compact::{Sort, mix};
 use crate::scenario::{Level, library};
 
 pub use compat::pick;
@@ -25,7 +25,7 @@ pub(crate) fn pick_for(
     }
     let count = names.len() as u64;
     // The same seed also varies the incident, so this draw is hashed to be independent of that.
-    let place = mixed(seed).checked_rem(count)? as usize;
+    let place = mix(seed).checked_rem(count)? as usize;
     names.get(place).cloned()
 }
 
@@ -35,7 +35,7 @@ pub(super) fn shuffled(seed: u64, level: Option<u8>, variant: u64) -> Vec<String
 }
 
 pub(super) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
-    let draws = (0..).map(|index| mixed(mixed(seed).wrapping_add(index)));
+    let draws = (0..).map(|index| mix(mix(seed).wrapping_add(index)));
     let mut drawn: Vec<_> = draws.zip(items).collect();
     drawn.stable_sort_by_key(|it| it.0);
     drawn.into_iter().map(|(_, item)| item).collect()
@@ -65,14 +65,6 @@ const fn number(level: Level) -> u8 {
         Level::Intermediate => 2,
         Level::Advanced => 3,
     }
-}
-
-/// The finalizer of `SplitMix64`: neighbouring seeds lead to different incidents.
-const fn mixed(seed: u64) -> u64 {
-    let mut bits = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    bits ^ (bits >> 31)
 }
 
 #[cfg(test)]

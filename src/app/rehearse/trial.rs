@@ -104,7 +104,7 @@ impl<'a> Trial<'a> {
             None => self.fit_victims(incident, None),
             Some(Twists::Named(twist)) => self
                 .fit_victims(incident, Some(twist))
-                .map_err(|why| format!("with the twist `{}`, {why}", twist.name)),
+                .map_err(|why| format!("with the complication `{}`, {why}", twist.name)),
             Some(Twists::Any) => {
                 let mut reason = String::new();
                 for twist in record.twists(self.setting.variant, &incident.name) {

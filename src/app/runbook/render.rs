@@ -122,11 +122,12 @@ fn head(report: &Report) -> String {
         (None, None) => "as planned maintenance".to_owned(),
     };
     let mut text = String::new();
+    let title = (report.title != report.scenario).then(|| format!(" ({})", report.title));
     let head = format!(
-        "{} against {} ({}), seed {}, {} mode, from {:.0} s, {start}",
+        "{} against {}{}, seed {}, {} mode, from {:.0} s, {start}",
         report.runbook,
         report.scenario,
-        report.title,
+        title.unwrap_or_default(),
         report.seed,
         report.mode,
         report.start_seconds

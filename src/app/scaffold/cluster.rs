@@ -9,6 +9,7 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{self, shown};
 use crate::kafka::settings::TopicSettings;
 use crate::kafka::version::KafkaVersion;
+use crate::scenario::guesses::MARK;
 use crate::sim::config::PARTITIONS_MAX;
 use crate::text::number::plural;
 use crate::text::strings::{abridged, escaped};
@@ -355,6 +356,11 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
     {
         out.set("initial-leaders", format_args!("{leaders:?}"));
     }
+    note_differences(out, topic, count);
+}
+
+/// Says in what the scenario's topic of `count` partitions differs from the listed one.
+fn note_differences(out: &mut Writer, topic: &Topic, count: u32) {
     let name = &topic.name;
     let listed = topic.partitions.len();
     match topic.count {
@@ -389,6 +395,13 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
         |it| !it.left_out.is_empty(),
         "had observers or replicas being added, which are omitted",
     );
+
+    let is_in_sync = |it: &Partition| it.replicas.iter().all(|id| it.isr.contains(id));
+    if !topic.partitions.values().all(is_in_sync) {
+        out.line(format_args!(
+            "{MARK}: all replicas in sync; your listing has replicas outside the ISR"
+        ));
+    }
 }
 
 /// Lets transactions work in a cluster that is too small for the defaults.

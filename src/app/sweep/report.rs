@@ -13,8 +13,7 @@ use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::os::Exit;
 use crate::text::columns::Columns;
-use crate::text::strings::titled;
-use crate::text::strings::{csv_cell, escaped};
+use crate::text::strings::{csv_cell, escaped, titled};
 
 /// The version of the JSON report.
 const FORMAT: u32 = 1;

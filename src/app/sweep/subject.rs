@@ -87,7 +87,7 @@ impl Subject {
         }
         if is_moved && options.seeds > 1 {
             print_error(
-                "note: all seeds have the same victims, whereas `run --seed` can choose others. To \
+                "note: all seeds have the same targets, whereas `run --seed` can choose others. To \
                  repeat a run, use the scenario that `kdrill show` prints with this sweep's --on, \
                  --variant, --seed and --set",
             );

@@ -199,7 +199,7 @@ pub(crate) const WORDS: &[Word] = &[
         .help("Take back all changes")
         .only_in(&[Lesson]),
     Word::new("next", Bare(Line::Next))
-        .help("Go to the next challenge")
+        .help("Go to the next exercise")
         .only_in(&[Lesson]),
 
     Word::new("status", Bare(Line::Plain(PlainCommand::Status)))

@@ -5,12 +5,12 @@ use crate::compact::{Sort, SortedMap};
 use crate::import::document::{Entry, Syntax};
 use crate::import::pattern;
 use crate::kafka::config::catalog::Component;
-use crate::text::pattern::is_in;
 use crate::text::strings::abridged;
 
 use super::Selection;
 use super::layout::{Binding, Layout, is_foreign};
 use super::names::{self, Names, normalized, squashed};
+use super::role::configures;
 
 /// The most clients in one file.
 const SECTIONS_MAX: usize = 100;
@@ -151,53 +151,4 @@ fn section_names<'a>(bindings: &'a [Binding<'_>], selection: &Selection) -> Vec<
                 .any(|it| it.section == *name && !it.is_shared)
     };
     all.iter().copied().filter(is_client).collect()
-}
-
-pub(super) fn is_client_key(key: &str) -> bool {
-    [
-        Component::Producer,
-        Component::Consumer,
-        Component::Librdkafka,
-    ]
-    .iter()
-    .any(|it| it.accepts(key))
-}
-
-/// How many keys only a broker has.
-pub(super) fn broker_keys(entries: &[&Entry]) -> usize {
-    let keys = entries.iter().map(|entry| normalized(&entry.key));
-    keys.filter(|key| {
-        let key = ["spec.kafka.config.", "kafka.cfg.", "kafka."]
-            .iter()
-            .find_map(|prefix| key.strip_prefix(prefix))
-            .unwrap_or(key);
-        !matches!(key, "port" | "host.name" | "log.dir")
-            && Component::Broker.find(key).is_some()
-            && !is_client_key(key)
-    })
-    .count()
-}
-
-/// Whether the entries configure `role`. Brokers and clients share keys, so exclusive ones decide.
-fn configures(role: Component, entries: &[&Entry], bindings: &[Binding<'_>]) -> bool {
-    if role == Component::Broker {
-        return broker_keys(entries) > 0 || bindings.iter().all(|it| role.accepts(it.key));
-    }
-    let is_known = |key: &str| {
-        role.accepts(key)
-            || key == names::CONNECTOR
-            || (role == Component::Producer && Component::Librdkafka.accepts(key))
-    };
-    let known = || bindings.iter().filter(|it| is_known(it.key));
-    let own = known().filter(|it| !Component::Broker.accepts(it.key));
-    // A few stray keys do not make a broker's file a client's.
-    let has_id = entries
-        .iter()
-        .any(|it| is_in(&normalized(&it.key), "broker.id node.id"));
-    let broker_keys_max = match own.count() {
-        0 => 1,
-        _ if has_id => 2,
-        own => 2 * own,
-    };
-    known().next().is_some() && broker_keys(entries) <= broker_keys_max
 }

@@ -236,7 +236,8 @@ pub(in crate::insight) fn client_churn(
     let headline = format!("`{name}` has created {} clients", count(clients));
     let mut brokers = simulation.config().broker_indices();
     let has_limit = brokers.any(|it| simulation.heap_share(it).is_some());
-    let detail = if has_limit && simulation.client_settings(producer).is_idempotent() {
+    let settings = simulation.client_settings(producer);
+    let detail = if has_limit && settings.is_idempotent() && settings.transactional_id().is_none() {
         "; each leaves a producer id in the brokers' heaps"
     } else {
         "; each must connect and fetch metadata before it sends"

@@ -200,6 +200,7 @@ impl Measure {
             | Self::SendBlocked
             | Self::MovedKeys
             | Self::ReadersBlocked
+            | Self::LagGrowth
             | Self::OffsetsSkipped => true,
             _ => self < Self::Offered,
         }

@@ -50,6 +50,10 @@ pub(crate) enum CaveatKind {
     FailsLater,
     StillInForce,
     NoExpectations,
+    LaterJoin,
+    RetentionNotApplied,
+    ConfigNotApplied,
+    DiskFills,
 }
 
 /// A caveat about an expectation, before that is named.
@@ -94,7 +98,25 @@ impl Caveat {
                     | Kind::FaultRefitted
                     | Kind::LessonChanged
                     | Kind::NoExpectations
+                    | Kind::RetentionNotApplied
             )
+    }
+
+    /// Whether it points to harm that the run had, and that an expectation does not count.
+    pub(crate) const fn is_about_harm(&self) -> bool {
+        use CaveatKind as Kind;
+        matches!(
+            self.kind,
+            Kind::LatencyByBatch
+                | Kind::LastSampleOnly
+                | Kind::UnsentRecords
+                | Kind::UncountedWait
+                | Kind::BacklogRises
+                | Kind::DiskFills
+                | Kind::SplitKeys
+                | Kind::OffsetsSkipped
+                | Kind::UnreadableRecords
+        )
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {

@@ -126,7 +126,7 @@ impl Page {
         if let Some(twist) = described_twist(review) {
             self.heading(&format!("Twist: {}", twist.name));
             if review.is_some_and(|it| it.wording.ended_before_twist) {
-                self.paragraph("You stopped before it had played out. In a full attempt:");
+                self.paragraph("You stopped before it had played out. In a full rehearsal:");
             }
             self.push(Role::Text, &twist.description);
         }

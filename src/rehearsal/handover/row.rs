@@ -6,8 +6,7 @@ use super::{Handover, Standing};
 use crate::compact::push_new;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::property::PropertyOwner;
-use crate::text::strings::fold_rest;
-use crate::text::strings::one_line;
+use crate::text::strings::{fold_rest, one_line};
 
 /// The most differences, and the most commands to undo them, that one row displays.
 const SHOWN_MAX: usize = 3;

@@ -8,9 +8,10 @@ const COMMANDS: Kind = Kind::Tables(&COMMAND, Merge::Replace);
 
 pub(super) static CHALLENGE: TableSpec = TableSpec {
     name: "[challenge]",
-    help: "Makes this file a challenge for `kdrill learn`. Its own `[[expect]]` tables are the goals",
+    help: "Makes this file an exercise for `kdrill learn`. Its own `[[expect]]` tables are the \
+        goals",
     fields: &[
-        required("format", Kind::Whole(1, 1), "challenge format version"),
+        required("format", Kind::Whole(1, 1), "exercise format version"),
         required("story", Kind::Text, "the situation, shown first"),
         required("question", Kind::Text, "what the learner predicts"),
         required(

@@ -8,13 +8,13 @@ use crate::scenario::lesson::Effect;
 
 pub(super) static LESSON: TableSpec = TableSpec {
     name: "[lesson]",
-    help: "What the dashboard's end card reports and offers. A file that `extends` it inherits it, \
+    help: "What the result dialog reports and offers. A file that `extends` it inherits it, \
            unless that has its own title, captions or expectations",
     fields: &[
         required(
             "measure",
             Kind::Table(&MEASURE),
-            "the value that the lesson is about",
+            "the value that the example is about",
         ),
         optional(
             "before",
@@ -74,7 +74,7 @@ static SUGGESTION: TableSpec = TableSpec {
         optional(
             "measure",
             Kind::Table(&MEASURE),
-            "replaces the lesson's measure for this suggestion",
+            "replaces the example's measure for this suggestion",
         ),
     ],
 };

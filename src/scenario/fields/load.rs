@@ -136,7 +136,8 @@ pub(crate) static LOAD: TableSpec = TableSpec {
         optional(
             "records-per-client",
             Kind::Whole(1, u32::MAX as i128),
-            "close the client after this many records and create a new one for the next; 1 is a client per request",
+            "close the client after this many records and create a new one for the next; 1 is a \
+             client per request. An open transaction is committed first",
         ),
         optional(
             "throttle",

@@ -15,7 +15,7 @@ pub(super) static VIEW: TableSpec = TableSpec {
             "instead of a preset: up to four rows of one or two values of `focus`, such as \
              [\"log\", \"warnings ledger\"]",
         ),
-        optional("focus", Kind::Word(PANES), "focused pane"),
+        optional("focus", Kind::Word(PANES), "selected pane"),
         optional(
             "producer",
             Kind::Name,
@@ -32,8 +32,8 @@ pub(super) static VIEW: TableSpec = TableSpec {
 
 pub(super) static NARRATION: TableSpec = TableSpec {
     name: "[[narration]]",
-    help: "A caption, shown once until the next one. Without `at` or `when`, it is shown at the \
-           start",
+    help: "A caption appears once, and stays until the next caption. Without `at` or `when`, it \
+           appears at the start",
     fields: &[
         required(
             "say",
@@ -56,7 +56,7 @@ pub(super) static NARRATION: TableSpec = TableSpec {
             "0s",
             "time from the trigger to the caption",
         ),
-        optional("focus", Kind::Word(PANES), "pane to focus"),
+        optional("focus", Kind::Word(PANES), "pane to select"),
         default(
             "key",
             Kind::Flag,

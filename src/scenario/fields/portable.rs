@@ -14,7 +14,7 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
         optional(
             "needs",
             Kind::List(&Kind::Word(NEED_NAMES)),
-            "what the victims in the other scenario must have",
+            "what the targets in the other scenario must have",
         ),
         optional(
             "never",
@@ -24,18 +24,18 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
         optional(
             "producer",
             Kind::Name,
-            "the producer that a victim replaces; by default the first that is not brought",
+            "the producer that a target replaces; by default the first that is not brought",
         ),
         optional(
             "topic",
             Kind::Name,
-            "the topic that a victim replaces; by default that of the producer's first load",
+            "the topic that a target replaces; by default that of the producer's first load",
         ),
-        optional("partition", NUMBER, "the partition that a victim replaces"),
+        optional("partition", NUMBER, "the partition that a target replaces"),
         optional(
             "group",
             Kind::Name,
-            "the consumer group that a victim replaces; by default the first, if `needs` asks for \
+            "the consumer group that a target replaces; by default the first, if `needs` asks for \
              one or `[[victory]]` names it",
         ),
         optional(
@@ -73,7 +73,7 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
             "keeps",
             TEXTS,
             "client settings of the incident's producer, `record-size` or `partition-weights`, \
-             that its victim gets on a generated cluster",
+             that its target gets on a generated cluster",
         ),
         optional(
             "variant",
@@ -91,7 +91,7 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
         optional(
             "config",
             Kind::Kafka,
-            "producer properties that the victim of `--on` has in its first revision",
+            "producer properties that the target of `--on` has in its first revision",
         ),
         tables("timeline", &TIMELINE, "additional faults"),
         tables("victory", &VICTORY, "additional recovery conditions"),

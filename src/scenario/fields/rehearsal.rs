@@ -114,7 +114,7 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
         tables(
             "vary",
             &VARY,
-            "values randomized by the seed, so that attempts differ",
+            "values randomized by the seed, so that rehearsals differ",
         ),
     ],
 };

@@ -113,12 +113,12 @@ pub(crate) static ROOT: TableSpec = TableSpec {
         optional(
             "lesson",
             Kind::Table(&LESSON),
-            "the measure and suggestions of the end card",
+            "the measure and suggestions of the result dialog",
         ),
         optional(
             "challenge",
             Kind::Table(&CHALLENGE),
-            "story, question and rules of a challenge for `kdrill learn`",
+            "story, question and rules of an exercise for `kdrill learn`",
         ),
     ],
 };

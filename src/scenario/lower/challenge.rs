@@ -26,11 +26,11 @@ pub(super) fn lower(
 ) -> Option<Challenge> {
     let table = own(root, world.main).filter(|_| overrides.set.is_empty())?;
     if root.items("expect").is_empty() || root.span_of("expect").source != world.main {
-        let problem = Problem::new("a challenge needs goals").at(table.span, "");
+        let problem = Problem::new("an exercise needs goals").at(table.span, "");
         world.problem(problem.hint("add [[expect]] tables to this file"));
     }
     if table.has("choice") && !(2..=CHOICES_MAX).contains(&table.items("choice").len()) {
-        let problem = Problem::new(format!("a challenge needs 2 to {CHOICES_MAX} choices"));
+        let problem = Problem::new(format!("an exercise needs 2 to {CHOICES_MAX} choices"));
         world.problem(problem.at(table.span_of("choice"), ""));
     }
     let choices = table.tables("choice").into_iter().filter_map(|it| {

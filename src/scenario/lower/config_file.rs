@@ -7,9 +7,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::compact::Sort;
+use crate::compact::{Sort, push_new};
 use crate::import::config::{self, Imported, Selection};
 use crate::import::document::Entry;
+use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{Note, NoteKind, java, nearest, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
@@ -22,7 +23,7 @@ use crate::scenario::shape::CONFIG_KEYS_MAX;
 use crate::scenario::sources::{Location, Sources};
 use crate::scenario::tree::{SourceId, Span};
 use crate::sim::config::ClientConfig;
-use crate::text::strings::escaped;
+use crate::text::strings::{escaped, listed};
 
 use super::World;
 use super::settings::{Setting, Settings};
@@ -74,11 +75,41 @@ pub(super) fn import(
     for note in summary.into_iter().chain(imported.notes.iter().map(about)) {
         world.diagnostics.note(note);
     }
+    if let Some(caveat) = caveat(path, &imported, fields) {
+        push_new(&mut world.file_caveats, caveat);
+    }
     let keys = imported.settings.iter().map(|it| it.key.clone());
     settings.without_effect = keys
         .filter(|key| !imported.component.simulates(key))
         .collect();
     Some(imported)
+}
+
+/// The caveat for a file whose settings the run does not test, unless the table sets them itself.
+fn caveat(path: &str, imported: &Imported, fields: &Fields<'_>) -> Option<Caveat> {
+    let mut inline = Settings::default();
+    inline.put_table(fields);
+    let is_open = |key: &&str| {
+        let mut known = inline.list.iter().map(|it| &it.key);
+        let has_stand_in = imported.settings.iter().any(|it| it.key == *key);
+        imported.component.needs_value(key)
+            && *key != "group.id"
+            && !has_stand_in
+            && known.all(|it| it != key)
+    };
+    let unknown = imported.unknown.iter().map(String::as_str);
+    let open: Vec<_> = unknown.filter(is_open).collect();
+
+    let (summary, detail) = match (&imported.mismatch, &imported.refusal) {
+        (Some(why), _) => (format!("{path} is not applied"), why.as_str()),
+        (None, Some(why)) => (format!("no client starts with {path}"), why.as_str()),
+        (None, None) if open.is_empty() => return None,
+        (None, None) => (
+            format!("{path} gives no value for {}", listed(&open, "and")),
+            "the run uses the default; give your value in the table's `config`",
+        ),
+    };
+    Some(Caveat::new(CaveatKind::ConfigNotApplied, &summary, detail))
 }
 
 fn read(

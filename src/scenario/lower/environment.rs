@@ -133,16 +133,24 @@ fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfi
     let span = table.span_of("records-per-client");
     let is_alone =
         matches!(config.loads.as_slice(), [only] if only.threads == 1 && only.replay.is_none());
-    if !is_alone || !config.script.is_empty() || config.client.transactional_id().is_some() {
+    let is_forwarding = config.client.transactional_id().is_some() && table.has("source");
+    if !is_alone || !config.script.is_empty() || is_forwarding {
         let problem = Problem::new(
             "`records-per-client` needs a producer with one generated load and one thread",
         );
         let hint = "for concurrent clients, set `count` on the producer";
         return world.problem(
             problem
-                .at(span, "scripts and transactions are not supported")
+                .at(span, "scripts and transactional sources are not supported")
                 .hint(hint),
         );
+    }
+    if config.client.transactional_id().is_some() {
+        let note = Problem::new("all these clients share one producer id");
+        let hint = "a new transactional.id for each client leaves a producer id in the brokers' \
+            heaps each time. To simulate that growth, remove `transactional.id` and `transaction`";
+        let note = note.at(span, "they have the same transactional.id");
+        world.diagnostics.note(note.hint(hint));
     }
     let life = world.round_trip.times(CLIENT_LIFE_ROUND_TRIPS).as_seconds();
     let most = f64::from(records) / life;

@@ -100,7 +100,7 @@ impl Filter {
             } else if !matches!(world.sources.location(span.source), Location::Library(_)) {
                 world
                     .diagnostics
-                    .note(problem.hint("this caption, lesson or view setting is ignored"));
+                    .note(problem.hint("this caption, [lesson] or [view] setting is ignored"));
             }
         }
         entry

@@ -76,7 +76,7 @@ impl Incident {
     /// This incident with the alerts and the fault time of a game.
     pub(crate) fn for_games(mut self) -> Result<Self, String> {
         if self.variant == 0 {
-            return Err("a twist needs a variant from 1".to_owned());
+            return Err("a complication needs a variant from 1".to_owned());
         }
         let mut draws = Draws::new(self.variant, "alerts");
         let is_among = |alert: &Value, names: &[String]| {

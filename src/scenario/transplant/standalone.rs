@@ -3,11 +3,14 @@
 
 use toml::{Table, Value};
 
+use crate::compact::push_new;
 use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::expect::limit::LimitKind;
 use crate::scenario::merged::{document, overrides};
 use crate::scenario::{Loaded, Overrides, Source, open, secrets};
 use crate::secrets::masked;
+use crate::sim::command::Command;
+use crate::sim::command::operation::Step;
 use strum::VariantArray;
 
 use super::{Host, items};
@@ -46,7 +49,7 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
         if TIMES.iter().any(|key| table.get(key).is_some()) {
             Some("it has a fixed time, and the timeline was replaced")
         } else {
-            (is_lesson && !is_limit(table)).then_some("it describes the lesson's own fault")
+            (is_lesson && !is_limit(table)).then_some("it describes the example's own fault")
         }
     };
     // One may be about a client outside the focus, or one that the host's timeline adds.
@@ -111,6 +114,26 @@ pub(crate) fn refitted(moved: &Source, unchanged: &Source) -> Option<Caveat> {
             CaveatKind::FaultRefitted,
             "--set changed the fault",
             &detail,
+        )
+    })
+}
+
+/// The caveat for a timeline that names each broker of its own cluster, as a rolling restart does,
+/// and that leaves out some brokers of a larger host.
+pub(crate) fn spared_brokers(original: &Loaded, host: &Host) -> Option<Caveat> {
+    let mut named = Vec::new();
+    for (_, operation) in &original.setup.timeline {
+        if let [Step::Command(Command::Broker(broker, _))] = &operation.steps[..] {
+            push_new(&mut named, *broker);
+        }
+    }
+
+    let [own, hosts] = [original, &host.loaded].map(|it| it.config.brokers.len());
+    (1 < own && named.len() == own && own < hosts).then(|| {
+        Caveat::new(
+            CaveatKind::FaultRefitted,
+            &format!("the faults hit only {own} of your {hosts} brokers"),
+            "to hit all of them, put a command such as `broker restart * --roll` into your timeline",
         )
     })
 }

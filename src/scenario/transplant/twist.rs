@@ -113,7 +113,7 @@ impl Twist {
         for (placeholder, need, value) in subjects(incident, host, victims) {
             let placeholder = format!("{{{placeholder}}}");
             if table.to_string().contains(&placeholder) {
-                let value = value.ok_or_else(|| format!("the twist needs {need}"))?;
+                let value = value.ok_or_else(|| format!("the complication needs {need}"))?;
                 each_text(&mut table, "", &|_, it| it.replace(&placeholder, &value));
             }
         }

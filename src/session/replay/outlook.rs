@@ -10,6 +10,7 @@ use super::{RUN_EVENTS_MAX, events};
 use crate::insight::Outcome;
 use crate::insight::accounts::simulated;
 use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::events::message::count;
 use crate::insight::expect::spec::Spec;
 use crate::insight::hazard::Hazard;
 use crate::insight::judge::blind_spots;
@@ -332,6 +333,7 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
         let (claim, detail) = match later.outcome {
             Outcome::Failed => ("fails", format!("{advice} (observed: {})", later.observed)),
             Outcome::Inconclusive if has_harm => ("may fail", advice),
+            Outcome::Held => return later_doubt(run, copy, &spec.expectation.name),
             _ => return None,
         };
         let doubt = Doubt {
@@ -346,6 +348,38 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
         Some(doubt.about(&spec.expectation.name))
     });
     caveats.collect()
+}
+
+/// The caveat for an expectation that also holds in the longer `copy`, but there ignores new harm
+/// or has still not met a whole rolling restart.
+fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
+    let about_harm = |session: &Session| {
+        let mut caveats = session.insight.judge().caveats(session.simulation.config());
+        caveats.find(|it| it.expectation.as_deref() == Some(name) && it.is_about_harm())
+    };
+    let is_forecast =
+        |it: &Caveat| matches!(it.kind, CaveatKind::BacklogRises | CaveatKind::DiskFills);
+    let new = about_harm(copy).filter(|it| !is_forecast(it));
+    if let (Some(mut caveat), None) = (new, about_harm(run)) {
+        caveat.detail = format!(
+            "with --until {}s, {}",
+            copy.now().as_seconds(),
+            caveat.detail
+        );
+        return Some(caveat);
+    }
+
+    let waiting = copy.simulation.brokers_to_roll();
+    let doubt = (waiting > 0).then(|| Doubt {
+        kind: CaveatKind::StillInForce,
+        claim: "holds only so far".to_owned(),
+        detail: format!(
+            "even at {}, the rolling restart has {} to go",
+            short_time(copy.now()),
+            count(waiting as u64, "broker")
+        ),
+    });
+    doubt.map(|it| it.about(name))
 }
 
 impl Session {

@@ -336,13 +336,18 @@ impl Partition {
     ///
     /// Source: `UnifiedLog.deleteOldSegments`.
     pub fn delete_old_segments(&mut self, limit: Retention, now: SimTime) -> Option<u64> {
+        let start = self.start_after_retention(limit, now)?;
+        self.segments.drop_before(start);
+        Some(self.log.delete_before(start))
+    }
+
+    /// The log start offset that a retention check would set now; `None` if it deletes nothing.
+    pub(crate) fn start_after_retention(&self, limit: Retention, now: SimTime) -> Option<u64> {
         if self.compaction.is_some() || !self.settings.cleanup_policy.deletes() {
             return None;
         }
         let ends = (self.high_watermark, self.log.end_offset());
-        let start = self.segments.too_much(limit, &self.settings, ends, now)?;
-        self.segments.drop_before(start);
-        Some(self.log.delete_before(start))
+        self.segments.too_much(limit, &self.settings, ends, now)
     }
 
     /// The states of the non-transactional producers.

@@ -46,11 +46,11 @@ static MAIN_KEYS: MainKeys<12> = [
     (&[UNDO], "undo the last change"),
     (
         &[InputMsg::Msg(Msg::AskWhy)],
-        "why: the causes of what the focused pane shows",
+        "why: the causes of what the selected pane shows",
     ),
     (
         &[InputMsg::Msg(Msg::FocusNext)],
-        "focus the next pane; 1 to 9 focus one by its number",
+        "select the next pane; 1 to 9 select one by its number",
     ),
     (
         &[
@@ -96,7 +96,7 @@ static REHEARSAL_KEYS: MainKeys<10> = [
     (&[InputMsg::Msg(Msg::FocusNext)], "focus the next pane"),
     (
         &[InputMsg::Msg(Msg::Expand)],
-        "expand or restore the focused pane",
+        "expand or restore the selected pane",
     ),
     (&[InputMsg::Msg(Msg::OpenFilter)], "filter its rows"),
     (&[InputMsg::Msg(Msg::Quit)], "quit"),
@@ -271,7 +271,7 @@ fn sections(model: &Model, search: &LineEdit) -> Vec<(&'static str, Vec<Entry>)>
             owned(&prompt::reference(Some(Mode::Console))),
         ),
         (
-            "Lesson commands",
+            "Exercise commands",
             owned(&prompt::reference(Some(Mode::Lesson))),
         ),
         (

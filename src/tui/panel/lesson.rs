@@ -41,12 +41,17 @@ pub(crate) fn page(scene: &Scene<'_>, width: u16) -> Option<(String, Vec<Line<'s
         Page::Assessment => page.assessment(lesson),
         Page::Explanation => page.explanation(challenge),
     }
-    let number = lesson.current + 1;
-    let count = lesson.entries.len();
-    let title = text::visible(&scene.session.scenario().title);
-    Some((
-        format!("Challenge {number} of {count}: {title}"),
-        page.lines,
+    Some((format!("Exercise {}", title(scene)?), page.lines))
+}
+
+/// `3 of 24: One dead leader`.
+pub(in crate::tui) fn title(scene: &Scene<'_>) -> Option<String> {
+    let lesson = scene.model.lesson()?;
+    let name = text::visible(&scene.session.scenario().title);
+    Some(format!(
+        "{} of {}: {name}",
+        lesson.current + 1,
+        lesson.entries.len()
     ))
 }
 
@@ -284,7 +289,7 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
             vec![(enter, "explanation"), back]
         }
         (Some(Page::Explanation), _) if lesson.next().is_none() => vec![(enter, "finish")],
-        (Some(Page::Explanation), _) => vec![(enter, "next challenge"), back],
+        (Some(Page::Explanation), _) => vec![(enter, "next exercise"), back],
         (Some(Page::Assessment), _) => vec![tune, hint, restart, back],
         (Some(_), _) => vec![tune, hint, back],
         (None, _) if model.layer != Layer::None => Vec::new(),
@@ -296,7 +301,7 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
                 format!("Esc {enter}")
             };
             let goals = (keymap.label_of(Msg::OpenBriefing), "briefing");
-            let next = (keymap.label_of(Action::CopyStep), "next challenge");
+            let next = (keymap.label_of(Action::CopyStep), "next exercise");
             match phase {
                 Phase::Predicting | Phase::Watching => vec![(enter, "skip to the result"), goals],
                 Phase::Solving => vec![tune, (enter, "check"), hint, goals, restart],

@@ -197,7 +197,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
 fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let styles = scene.theme().styles;
     let glyphs = scene.theme().glyphs;
-    let heading = "victory conditions (all required):";
+    let heading = "goals (all required):";
     lines.push(Line::from(Span::styled(heading, styles.text.dim)));
     for (index, goal) in rehearsal.playbook().victory.iter().enumerate() {
         let Some(state) = rehearsal.goal(index) else {

@@ -54,7 +54,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
             "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
              query, deploy and wait. `{escalate}` asks another team. Restarts and deploys take \
              time, and needless changes cost points. Name the cause with diagnose. '{help}' lists \
-             all commands and '{hint}' shows a hint. Rewinding makes the attempt unscored."
+             all commands and '{hint}' shows a hint. Rewinding makes the rehearsal unscored."
         ));
     } else {
         push_text(&format!(

@@ -136,7 +136,7 @@ fn leaving(next: Option<&str>) -> Choice {
     let entry = next.and_then(|name| library::list().into_iter().find(|it| it.name == name));
     let (title, detail, step) = match entry {
         Some(entry) => (
-            format!("Next lesson: {}", entry.title),
+            format!("Next example: {}", entry.title),
             entry.name.clone(),
             Step::Open(entry.name),
         ),
@@ -224,11 +224,11 @@ fn broken(promise: Promise, runs: [&Session; 2]) -> Option<String> {
     let value = |run: &Session| run.insight().gauges.get(promise.measure)?.value();
     let values = runs.map(value);
     if promise.effect == Effect::Removes && values == [Some(0.0); 2] {
-        return Some("The lesson's measure was already 0 without this change.".to_owned());
+        return Some("The example's measure was already 0 without this change.".to_owned());
     }
     (!promise.effect.is_shown_by(values)).then(|| {
         let verb = promise.effect.verb();
-        format!("The lesson expects its measure to {verb}, which this run does not show.")
+        format!("The example expects its measure to {verb}, which this run does not show.")
     })
 }
 

@@ -99,7 +99,7 @@ pub(super) fn next(run: &mut Run) -> Option<Msg> {
         return Some(if lesson.entry().is_solved {
             Msg::Answered(Ok("you have solved the whole course".to_owned()))
         } else {
-            refused("there is no other challenge left")
+            refused("there is no other exercise left")
         });
     };
     let (scenario, _) = match lesson.entries[index].open(Paint::Plain) {

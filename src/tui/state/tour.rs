@@ -20,7 +20,7 @@ const CAPTIONS: [&str; 5] = [
      faults, and {controls} tries other settings.",
     "Pane `4` has the markers that commit or abort transactions, if there are any. {command} \
      takes commands and Kafka's tools.",
-    "{pause} pauses, the arrows seek and {next-caption} skips ahead. When a lesson ends, a card \
+    "{pause} pauses, the arrows seek and {next-caption} skips ahead. At the end, a dialog \
      offers fixes, and {help} lists the main keys.",
 ];
 

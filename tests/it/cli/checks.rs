@@ -67,6 +67,9 @@ fn a_check_fails_with_the_seeds_that_fail_alone_and_says_how_to_replay_the_first
         .run(&format!("{single} --format junit"), 1)
         .has("failures=\"1\"");
     sandbox
+        .run(&format!("{single} --format junit -o report.xml"), 1)
+        .has("the check failed; the report is in report.xml");
+    sandbox
         .run(&format!("{single} --format csv"), 1)
         .has("--strict fails on a caveat");
     sandbox.run(&format!("{single} --seeds 1"), 1);

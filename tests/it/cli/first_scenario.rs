@@ -298,3 +298,11 @@ fn a_brief_diff_is_the_opening_of_the_whole_one() {
     let whole = sandbox.run(line, 1);
     assert!(whole.out.starts_with(&brief.out) && brief.out.len() < whole.out.len());
 }
+
+#[test]
+fn a_misspelled_property_in_an_override_gets_the_right_one() {
+    let sandbox = with_line("", "");
+    sandbox
+        .run("s.toml --set buffer.memry=1", 2)
+        .has("did you mean `buffer.memory`?");
+}

@@ -176,7 +176,7 @@ fn the_card_agrees_with_headless_runs_and_shows_both_runs_to_their_end() {
     // The second suggestion replaces the first, and undoing it restores the lesson.
     let stage = stage.press(&[ENTER]);
     assert_eq!(stage.run.session.scenario().origin.overrides.set.len(), 2);
-    let stage = stage.type_in("u").lacks("Next lesson");
+    let stage = stage.type_in("u").lacks("Next example");
     assert!(stage.run.session.scenario().origin.overrides.set.is_empty());
 }
 
@@ -243,8 +243,11 @@ fn enter_tries_a_fix_that_adds_consumers_or_leaves_out_a_fault() {
 fn a_script_gets_no_card_unless_it_presses_its_key() {
     let stage = lesson("acks-1-loss", MEDIUM).press(&[KeyCode::End]);
     assert!(stage.run.session.is_over());
-    let stage = stage.lacks("Next lesson").type_in("E").shows("Next lesson");
-    stage.press(&[ESC]).lacks("Next lesson");
+    let stage = stage
+        .lacks("Next example")
+        .type_in("E")
+        .shows("Next example");
+    stage.press(&[ESC]).lacks("Next example");
 
     let sandbox = Sandbox::empty();
     sandbox.write("end.keys", "press End\nwait 1s\npress Enter\nwait 1s\n");
@@ -254,7 +257,9 @@ fn a_script_gets_no_card_unless_it_presses_its_key() {
 
 #[test]
 fn a_rehearsal_has_no_card() {
-    let stage = Stage::rehearsal(MEDIUM).type_in("E").shows("no end card");
+    let stage = Stage::rehearsal(MEDIUM)
+        .type_in("E")
+        .shows("no result dialog");
     assert_eq!(stage.run.session.now(), seconds(0.0));
 }
 

@@ -203,7 +203,7 @@ fn assert_history_is_the_same_however_reached(number: usize, size: (u16, u16)) {
 }
 
 fn assert_generated_runs(tier: Tier) {
-    for number in tier.select(0..RUNS, 11) {
+    for number in tier.select(0..RUNS, 25) {
         for size in [SMALL, MEDIUM] {
             assert_agrees_with_csv(number, size);
             assert_history_is_the_same_however_reached(number, size);
@@ -406,7 +406,7 @@ mod slow {
     use super::*;
 
     #[test]
-    #[ignore = "every frame of 43 runs, at two sizes"]
+    #[ignore = "every frame of 46 runs, at two sizes"]
     fn the_other_lanes_agree_with_the_csv_and_with_their_notes() {
         assert_generated_runs(Tier::Rest);
     }

@@ -135,7 +135,7 @@ fn assert_lessons_are_steady(tier: Tier) {
 
 fn assert_healthy_runs_are_steady(tier: Tier) {
     let mut found = Vec::new();
-    for seed in tier.select(0..RUNS, 17) {
+    for seed in tier.select(0..RUNS, 31) {
         let all = SIZES
             .into_iter()
             .flat_map(|size| flickers(stage_of(&healthy_scenario(seed), size)));
@@ -200,7 +200,7 @@ mod slow {
     }
 
     #[test]
-    #[ignore = "every frame of 56 runs, at two sizes"]
+    #[ignore = "every frame of 58 runs, at two sizes"]
     fn the_other_healthy_runs_are_steady() {
         assert_healthy_runs_are_steady(Tier::Rest);
     }

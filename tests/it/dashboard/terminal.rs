@@ -492,11 +492,11 @@ fn the_picker_starts_the_course_and_returns_after_it() {
     let mut pty = Pty::run(&[]);
     pty.wait_for("Scenarios");
     pty.press(b"learn\r");
-    pty.wait_for("Challenge");
+    pty.wait_for("Exercise");
     pty.press(b"q");
     pty.wait_for("Scenarios");
     pty.press(b"\r");
-    pty.wait_for("Challenge");
+    pty.wait_for("Exercise");
     pty.signal("-TERM");
     pty.assert_given_back(143);
 }

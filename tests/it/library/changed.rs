@@ -99,7 +99,7 @@ fn a_changed_lesson_ends_on_its_change_and_the_difference_by_every_route() {
     }
     sandbox
         .run("run set.toml --replay-budget 0", 1)
-        .has("the lesson is changed (what if acks=all)");
+        .has("the example is changed (what if acks=all)");
     sandbox
         .run("shot acks-1-loss --set acks=1", 0)
         .has("never learned");

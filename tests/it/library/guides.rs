@@ -14,7 +14,7 @@ use crate::support::sandbox::{Printed, Sandbox};
 use crate::support::stage::Stage;
 use crate::support::tier::Tier;
 
-const IMPORT_PAGE: &str = "docs/how-to/import-your-cluster.md";
+const IMPORT_PAGE: &str = "docs/reference/imports.md";
 
 /// A fenced code block.
 struct Block {

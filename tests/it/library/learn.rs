@@ -284,7 +284,7 @@ fn an_invalid_challenge_is_rejected_with_its_source_location() {
         ),
         ("{ name = \"drop\" },", "", "the first option has no `set`"),
         ("broker stop 3", "broker stop 9", "2-outage.toml:21"),
-        ("\nexpect = [", "\nalert = [", "a challenge needs goals"),
+        ("\nexpect = [", "\nalert = [", "an exercise needs goals"),
     ] {
         sandbox.write("course/2-outage.toml", OUTAGE.replace(old, new));
         sandbox

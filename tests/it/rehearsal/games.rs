@@ -197,7 +197,7 @@ mod slow {
                 "show missing-replica --variant 9576 --twist rotated-passwords",
                 2,
             )
-            .has("wins in spite of the twist");
+            .has("wins in spite of the complication");
     }
 
     #[test]

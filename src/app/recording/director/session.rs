@@ -31,7 +31,7 @@ impl Director {
         run.patience = Patience::Whole;
         Self {
             style: Style::Session,
-            to: request.to.map_or(SimTime::NEVER, |it| SimTime::ZERO + it),
+            to: SimTime::limit(request.to),
             scripted: None,
             loads: RefCell::new(loads.into()),
             ..Self::of(run, Journal::new(), request)

@@ -17,13 +17,13 @@ use crate::scenario::Loaded;
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct OwnClusterOptions {
-    /// Apply the incident to your own scenario, with victims chosen by the seed.
+    /// Apply the incident to your own scenario, with targets chosen by the seed.
     #[arg(long, value_name = "SCENARIO")]
     pub on: Option<PathBuf>,
     /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Change the incident's victims, names and timing; 0 is the incident as written.
+    /// Change the incident's targets, names and timing; 0 is the incident as written.
     #[arg(long, value_name = "N", value_parser = variant_number())]
     variant: Option<u64>,
     #[command(flatten)]

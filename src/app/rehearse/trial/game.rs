@@ -85,7 +85,7 @@ impl Trial<'_> {
         });
         let paged = until_page(&scenario, Mode::Operator)?;
         if paged.called_at() != Some(page) {
-            return Err("the twist changes its page".to_owned());
+            return Err("the complication changes its page".to_owned());
         }
         let runs = Runs::play(&paged, &scenario, &game, twist)?;
         check_evidence(&runs, &game, twist, page)?;
@@ -107,7 +107,7 @@ impl Trial<'_> {
             .as_ref()
             .is_some_and(|(outcome, _)| outcome.score + excused < PASSING_SCORE);
         if twist.is_decisive && !defeats_usual {
-            return Err("its usual solution wins in spite of the twist".to_owned());
+            return Err("its usual solution wins in spite of the complication".to_owned());
         }
         let mut trials = runs.solved.into_trials(&runs.idle, victims.unavoidable);
         trials.1.extend(usual);
@@ -179,7 +179,7 @@ impl Runs {
         // A run that wins ends early, and so do the others with it.
         let wins = |run: Option<_>| run.map_or(Ok(false), |it| finish(it).map(|it| is_won(&it)));
         if wins(trap)? {
-            return Err("the action that the twist suggests restores service".to_owned());
+            return Err("the action that the complication suggests restores service".to_owned());
         }
         if wins(partial)? {
             return Err("service recovers from the first fault without any action".to_owned());
@@ -240,5 +240,5 @@ fn check_evidence(runs: &Runs, game: &Game, twist: &Twist, page: SimTime) -> Res
     };
     is_visible
         .then_some(())
-        .ok_or_else(|| "an operator could not notice the twist".to_owned())
+        .ok_or_else(|| "an operator could not notice the complication".to_owned())
 }

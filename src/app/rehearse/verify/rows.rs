@@ -83,7 +83,7 @@ impl Flaw {
                 "add a [[victory]] that the trap breaks, or a [[step]] that forbids it"
             }
             Self::DoesNotApply => {
-                "say what the victims need and how the fault scales in [portable]; `--variant 0` \
+                "say what the targets need and how the fault scales in [portable]; `--variant 0` \
                  verifies only the incident as written"
             }
         }

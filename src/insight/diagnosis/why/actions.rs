@@ -169,8 +169,10 @@ impl<'a> Context<'a> {
                 partitions[0].topic,
             )
         });
-        let all: u64 = written.clone().map(|(bytes, _)| bytes).sum();
-        let (bytes, topic) = written.max().filter(|it| it.0 < all && all < 2 * it.0)?;
+        let written: Vec<_> = written.collect();
+        let all: u64 = written.iter().map(|(bytes, _)| bytes).sum();
+        let heaviest = written.into_iter().max();
+        let (bytes, topic) = heaviest.filter(|it| it.0 < all && all < 2 * it.0)?;
 
         Some(Link::now(format!(
             "retention keeps too much of topic `{}`, which has {} of the disk's writes",

@@ -12,7 +12,7 @@ use crate::insight::names;
 use crate::insight::obstacle::{Obstacle, connection};
 use crate::insight::warning::{Subject, WarningKind};
 use crate::kafka::metric_name::ProducerMetric;
-use crate::kafka::settings::{CompressionType, PartitionerClass};
+use crate::kafka::settings::{Acks, CompressionType, PartitionerClass};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Reassign};
 use crate::sim::config::{AwaitAcks, ClientConfig, Peer, RATE_MAX};
@@ -173,11 +173,39 @@ impl<'a> Context<'a> {
             let requests = count(client.max_in_flight().into(), "request");
             format!("a connection carries only {requests} with {size}")
         };
-        let text = format!(
-            "{limit} in each round trip of {} or more",
-            number::span(quality.map_or(SimSpan::ZERO, |(round_trip, _)| round_trip))
-        );
+
+        let own = quality.map_or(SimSpan::ZERO, |(round_trip, _)| round_trip);
+        let text = match self.replication_time(producer, broker) {
+            Some(replication) if own < replication => format!(
+                "{limit} in each round trip, which acks=all extends to {} or more",
+                number::span(own + replication)
+            ),
+            _ => format!(
+                "{limit} in each round trip of {} or more",
+                number::span(own)
+            ),
+        };
         (Link::now(text), Cause::Effect(Effect::Load(producer)))
+    }
+
+    /// The least time for which a leader holds a producer's request: the round trip to the furthest
+    /// in-sync follower. `None` without `acks=all`.
+    fn replication_time(self, producer: ProducerIndex, leader: BrokerIndex) -> Option<SimSpan> {
+        let simulation = self.simulation;
+        if simulation.client_settings(producer).acks() != Some(Acks::All) {
+            return None;
+        }
+
+        let topics: Vec<_> = self.config().producers[producer.index()].topics().collect();
+        let partitions = simulation.partitions().map(|it| simulation.partition(it));
+        let led = partitions.filter(|it| it.leader == Some(leader) && topics.contains(&it.topic));
+        let furthest = led.map(|partition| {
+            let followers = partition.isr.iter().filter(|&&it| it != leader);
+            let links = followers
+                .filter_map(|&it| simulation.link_quality(Peer::Broker(leader), Peer::Broker(it)));
+            links.map(|(round_trip, _)| round_trip).max()
+        });
+        furthest.min()?
     }
 
     /// The limit that keeps a backlog from going out in fewer requests, unless it is `batch.size`.

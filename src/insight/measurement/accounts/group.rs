@@ -160,7 +160,27 @@ impl GroupAccount {
     /// The offsets that it has passed over because its start-up was held up, and it then began at
     /// the end of the log. The engine counts those of added partitions itself.
     pub(crate) fn skipped_at_start(&self, group: GroupIndex, simulation: &Simulation) -> u64 {
-        let skipped = self.late_partitions.iter().filter_map(|&partition| {
+        let late = self.late_partitions.iter().copied();
+        self.passed_over(group, late, simulation)
+    }
+
+    /// The same in all its partitions, however quickly it has joined.
+    pub(crate) fn missed_while_joining(&self, view: &GroupView, simulation: &Simulation) -> u64 {
+        if starts_at_earliest(view.index, simulation) {
+            return 0;
+        }
+
+        let partitions = view.partitions.iter().map(|it| it.partition);
+        self.passed_over(view.index, partitions, simulation)
+    }
+
+    fn passed_over(
+        &self,
+        group: GroupIndex,
+        partitions: impl Iterator<Item = PartitionIndex>,
+        simulation: &Simulation,
+    ) -> u64 {
+        let skipped = partitions.filter_map(|partition| {
             let first = simulation.covered_by(group, partition)?.first;
             let due = self.start_offsets.get(&partition).copied().unwrap_or(0);
             let is_counted = simulation.skipped(group, partition).at_start > 0;

@@ -76,7 +76,7 @@ unless `across` specifies `all`, `any`, `sum`, `min`, `max` or `mean`. In `--met
 any text.
 
 For latency, use `kdrill-record-latency-*`. It has one value per record, from the call of `send()`
-to its result, and [includes records that failed or still wait](../concepts.md#latency).
+to its result, and [includes records that failed or still wait](rules.md#latency).
 
 `kdrill-ack-latency-*` has one value per acknowledged batch, from the time `send()` accepted its
 first record to its callback. It excludes time blocked in `send()`, and is accurate to 1%. A stall

@@ -96,6 +96,8 @@ impl Application {
             return true;
         }
         let is_exhausted = self.is_exhausted(thread_index);
+        let load = self.threads[thread_index].load;
+        let is_renewing = load.is_some_and(|it| self.loads[it].is_between_clients());
         let are_all_exhausted =
             (0..self.threads.len()).all(|thread_index| self.is_exhausted(thread_index));
         let mut threads = self.threads.iter();
@@ -116,12 +118,12 @@ impl Application {
                 self.threads[thread_index].next_at = ctx.now;
             }
             Phase::Broken(at) => self.threads[thread_index].next_at = at,
-            Phase::Ready if is_exhausted => return true,
+            Phase::Ready if is_exhausted || is_renewing => return true,
             Phase::Ready => self.call_of_loads(ctx, client, thread_index, &Call::BeginTransaction),
             Phase::Open { state, .. } => {
                 let end = match state {
                     Open::Spoiled => Some(Call::AbortTransaction),
-                    Open::Whole if are_all_exhausted || of_loads.is_due(ctx.now) => {
+                    Open::Whole if are_all_exhausted || is_renewing || of_loads.is_due(ctx.now) => {
                         Some(Call::CommitTransaction)
                     }
                     Open::Whole => None,

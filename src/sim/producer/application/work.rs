@@ -92,6 +92,11 @@ impl Load {
             .is_some_and(|it| it.records >= it.records_per_client)
     }
 
+    /// Whether the current client takes no further record.
+    pub(super) fn is_between_clients(&self) -> bool {
+        self.is_client_spent() || self.churn.is_some_and(|it| it.is_closed)
+    }
+
     /// Handles the return of `close()`. Returns whether `records_per_client` was reached.
     pub(super) fn note_client_closed(&mut self) -> bool {
         let is_spent = self.is_client_spent();

@@ -37,7 +37,7 @@ impl Activity {
     pub(super) const fn description(self) -> &'static str {
         match self {
             Self::Course => {
-                "In each challenge you choose a prediction, watch the run, and change settings \
+                "In each exercise you choose a prediction, watch the run, and change settings \
                  until its goals hold."
             }
             Self::Rehearsal => {

@@ -110,7 +110,7 @@ fn progress(picker: &Picker) -> Option<String> {
     let challenges = completed.challenges;
     (lessons.done + challenges.done + incidents.done > 0).then(|| {
         format!(
-            "{lessons} lessons finished, {challenges} challenges solved, {incidents} rehearsals won"
+            "{lessons} examples finished, {challenges} exercises solved, {incidents} rehearsals won"
         )
     })
 }

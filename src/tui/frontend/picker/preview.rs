@@ -64,7 +64,7 @@ fn activity_paragraphs(picker: &Picker, activity: Activity) -> Vec<(String, Styl
         .and_then(|completed| completed.next_challenge.as_ref());
     let action = match (activity, next) {
         (Activity::Course, Some((number, title))) => {
-            format!("Enter opens challenge {number}: {title}.")
+            format!("Enter opens exercise {number}: {title}.")
         }
         (Activity::Course, None) => "You have solved them all. Enter repeats the first.".to_owned(),
         (Activity::Rehearsal, _) => "Enter starts one.".to_owned(),

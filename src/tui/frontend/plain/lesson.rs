@@ -48,8 +48,9 @@ impl PlainFrontEnd<'_> {
         if page == Page::Question {
             self.changes = Changes::default();
             self.run.send(FrontEndMsg::Plain);
-            let title = panel::lesson::page(&self.run.scene(), PAGE.width).map(|it| it.0);
-            writeln!(self.out, "\n{}", title.unwrap_or_default())?;
+            // Scripts rely on this heading.
+            let title = panel::lesson::title(&self.run.scene()).unwrap_or_default();
+            writeln!(self.out, "\nChallenge {title}")?;
         }
         let text = draw::overlay_text(&self.run.scene(), PAGE);
         writeln!(self.out, "\n{}", text.unwrap_or_default())?;
@@ -65,7 +66,7 @@ impl PlainFrontEnd<'_> {
             Page::Goals => USAGE,
             Page::Assessment => "Try again, or type hint. restart takes back all changes.",
             Page::Explanation if lesson.next().is_none() => "You have solved the whole course.",
-            Page::Explanation => "Type next for the next challenge, or quit.",
+            Page::Explanation => "Type next for the next exercise, or quit.",
         };
         self.run.send(Msg::Close);
         writeln!(self.out, "{next}")

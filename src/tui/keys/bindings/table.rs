@@ -103,7 +103,7 @@ bindings! {
     Dashboard Going    [char('N')] "N" Action::NextCaption,
         "skip to the next caption, or else to the next mark or the end", "skip";
     Dashboard Always   [char('E')] "E" Action::EndCard,
-        "show the end card: the result, and fixes to try", "end card";
+        "show the result, and fixes to try", "result";
     Dashboard Always   [char('r')] "r" Action::Runbook, "expand or restore the runbook",
         "runbook";
     Dashboard Always   [char('n')] "n" Action::CopyStep,
@@ -123,7 +123,7 @@ bindings! {
     Dashboard Always   [char('D')] "D" Action::Differences,
         "list all differences of the what-if", "";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
-        "why: explain the selected row or the focused pane", "why";
+        "why: explain the selected row or pane", "why";
     Dashboard Paused   [char('.')] "." Msg::Step, "pause and step one event forward", "event" as ", .";
     Dashboard Always   [char(',')] "," Msg::StepBack, "pause and step one event back", "";
     Dashboard Running  [char('.')] "." Msg::Step, "", "";
@@ -144,10 +144,10 @@ bindings! {
     Dashboard Always   [char('p')] "p" Action::Pin,
         "pin the producer, or follow the one under most pressure", "unpin";
     Dashboard Small    [char('e')] "e" Msg::Expand,
-        "expand or restore the focused pane", "expand";
+        "expand or restore the selected pane", "expand";
     Dashboard Expanded [char('e')] "e" Msg::Expand,
         "", "restore";
-    Dashboard Sortable [char('o')] "o" Msg::Sort, "sort the focused table by its next column", "sort";
+    Dashboard Sortable [char('o')] "o" Msg::Sort, "sort the selected table by its next column", "sort";
     Dashboard Sortable [char('O')] "O" Msg::Reverse, "reverse the sort order", "";
     Dashboard InPreset [char('0')] "0" Msg::Preset(Preset::Overview), "preset: overview", "overview";
     Dashboard Always   [key(KeyCode::F(1))] "F1" Msg::Preset(Preset::Producer),
@@ -172,10 +172,10 @@ bindings! {
     Dashboard Always   [char('{')] "{" Action::PreviousProducer, "pin the previous producer",
         "producer" as "{ }";
     Dashboard Always   [char('}')] "}" Action::NextProducer, "pin the next producer", "";
-    Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "focus the next pane", "focus";
+    Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "select the next pane", "pane";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
-        "focus the previous pane", "";
-    Dashboard Always   [char('1')] "1 to 9" Msg::Focus(Pane::Fill), "focus a pane by number", "";
+        "select the previous pane", "";
+    Dashboard Always   [char('1')] "1 to 9" Msg::Focus(Pane::Fill), "select a pane by number", "";
     Dashboard Always   [char('2')] "2" Msg::Focus(Pane::Wait), "", "";
     Dashboard Always   [char('3')] "3" Msg::Focus(Pane::Partitions), "", "";
     Dashboard Always   [char('4')] "4" Msg::Focus(Pane::Markers), "", "";
@@ -192,9 +192,9 @@ bindings! {
         "page up", "";
     Dashboard Scrollable [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
         "page down", "";
-    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "zoom in on time, or on the focused log", "zoom" as "+ -";
+    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "zoom in on time, or on the selected log", "zoom" as "+ -";
     Dashboard Always   [char('-')] "-" Msg::ZoomOut, "zoom out", "";
-    Dashboard Always   [char('/')] "/" Msg::OpenFilter, "filter the rows of the focused pane, or the events",
+    Dashboard Always   [char('/')] "/" Msg::OpenFilter, "filter the rows of the selected pane, or the events",
         "filter";
     Dashboard Always   [char('i')] "i" Msg::OpenCard,
         "fidelity: what is exact, approximated or absent in this pane", "fidelity";
@@ -212,7 +212,7 @@ bindings! {
         "save the run and its commands as a scenario", "save";
     Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "restart, or compare with the edited file",
         "restart";
-    Dashboard Always   [char('y')] "y" Msg::Copy, "copy the focused pane to the clipboard", "copy";
+    Dashboard Always   [char('y')] "y" Msg::Copy, "copy the selected pane to the clipboard", "copy";
     Dashboard Always   [char('S')] "S" Msg::OpenSettings, "settings: theme, colours, charts", "settings";
     Dashboard Always   [char('P')] "P" Msg::Turn(Setting::Presenter),
         "presenter mode: captions, large clock, pause at each mark", "";

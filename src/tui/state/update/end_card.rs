@@ -144,11 +144,11 @@ fn open(model: &mut Model) -> Option<&mut EndCard> {
 /// The reason that the run has no end card now, if any.
 fn obstacle(model: &Model) -> Option<&'static str> {
     if !model.is_plain_run() {
-        return Some("rehearsals, challenges and live runs have no end card");
+        return Some("rehearsals, exercises and live runs have no result dialog");
     }
     model
         .fork
-        .map(|_| "a forked run has no end card; `drop a` or `drop b` first")
+        .map(|_| "a forked run has no result dialog; `drop a` or `drop b` first")
 }
 
 fn request(model: &mut Model) -> Option<Task> {

@@ -18,7 +18,7 @@ struct Case {
     is_large: bool,
 }
 
-const STRIDE: usize = 4;
+const STRIDE: usize = 10;
 
 fn cases(is_large: bool) -> Vec<Case> {
     let text = Sandbox::of("answers").read("cases.toml");

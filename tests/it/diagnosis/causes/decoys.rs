@@ -133,7 +133,10 @@ mod slow {
     #[test]
     #[ignore = "about 1,400 runs"]
     fn a_large_sample_of_diagnoses_names_the_harmful_fault_except_in_known_seeds() {
-        assert_misses(200, &[10_138]);
+        // In 10,138, the chain ends at the load. In 10,563, the decoy's crash abandons the records
+        // that the harmful fault holds up. In 10,566, one record fails by chance, 5 s after the
+        // fault has ended, and the report's replays say so.
+        assert_misses(200, &[10_138, 10_563, 10_566]);
     }
 
     #[test]

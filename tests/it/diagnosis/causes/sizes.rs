@@ -162,7 +162,7 @@ fn check(tier: Tier) {
 
     let sandbox = Sandbox::empty();
     let mut misses = Vec::new();
-    for run @ (incident, client, load) in tier.select(runs, 8) {
+    for run @ (incident, client, load) in tier.select(runs, 16) {
         sandbox.write("run.toml", scenario(incident, client, load));
         let report = report(&sandbox, "run.toml");
         let fix = &report["problems"][0]["fix"];
@@ -198,7 +198,7 @@ mod slow {
     use super::*;
 
     #[test]
-    #[ignore = "36 runs, each with a search"]
+    #[ignore = "39 runs, each with a search"]
     fn every_remaining_capacity_works_on_three_seeds_and_is_at_most_twice_the_least() {
         check(Tier::Rest);
     }

@@ -199,6 +199,7 @@ fn harm_that_no_spelling_counts_has_a_caveat_and_its_safe_twin_has_none() {
     let cases = [
         ("offsets-skipped", GROW, "max-lag = 9000", LATE_READER, "auto.offset.reset=earliest"),
         ("weak-acks", "10s broker kill 1 --for 5s", "no = ['lost']", "--set acks=1", "acks=all"),
+        ("weak-acks", "10s broker restart * --roll", "no = ['failed', 'lost']", "--set acks=1 --set load.rate=1", "acks=all"),
         ("unsent-records", "1s rate shop 200", "min-delivered = '100%'", COMMITS, "transaction.every=1s"),
     ];
     for (kind, fault, check, options, cure) in cases {

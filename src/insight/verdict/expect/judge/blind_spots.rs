@@ -7,6 +7,7 @@ use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
 use crate::insight::ending::Ending;
 use crate::insight::events::message::count;
 use crate::insight::expect::limit::{Limit, LimitKind};
+use crate::insight::hazard::Hazard;
 use crate::insight::names;
 use crate::insight::outcome::RecordOutcome;
 use crate::insight::subject::Subject;
@@ -29,8 +30,8 @@ const USUAL_SKIPS_MAX: f64 = 0.5 / OWN_WAITS_PARTS as f64;
 #[derive(Clone, Copy)]
 pub(crate) struct Circumstances<'a> {
     pub(crate) ending: &'a Ending,
-    /// Whether a command has killed a broker.
-    pub(crate) has_crash: bool,
+    /// Whether a command has killed, stopped or restarted a broker.
+    pub(crate) has_stopped_broker: bool,
 }
 
 pub(super) struct Run<'a> {
@@ -88,7 +89,8 @@ impl Run<'_> {
         is_unlimited: &dyn Fn(ProducerIndex) -> bool,
     ) -> Option<Doubt> {
         let is_selected = |it| limit.selects_producer(it, self.simulation);
-        self.rising(limit).or_else(|| match limit.kind {
+        let trend = self.rising(limit).or_else(|| self.filling_disk(limit));
+        trend.or_else(|| match limit.kind {
             _ if !limit.is_of_whole_run() => None,
             LimitKind::MinDelivered => self.own_waits(limit),
             // Such an application waits in other calls than send().
@@ -155,7 +157,7 @@ impl Run<'_> {
         })
     }
 
-    /// A crash loses only what is not replicated at that instant, which may be nothing.
+    /// A change of leader loses only what is not replicated at that instant, which may be nothing.
     fn weak_acks(&self) -> Option<Doubt> {
         let simulation = self.simulation;
         let is_weak = |&it: &ProducerIndex| {
@@ -165,13 +167,13 @@ impl Run<'_> {
                 .is_some_and(|acks| acks != Acks::All)
         };
         let name = names::service_of(simulation, simulated(simulation).find(is_weak)?);
-        self.circumstances.has_crash.then(|| Doubt {
+        self.circumstances.has_stopped_broker.then(|| Doubt {
             kind: CaveatKind::WeakAcks,
             claim: "may hold by chance".to_owned(),
             detail: format!(
-                "`{name}` lacks acks=all, so a crash at another instant can lose its records. \
-                 Set acks=all to prevent that. To test it, delay the followers' links before the \
-                 crash"
+                "`{name}` lacks acks=all, so a change of leader at another instant can lose its \
+                 records. Set acks=all to prevent that. To test it, delay the followers' links \
+                 before the fault"
             ),
         })
     }
@@ -226,6 +228,20 @@ impl Run<'_> {
             kind: CaveatKind::UncountedWait,
             claim: "counts only finished waits for memory, unlike `max-blocked`".to_owned(),
             detail,
+        })
+    }
+
+    /// A producer's limit that lasts to the end holds only so far if a disk is going to fill.
+    fn filling_disk(&self, limit: &Limit) -> Option<Doubt> {
+        if limit.to != SimTime::NEVER || limit.kind == LimitKind::MaxLag {
+            return None;
+        }
+
+        let mut threats = self.circumstances.ending.threats(Hazard::FillingDisk);
+        threats.next().map(|threat| Doubt {
+            kind: CaveatKind::DiskFills,
+            claim: "holds only so far".to_owned(),
+            detail: threat.text.clone(),
         })
     }
 
