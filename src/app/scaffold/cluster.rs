@@ -388,7 +388,7 @@ fn note_differences(out: &mut Writer, topic: &Topic, count: u32) {
         "had no leader; the scenario starts healthy",
     );
     note(
-        |it| it.replicas.iter().any(|id| !it.isr.contains(id)),
+        is_under_replicated,
         "had replicas outside the ISR; the scenario starts with all in sync",
     );
     note(
@@ -396,12 +396,16 @@ fn note_differences(out: &mut Writer, topic: &Topic, count: u32) {
         "had observers or replicas being added, which are omitted",
     );
 
-    let is_in_sync = |it: &Partition| it.replicas.iter().all(|id| it.isr.contains(id));
-    if !topic.partitions.values().all(is_in_sync) {
+    if topic.partitions.values().any(is_under_replicated) {
         out.line(format_args!(
             "{MARK}: all replicas in sync; your listing has replicas outside the ISR"
         ));
     }
+}
+
+fn is_under_replicated(partition: &Partition) -> bool {
+    let mut replicas = partition.replicas.iter();
+    replicas.any(|id| !partition.isr.contains(id))
 }
 
 /// Lets transactions work in a cluster that is too small for the defaults.

@@ -65,6 +65,15 @@ pub(crate) struct Doubt {
 }
 
 impl Doubt {
+    /// The doubt that an expectation would still hold in a longer run.
+    pub(crate) fn so_far(kind: CaveatKind, detail: String) -> Self {
+        Self {
+            kind,
+            claim: "holds only so far".to_owned(),
+            detail,
+        }
+    }
+
     pub(crate) fn about(self, name: &str) -> Caveat {
         let summary = format!("\"{name}\" {}", self.claim);
         Caveat {
@@ -117,6 +126,11 @@ impl Caveat {
                 | Kind::OffsetsSkipped
                 | Kind::UnreadableRecords
         )
+    }
+
+    /// Whether it extrapolates a trend beyond the end of the run.
+    pub(crate) const fn is_forecast(&self) -> bool {
+        matches!(self.kind, CaveatKind::BacklogRises | CaveatKind::DiskFills)
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {

@@ -207,10 +207,16 @@ impl Component {
             .is_some_and(|key| key.modelling == Modelling::Modelled)
     }
 
-    /// Whether a run depends on the key's exact value. Where the brokers are, and what a client or
-    /// broker is called, decides no result.
+    /// Whether a run depends on the key's exact value. Where the brokers are, and what a client,
+    /// group or broker is called, decides no result.
     pub(crate) fn needs_value(self, name: &str) -> bool {
-        const NAMES: [&str; 4] = ["bootstrap.servers", "client.id", "node.id", "broker.id"];
+        const NAMES: [&str; 5] = [
+            "bootstrap.servers",
+            "client.id",
+            "group.id",
+            "node.id",
+            "broker.id",
+        ];
         self.simulates(name) && !NAMES.contains(&name)
     }
 }

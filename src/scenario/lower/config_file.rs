@@ -21,7 +21,7 @@ use crate::scenario::read::Fields;
 use crate::scenario::render;
 use crate::scenario::shape::CONFIG_KEYS_MAX;
 use crate::scenario::sources::{Location, Sources};
-use crate::scenario::tree::{SourceId, Span};
+use crate::scenario::tree::{Node, SourceId, Span};
 use crate::sim::config::ClientConfig;
 use crate::text::strings::{escaped, listed};
 
@@ -87,15 +87,11 @@ pub(super) fn import(
 
 /// The caveat for a file whose settings the run does not test, unless the table sets them itself.
 fn caveat(path: &str, imported: &Imported, fields: &Fields<'_>) -> Option<Caveat> {
-    let mut inline = Settings::default();
-    inline.put_table(fields);
+    let inline = fields.node("config").and_then(Node::as_table);
     let is_open = |key: &&str| {
-        let mut known = inline.list.iter().map(|it| &it.key);
+        let is_inline = inline.is_some_and(|table| table.entry(key).is_some());
         let has_stand_in = imported.settings.iter().any(|it| it.key == *key);
-        imported.component.needs_value(key)
-            && *key != "group.id"
-            && !has_stand_in
-            && known.all(|it| it != key)
+        imported.component.needs_value(key) && !is_inline && !has_stand_in
     };
     let unknown = imported.unknown.iter().map(String::as_str);
     let open: Vec<_> = unknown.filter(is_open).collect();

@@ -154,17 +154,13 @@ impl Outlook {
             Some(_) => CaveatKind::KeysWillMove,
             None => CaveatKind::StillInForce,
         };
-        let doubt = Doubt {
-            kind,
-            claim: "holds only so far".to_owned(),
-            detail: format!(
-                "`{}` at {} is still in force; try {}",
-                fault.line,
-                short_time(fault.at),
-                blind_spots::until(run.now() + horizon(run.simulation.config()))
-            ),
-        };
-        Some(doubt.about(&spec.expectation.name))
+        let detail = format!(
+            "`{}` at {} is still in force; try {}",
+            fault.line,
+            short_time(fault.at),
+            blind_spots::until(run.now() + horizon(run.simulation.config()))
+        );
+        Some(Doubt::so_far(kind, detail).about(&spec.expectation.name))
     }
 
     /// Continues the run, if that is expected to take at most `events_max`.
@@ -357,9 +353,7 @@ fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
         let mut caveats = session.insight.judge().caveats(session.simulation.config());
         caveats.find(|it| it.expectation.as_deref() == Some(name) && it.is_about_harm())
     };
-    let is_forecast =
-        |it: &Caveat| matches!(it.kind, CaveatKind::BacklogRises | CaveatKind::DiskFills);
-    let new = about_harm(copy).filter(|it| !is_forecast(it));
+    let new = about_harm(copy).filter(|it| !it.is_forecast());
     if let (Some(mut caveat), None) = (new, about_harm(run)) {
         caveat.detail = format!(
             "with --until {}s, {}",
@@ -370,16 +364,14 @@ fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
     }
 
     let waiting = copy.simulation.brokers_to_roll();
-    let doubt = (waiting > 0).then(|| Doubt {
-        kind: CaveatKind::StillInForce,
-        claim: "holds only so far".to_owned(),
-        detail: format!(
+    (waiting > 0).then(|| {
+        let detail = format!(
             "even at {}, the rolling restart has {} to go",
             short_time(copy.now()),
             count(waiting as u64, "broker")
-        ),
-    });
-    doubt.map(|it| it.about(name))
+        );
+        Doubt::so_far(CaveatKind::StillInForce, detail).about(name)
+    })
 }
 
 impl Session {

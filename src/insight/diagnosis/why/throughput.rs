@@ -197,8 +197,11 @@ impl<'a> Context<'a> {
         }
 
         let topics: Vec<_> = self.config().producers[producer.index()].topics().collect();
-        let partitions = simulation.partitions().map(|it| simulation.partition(it));
-        let led = partitions.filter(|it| it.leader == Some(leader) && topics.contains(&it.topic));
+        let led = simulation
+            .partitions()
+            .filter(|it| topics.contains(&it.name().topic))
+            .map(|it| simulation.partition_state(it))
+            .filter(|it| it.leader == Some(leader));
         let furthest = led.map(|partition| {
             let followers = partition.isr.iter().filter(|&&it| it != leader);
             let links = followers

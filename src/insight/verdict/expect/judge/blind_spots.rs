@@ -89,8 +89,7 @@ impl Run<'_> {
         is_unlimited: &dyn Fn(ProducerIndex) -> bool,
     ) -> Option<Doubt> {
         let is_selected = |it| limit.selects_producer(it, self.simulation);
-        let trend = self.rising(limit).or_else(|| self.filling_disk(limit));
-        trend.or_else(|| match limit.kind {
+        self.forecast(limit).or_else(|| match limit.kind {
             _ if !limit.is_of_whole_run() => None,
             LimitKind::MinDelivered => self.own_waits(limit),
             // Such an application waits in other calls than send().
@@ -231,28 +230,26 @@ impl Run<'_> {
         })
     }
 
-    /// A producer's limit that lasts to the end holds only so far if a disk is going to fill.
-    fn filling_disk(&self, limit: &Limit) -> Option<Doubt> {
-        if limit.to != SimTime::NEVER || limit.kind == LimitKind::MaxLag {
-            return None;
-        }
-
-        let mut threats = self.circumstances.ending.threats(Hazard::FillingDisk);
-        threats.next().map(|threat| Doubt {
-            kind: CaveatKind::DiskFills,
-            claim: "holds only so far".to_owned(),
-            detail: threat.text.clone(),
-        })
-    }
-
-    /// A limit that lasts to the end holds only so far if its subject's backlog still rises.
-    fn rising(&self, limit: &Limit) -> Option<Doubt> {
-        let simulation = self.simulation;
-        let config = simulation.config();
+    /// A limit that lasts to the end holds only so far if its subject's backlog still rises. So
+    /// does a producer's limit if a disk is going to fill.
+    fn forecast(&self, limit: &Limit) -> Option<Doubt> {
         if limit.to != SimTime::NEVER {
             return None;
         }
 
+        if let Some(backlog) = self.rising_backlog(limit) {
+            return Some(Doubt::so_far(CaveatKind::BacklogRises, backlog));
+        }
+
+        let mut threats = self.circumstances.ending.threats(Hazard::FillingDisk);
+        let disk = threats.next().filter(|_| limit.kind != LimitKind::MaxLag)?;
+        Some(Doubt::so_far(CaveatKind::DiskFills, disk.text.clone()))
+    }
+
+    /// Describes the first rising backlog among the limit's subjects.
+    fn rising_backlog(&self, limit: &Limit) -> Option<String> {
+        let simulation = self.simulation;
+        let config = simulation.config();
         let groups = config.group_indices().filter(|&it| {
             limit.kind == LimitKind::MaxLag && limit.selects(names::group(config, it))
         });
@@ -269,14 +266,10 @@ impl Run<'_> {
                 Trend::Creeping => "still grows".to_owned(),
                 _ => return None,
             };
-            Some(Doubt {
-                kind: CaveatKind::BacklogRises,
-                claim: "holds only so far".to_owned(),
-                detail: format!(
-                    "the backlog of {} {state}; lengthen the run with --until",
-                    subject.label(config),
-                ),
-            })
+            Some(format!(
+                "the backlog of {} {state}; lengthen the run with --until",
+                subject.label(config),
+            ))
         })
     }
 }
