@@ -49,14 +49,14 @@ fn keyed(count: u32, rate: u64, bytes: u32) -> Arc<Scenario> {
         name: "bench".to_string(),
         text,
     };
-    let loaded = scenario::load(source, &Overrides::default());
+    let loaded = scenario::open(source, &Overrides::default());
     Arc::new(
         loaded.unwrap_or_else(|problems| panic!("{}", problems.render(scenario::Paint::Plain))),
     )
 }
 
 fn warm(scenario: &Arc<Scenario>) -> Session {
-    let mut session = Session::with_memory(Arc::clone(scenario), Memory::ForwardsOnly);
+    let mut session = Session::open(Arc::clone(scenario), Memory::ForwardsOnly);
     let _ = session.advance_to(SimTime::from_seconds(1), u64::MAX);
     session
 }

@@ -2,18 +2,17 @@
 //! 120×36 for `full-buffer`, and three times that for 300 producers and 2,400 partitions.
 
 use std::hint::black_box;
-use std::sync::Arc;
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
-use kdrill::scenario::{Overrides, Source, load};
-use kdrill::session::Session;
+use kdrill::scenario::{Overrides, Source, open};
+use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::Run;
-use kdrill::tui::model::{Detail, Origin};
-use kdrill::tui::pace::Speed;
-use kdrill::tui::preset::Preset;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::state::model::{Detail, Origin};
+use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::preset::Preset;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -63,8 +62,8 @@ fn fleet() -> Source {
 }
 
 fn run(source: Source, seconds: u64) -> Run {
-    let scenario = load(source, &Overrides::default()).expect("the scenario loads");
-    let session = Session::new(Arc::new(scenario));
+    let scenario = open(source, &Overrides::default()).expect("the scenario loads");
+    let session = Session::open(scenario, Memory::Snapshots);
     let settings = Settings::new(Colors::True, Charset::Unicode);
     // The history that the panes draw is recorded only once a run has the session.
     let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);

@@ -9,14 +9,26 @@ use std::hint::black_box;
 use std::sync::atomic::AtomicBool;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
+use kdrill::app::keys::{
+    Format, Lines, List, Placed, Request, Rows, Separator, Source, Tally, literal_reader, pass_with,
+};
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::kafka::rdkafka_partitioner::KeyHash;
 use kdrill::kafka::serializer::KeySerializer;
-use kdrill::keys::{Format, Lines, List, NoRows, Request, Separator, Source, pass};
 
 /// Keys of one measurement.
 const KEYS: u64 = 1_000_000;
 const PARTITIONS: u32 = 12;
+
+/// Counts the keys and prints nothing.
+struct NoRows;
+
+impl Rows for NoRows {
+    fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> std::io::Result<()> {
+        tally.count(placed);
+        Ok(())
+    }
+}
 
 fn request(grow: Option<u32>) -> Request {
     Request {
@@ -67,7 +79,13 @@ fn keys(criterion: &mut Criterion) {
             bench.iter(|| {
                 let never = AtomicBool::new(false);
                 let mut lines = Lines::new(lines.as_bytes(), &never);
-                black_box(pass(&mut lines, &request, &mut NoRows, ("bench", None)))
+                black_box(pass_with(
+                    &mut literal_reader(&request),
+                    &mut lines,
+                    &request,
+                    &mut NoRows,
+                    ("bench", None),
+                ))
             });
         });
     }

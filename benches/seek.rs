@@ -57,7 +57,7 @@ fn loaded(text: &str) -> Arc<Scenario> {
         name: "seek".to_owned(),
         text: text.to_owned(),
     };
-    let loaded = scenario::load(source, &Overrides::default());
+    let loaded = scenario::open(source, &Overrides::default());
     Arc::new(
         loaded.unwrap_or_else(|problems| panic!("{}", problems.render(scenario::Paint::Plain))),
     )
@@ -71,7 +71,7 @@ fn timed(work: impl FnOnce()) -> Duration {
 
 fn hour(name: &str, scenario: &Arc<Scenario>, memory: Memory) -> Session {
     let before = resident();
-    let mut session = Session::with_memory(Arc::clone(scenario), memory);
+    let mut session = Session::open(Arc::clone(scenario), memory);
     let took = timed(|| {
         let _ = session.advance_to(session.end(), u64::MAX);
     });

@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::model::Origin;
-use kdrill::tui::msg::Msg;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::{Load, Run};
+use kdrill::tui::Run;
+use kdrill::tui::run::Loader;
+use kdrill::tui::state::model::Origin;
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::settings::Settings;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -34,10 +35,10 @@ fn what_if() -> (Duration, Duration) {
         Speed::REAL,
         Origin::CommandLine,
     );
-    let load: Load = Box::new(|_| Err(String::new()));
+    let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
     let mut buffer = Buffer::empty(Rect::new(0, 0, 120, 36));
-    run.apply(Msg::OpenPrompt, &load);
-    run.apply(
+    run.handle(Msg::OpenPrompt, &load);
+    run.handle(
         Msg::Paste("what-if buffer.memory=67108864".to_owned()),
         &load,
     );
@@ -46,7 +47,7 @@ fn what_if() -> (Duration, Duration) {
     let mut msg = Msg::Accept;
     loop {
         let frame = Instant::now();
-        run.apply(msg, &load);
+        run.handle(msg, &load);
         run.measure(buffer.area);
         buffer.reset();
         run.draw(&mut buffer);

@@ -3,7 +3,6 @@
 //! The public `…Args` structs are exhaustive and never gain a field. Each subcommand's private
 //! struct flattens them with its newer options.
 
-mod compat;
 mod completions;
 mod config;
 mod dashboard;
@@ -43,7 +42,6 @@ pub use crate::app::headless::options::{OutputArgs, RunOptions};
 pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
 pub use crate::app::monitor_options::MonitorOptions;
 pub use crate::app::runbook::{ChecklistOptions, RunbookOptions};
-pub use compat::{Action, Cli, ConfigAction, LintArgs, NewArgs, OwnClusterOptions};
 pub use diff::{DiffArgs, DiffFormatName};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
 pub use record::{AsciicastName, RecordArgs};
@@ -123,7 +121,6 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
 
     use super::*;
 
@@ -134,10 +131,13 @@ mod tests {
 
     #[test]
     fn a_scenario_needs_no_subcommand() {
-        let cli = Cli::parse_from(["kdrill", "full-buffer", "--seed", "3"]);
-        assert!(cli.action.is_none());
-        assert_eq!(cli.run.scenarios, [PathBuf::from("full-buffer")]);
-        assert_eq!(cli.run.seed, Some(3));
+        let matches = command().get_matches_from(["kdrill", "full-buffer", "--seed", "3"]);
+        assert!(matches.subcommand().is_none());
+        assert_eq!(
+            matches.get_one("scenarios"),
+            Some(&PathBuf::from("full-buffer"))
+        );
+        assert_eq!(matches.get_one("seed"), Some(&3_u64));
     }
 
     #[test]

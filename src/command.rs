@@ -5,7 +5,6 @@
 //! [`Names`] into a [`Command`]. Completion and the reference use the same definition. Invariants:
 //! [`render`] and [`parse`] are inverses; every error carries its span in the line.
 
-mod compat;
 mod complete;
 mod deferred;
 pub(crate) mod deploy;
@@ -31,16 +30,12 @@ pub mod units;
 mod verbs;
 pub mod words;
 
-// Public paths of modules that are defined elsewhere.
-pub use crate::text::strings as text;
-pub use tools::output as tool;
-
-pub use compat::parse;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
 pub(crate) use deferred::parse_served_action;
 pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
 pub use names::Names;
-pub(crate) use parse::{Bootstrap, Parsed, parse_action, parse_invocation, parse_line};
+pub use parse::parse_action;
+pub(crate) use parse::{Bootstrap, Parsed, parse_invocation, parse_line};
 pub use problem::CommandProblem;
 pub(crate) use problem::{Kind, Missing, Problem, Resembles};
 pub use reference::reference;
@@ -49,6 +44,4 @@ pub use render::render;
 pub(crate) use reply::Reply;
 pub(crate) use setting::{ClientVersion, expand_set, join};
 pub use tools::configs::output::completed;
-pub(crate) use tools::render_action;
-
-pub use crate::sim::command::Command;
+pub use tools::render_action;

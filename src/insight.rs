@@ -22,49 +22,16 @@
 //! Only the last three stages use the whole [`Insight`].
 
 pub(crate) mod comparison;
-mod compat;
-mod diagnosis;
+pub mod diagnosis;
 mod finish;
-mod measurement;
-mod observation;
+pub mod measurement;
+pub mod observation;
 mod queries;
 mod readings;
 pub(crate) mod run_summary;
 #[cfg(test)]
 pub(crate) mod testing;
-mod verdict;
-
-// Other modules name a part without its stage.
-pub(crate) use diagnosis::{statement, triage};
-pub use diagnosis::{warning, why};
-pub use measurement::skew;
-pub(crate) use measurement::{
-    accounts, condition, curve, delay, ending, hazard, history, obstacle, pipeline, trend,
-};
-pub(crate) use observation::{
-    events, exposition, load_scale, measure, metrics, monitor, outcome, overview, real_clients,
-    record_trace, repeats, transaction_history,
-};
-pub use observation::{interval, ledger, names, placing};
-use observation::{message, subject};
-pub(crate) use verdict::{caveat, expect};
-
-// Public paths of modules that are defined elsewhere.
-pub use events::action as deed;
-pub use events::kind;
-pub use events::log as event_log;
-pub use events::message as sentence;
-pub use expect::expectation;
-pub use expect::judge;
-pub use metrics::inventory;
-pub use metrics::latency;
-pub use metrics::metric;
-pub use metrics::path;
-pub use metrics::reading;
-pub use metrics::sampler;
-pub use metrics::series;
-pub use record_trace::batch_history as diary;
-pub use record_trace::record as story;
+pub mod verdict;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -83,28 +50,30 @@ use crate::sim::view::PartitionView;
 /// whereas the flows between two samples can take megabytes.
 const FLOWS_AT_ONCE: usize = 128;
 
-pub use expect::judge::{Judgement, Outcome};
-
-use accounts::GroupAccount;
-use events::log::{EventLog, exception_of, producer_of};
-use expect::judge::gauge::{Gauge, GaugeSpec};
-use expect::judge::{Judge, Records};
-use expect::spec::Spec;
+use diagnosis::warning::{Checkup, Evidence, WarningKind, Warnings};
+use diagnosis::why;
 pub(crate) use finish::Conclusion;
 use finish::Settled;
-use ledger::{Aborted, Audit, Ledger};
-use metrics::MetricId;
-use metrics::latency::Latency;
-use metrics::reading::{Reading, reading_of};
-use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
-use metrics::transactions::Transactions;
-use monitor::Monitor;
-use overview::Overview;
-use real_clients::Contents;
-use record_trace::batch_history::Diary;
-use transaction_history::TransactionHistory;
-use trend::recorder::Curves;
-use warning::{Checkup, Evidence, WarningKind, Warnings};
+use measurement::accounts::GroupAccount;
+use measurement::history;
+use measurement::trend::recorder::Curves;
+use observation::events::log::{EventLog, exception_of, producer_of};
+use observation::ledger::{Aborted, Audit, Ledger};
+use observation::metrics::MetricId;
+use observation::metrics::latency::Latency;
+use observation::metrics::reading::{Reading, reading_of};
+use observation::metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
+use observation::metrics::transactions::Transactions;
+use observation::monitor::Monitor;
+use observation::overview::Overview;
+use observation::real_clients::Contents;
+use observation::record_trace::batch_history::Diary;
+use observation::transaction_history::TransactionHistory;
+use observation::{events, load_scale};
+use verdict::caveat;
+use verdict::expect::judge::gauge::{Gauge, GaugeSpec};
+use verdict::expect::judge::{Judge, Records};
+use verdict::expect::spec::Spec;
 
 /// The state of all analyses of a run.
 #[derive(Clone, Debug)]

@@ -33,25 +33,27 @@
 //! The other public modules are internal, and docs.rs hides them. Programs that use them keep
 //! working, and `cargo doc` lists them. `docs/dev/architecture.md` describes the layers.
 
-mod app;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
+pub mod app;
+#[doc(hidden)]
 pub mod cli;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod command;
 mod compact;
 mod explain;
 #[cfg(any(test, fuzzing))]
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod fuzzing;
 mod import;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod insight;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod kafka;
 mod logs;
-mod os;
+#[doc(hidden)]
+pub mod os;
 mod promql;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod rehearsal;
 mod remedy;
 pub mod report;
@@ -61,33 +63,8 @@ mod secrets;
 pub mod session;
 mod shell;
 pub mod sim;
-mod text;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
+pub mod text;
+#[doc(hidden)]
 pub mod tui;
 mod wire;
-
-// Public paths of modules that are defined elsewhere.
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::alerts;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::diff;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::headless;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::keys;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::lint;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::merge;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::recording;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::scaffold;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::screenshot as still;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::swarm;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::app::sweep;
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::os::home;

@@ -15,7 +15,7 @@ mod templates;
 use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::event_batch::EventBatch;

@@ -13,7 +13,6 @@
 pub(crate) mod attempt;
 mod causes;
 pub(crate) mod clock;
-mod compat;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;
@@ -40,8 +39,8 @@ use std::sync::Arc;
 
 use crate::compact::Sort;
 use crate::insight::Insight;
-use crate::insight::events::row::Event;
-use crate::insight::why::Chain;
+use crate::insight::diagnosis::why::Chain;
+use crate::insight::observation::events::row::Event;
 use crate::rehearsal::goals::Losses;
 use crate::rehearsal::handover::{Harm, OutageWatch, Pauses, Risk, State};
 use crate::rehearsal::verdict::Recovery;

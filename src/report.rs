@@ -25,18 +25,14 @@ mod outlook;
 mod replays;
 mod result;
 pub(crate) mod seeds;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod serve;
 pub(crate) mod served;
 pub(crate) mod summary;
 mod text;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod trace;
 mod warnings;
-
-// Public paths of modules that are defined elsewhere.
-#[cfg_attr(docsrs, doc(hidden))]
-pub use crate::os::output;
 
 use crate::session::Session;
 use crate::session::replay::Budget;

@@ -8,9 +8,9 @@
 pub(crate) mod challenge;
 mod changes;
 pub(crate) mod check;
-mod compat;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod continued;
+mod derive;
 pub(crate) mod document;
 mod extend;
 mod fields;
@@ -20,7 +20,6 @@ mod key_hints;
 mod key_tracking;
 pub(crate) mod lesson;
 pub mod library;
-mod loaded;
 mod lower;
 pub(crate) mod merged;
 mod parse;
@@ -32,7 +31,7 @@ pub(crate) mod relocate;
 mod render;
 mod schema;
 pub(crate) mod secrets;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod select;
 pub(crate) mod served;
 mod set;
@@ -46,7 +45,7 @@ mod timing;
 pub(crate) mod transplant;
 mod tree;
 mod vary;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod view;
 
 use std::path::{Path, PathBuf};
@@ -54,18 +53,24 @@ use std::sync::Arc;
 
 use crate::command::Names;
 use crate::command::units::show_duration;
-use crate::insight::expect::expectation::Expectation;
-use crate::insight::expect::spec::Spec;
+use crate::compact::SortedMap;
+use crate::import::config::PythonClient;
+use crate::insight::observation::exposition::Naming;
+use crate::insight::observation::monitor;
+use crate::insight::verdict::caveat::Caveat;
+use crate::insight::verdict::expect::spec::Spec;
+use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{Plan, Secrecy};
+use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::{Config, DURATION_MAX};
+use crate::sim::extension::Setup;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 pub use check::{Checked, Verdict, check};
-pub use compat::load;
+pub(crate) use derive::focus_override;
 pub use extend::EXTENDS_DEPTH_MAX;
 pub(crate) use fields::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
-pub use loaded::Loaded;
-pub(crate) use loaded::focus_override;
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
 pub(crate) use lower::prometheus::BUILTIN as BUILTIN_RULES;
 pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};
@@ -76,13 +81,19 @@ pub(crate) use set::set_value;
 pub use sources::{FILE_BYTES_MAX, Source};
 pub(crate) use tree::quoted;
 
+use challenge::Challenge;
+use changes::Changes;
 use document::Document;
 use fields::ROOT;
+use lesson::Lesson;
 use problem::Diagnostics;
 use read::Fields;
+use served::Served;
 use shape::{Completeness, Shape};
+use snapshot::FileSnapshot;
 use sources::{Location, Sources};
 use tree::Span;
+use view::View;
 
 /// Command-line overrides of a scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -158,12 +169,6 @@ pub struct Scenario {
     pub description: String,
     /// The Kafka experience that the scenario assumes.
     pub level: Option<Level>,
-    /// The configuration of the simulation engine.
-    pub config: Arc<Config>,
-    /// The assertions about the run, in file order.
-    pub expectations: Vec<Expectation>,
-    /// The rehearsal plan, if the scenario is a rehearsal.
-    pub plan: Option<Arc<Plan>>,
     /// Warnings, such as settings that change silently and keys without effect.
     pub notes: Vec<Note>,
     /// The file's own text, without those that it refers to.
@@ -172,6 +177,52 @@ pub struct Scenario {
     pub path: Option<PathBuf>,
     /// The scenario's source and command-line overrides.
     pub origin: Origin,
+
+    // What runs, and how it is judged.
+    #[doc(hidden)]
+    pub config: Arc<Config>,
+    #[doc(hidden)]
+    pub setup: Setup,
+    /// The assertions about the run, in file order.
+    #[doc(hidden)]
+    pub expectations: Arc<[Spec]>,
+    /// The rehearsal plan, if the scenario is a rehearsal.
+    #[doc(hidden)]
+    pub plan: Option<Arc<Plan>>,
+    /// Empty unless the scenario is a rehearsal.
+    pub(crate) playbook: Arc<Playbook>,
+    pub(crate) monitor: Arc<monitor::Setup>,
+    pub(crate) shell: crate::shell::Profile,
+    /// Set if real clients take part.
+    pub(crate) served: Option<Arc<Served>>,
+
+    // How it is shown.
+    pub(crate) view: View,
+    pub(crate) narration: Arc<[Caption]>,
+    pub(crate) lesson: Arc<Lesson>,
+    /// Not set under `--set`, which could invalidate it. A what-if passes it on.
+    pub(crate) challenge: Option<Arc<Challenge>>,
+    /// How metrics are named for Prometheus.
+    pub(crate) naming: Naming,
+
+    // What it was read from.
+    files: Vec<PathBuf>,
+    pub(crate) snapshot: FileSnapshot,
+    /// With all overrides applied.
+    pub(crate) document: Arc<Document>,
+    pub(crate) changes: Changes,
+    /// What moving the scenario to another cluster has left out or changed.
+    pub(crate) caveats: Vec<Caveat>,
+    /// The settings in each `config-file` that the run cannot use.
+    pub(crate) file_caveats: Vec<Caveat>,
+    /// The values that are still marked as guessed, such as `partitions=12`.
+    pub(crate) guesses: Vec<String>,
+    /// The topics that have record history only if a command may move their keys.
+    optional_history: Vec<TopicIndex>,
+    /// By service: the library that the Java client stands in for.
+    pub(crate) python_clients: SortedMap<String, PythonClient>,
+    /// By service: the id of the framework whose file configures it.
+    pub(crate) platforms: SortedMap<String, &'static str>,
 }
 
 /// Where a scenario came from.
@@ -194,9 +245,76 @@ pub struct Note {
     pub position: Option<Position>,
     /// The message with source lines and carets, without colours.
     pub rendered: String,
+    /// Whether it only says how a client's file was read.
+    is_routine: bool,
+    /// The first producer of the only table that it is about.
+    producer: Option<ProducerIndex>,
 }
 
 impl Scenario {
+    /// Puts the parts together, without notes.
+    fn of(
+        whole: extend::Whole,
+        lowered: lower::Lowered,
+        (origin, question): (Origin, String),
+        (sources, main): (&Sources, tree::SourceId),
+    ) -> Option<Self> {
+        let root = Fields {
+            spec: &ROOT,
+            table: &whole.table,
+            span: Span::new(main, &(0..0)),
+        };
+        let head = root.table("scenario")?;
+        let name = name(sources, main);
+        let title = head.text("title").unwrap_or(&name).to_owned();
+        let description = head.text("description").unwrap_or("").trim().to_owned();
+        let level = head.text("level").and_then(Level::named);
+
+        let mut overrides = origin.overrides.clone();
+        // The document keeps the duration that its timeline needs.
+        overrides.until = overrides.until.map(|_| lowered.end.since(SimTime::ZERO));
+        let flags: Vec<_> = overrides.flags().map(|it| it.set).collect();
+        let document = Document(whole.table).with(&flags);
+
+        Some(Self {
+            name,
+            title,
+            question,
+            description,
+            level,
+            notes: Vec::new(),
+            text: sources.text(main).to_owned(),
+            path: match sources.location(main) {
+                Location::File(path) => Some(path),
+                Location::Library(_) | Location::Given => None,
+            },
+            origin,
+            changes: whole.ancestry.changes(&document, &lowered.setup),
+            config: Arc::clone(&lowered.setup.config),
+            setup: lowered.setup,
+            expectations: lowered.expectations.into(),
+            plan: lowered.plan,
+            playbook: Arc::new(lowered.playbook),
+            monitor: lowered.monitor,
+            shell: lowered.shell,
+            served: None,
+            view: lowered.view,
+            narration: lowered.narration.into(),
+            lesson: Arc::new(lowered.lesson),
+            challenge: lowered.challenge.map(Arc::new),
+            naming: lowered.naming,
+            files: sources.files(),
+            snapshot: sources.snapshot.clone(),
+            caveats: Vec::new(),
+            file_caveats: lowered.file_caveats,
+            guesses: guesses::of(&document.0, sources),
+            document: Arc::new(document),
+            optional_history: lowered.optional_history,
+            python_clients: lowered.python_clients,
+            platforms: lowered.platforms,
+        })
+    }
+
     /// The question up to its `?`, without the short answer that follows.
     pub fn asks(&self) -> &str {
         self.question.split_inclusive('?').next().unwrap_or("")
@@ -216,7 +334,7 @@ impl Scenario {
 }
 
 /// Loads a scenario, or reports everything that is wrong with it.
-pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
+pub fn open(source: Source, overrides: &Overrides) -> Result<Scenario, Problems> {
     open_for(Clients::Simulated, source, overrides)
 }
 
@@ -233,12 +351,12 @@ pub(crate) fn open_for(
     clients: Clients,
     source: Source,
     overrides: &Overrides,
-) -> Result<Loaded, Problems> {
+) -> Result<Scenario, Problems> {
     open_with(Sources::default(), source, (overrides, clients))
 }
 
 /// Like [`open`], for a text that will become a file in `folder`.
-pub(crate) fn open_in(folder: &Path, source: Source) -> Result<Loaded, Problems> {
+pub(crate) fn open_in(folder: &Path, source: Source) -> Result<Scenario, Problems> {
     let options = (&Overrides::default(), Clients::Simulated);
     open_with(Sources::in_folder(folder), source, options)
 }
@@ -247,63 +365,23 @@ fn open_with(
     mut sources: Sources,
     source: Source,
     options: (&Overrides, Clients),
-) -> Result<Loaded, Problems> {
+) -> Result<Scenario, Problems> {
     let mut diagnostics = Diagnostics::default();
     let scenario = read(source, options, &mut sources, &mut diagnostics);
     let sources = Arc::new(sources);
-    let note_producers = std::mem::take(&mut diagnostics.note_producers);
+    let producers = std::mem::take(&mut diagnostics.note_producers);
     let notes = diagnostics.finish(&sources)?;
-    let Read {
-        mut scenario,
-        lowered,
-        whole,
-    } = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
-    scenario.notes = notes
-        .iter()
-        .map(|note| Note {
-            text: note.title().to_owned(),
-            position: note.marks.first().map(|mark| sources.position(mark.span)),
-            rendered: render::note(note, &sources, Paint::Plain),
-        })
-        .collect();
-    let mut overrides = scenario.origin.overrides.clone();
-    // The document keeps the duration that its timeline needs.
-    overrides.until = overrides.until.map(|_| lowered.end.since(SimTime::ZERO));
-    let flags: Vec<_> = overrides.flags().map(|it| it.set).collect();
-    let document = Document(whole.table).with(&flags);
-    Ok(Loaded {
-        changes: whole.ancestry.changes(&document, &lowered.setup),
-        guesses: guesses::of(&document.0, &sources),
-        routine_notes: notes.iter().map(|it| it.is_routine).collect(),
-        document: Arc::new(document),
-        snapshot: sources.snapshot.clone(),
-        optional_history: lowered.optional_history,
-        python_clients: lowered.python_clients,
-        platforms: lowered.platforms,
-        file_caveats: lowered.file_caveats,
-        scenario: Arc::new(scenario),
-        setup: lowered.setup,
-        specs: lowered.expectations.into(),
-        playbook: Arc::new(lowered.playbook),
-        view: lowered.view,
-        shell: lowered.shell,
-        narration: lowered.narration.into(),
-        lesson: Arc::new(lowered.lesson),
-        challenge: lowered.challenge.map(Arc::new),
-        monitor: lowered.monitor,
-        naming: lowered.naming,
-        served: None,
-        caveats: Vec::new(),
-        note_producers,
-        files: sources.files(),
-    })
-}
 
-/// A scenario in each of its forms, before its errors and notes are known.
-struct Read {
-    scenario: Scenario,
-    lowered: lower::Lowered,
-    whole: extend::Whole,
+    let mut scenario = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
+    let notes = notes.iter().zip(producers).map(|(note, producer)| Note {
+        text: note.title().to_owned(),
+        position: note.marks.first().map(|mark| sources.position(mark.span)),
+        rendered: render::note(note, &sources, Paint::Plain),
+        is_routine: note.is_routine,
+        producer,
+    });
+    scenario.notes = notes.collect();
+    Ok(scenario)
 }
 
 fn read(
@@ -311,7 +389,7 @@ fn read(
     (overrides, clients): (&Overrides, Clients),
     sources: &mut Sources,
     diagnostics: &mut Diagnostics,
-) -> Option<Read> {
+) -> Option<Scenario> {
     check_until(overrides, diagnostics);
     let mut origin = Origin {
         source: source.clone(),
@@ -355,34 +433,11 @@ fn read(
         (sources, main),
         diagnostics,
     )?;
-    let scenario = root.table("scenario")?;
-    let name = name(sources, main);
-    let scenario = Scenario {
-        title: scenario.text("title").unwrap_or(&name).to_owned(),
-        name,
-        question,
-        description: scenario.text("description").unwrap_or("").trim().to_owned(),
-        level: scenario.text("level").and_then(Level::named),
-        config: Arc::clone(&lowered.setup.config),
-        expectations: lowered
-            .expectations
-            .iter()
-            .filter_map(Spec::released)
-            .collect(),
-        plan: lowered.plan.clone(),
-        notes: Vec::new(),
-        text: sources.text(main).to_owned(),
-        path: match sources.location(main) {
-            Location::File(path) => Some(path),
-            Location::Library(_) | Location::Given => None,
-        },
-        origin,
-    };
-    Some(Read {
-        scenario,
-        lowered,
-        whole,
-    })
+    // Only a valid document can be compared with those that it extends.
+    if !diagnostics.is_clean() {
+        return None;
+    }
+    Scenario::of(whole, lowered, (origin, question), (sources, main))
 }
 
 fn check_until(overrides: &Overrides, diagnostics: &mut Diagnostics) {

@@ -16,7 +16,6 @@ pub(crate) mod assumptions;
 mod background;
 mod caveats;
 pub(crate) mod challenge;
-mod compat;
 pub(crate) mod effects;
 pub(crate) mod faults;
 pub(crate) mod fix;
@@ -29,7 +28,7 @@ mod logs;
 mod maintenance;
 mod narration;
 pub(crate) mod operator;
-#[cfg_attr(docsrs, doc(hidden))]
+#[doc(hidden)]
 pub mod pair;
 mod prompt;
 mod query;
@@ -53,21 +52,21 @@ use std::sync::Arc;
 use crate::command::tools::{ToolOutput, output};
 use crate::command::{self, CommandProblem, Names, Problem, Reply, completed};
 use crate::insight::Insight;
-use crate::insight::accounts::Accounts;
-use crate::insight::events::action;
-use crate::insight::events::log::Marker;
-use crate::insight::exposition::Naming;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::metric::Metric;
-use crate::insight::metrics::sampler::{self, TooManySeries};
-use crate::insight::monitor::Monitor;
-use crate::insight::real_clients::RealClients;
+use crate::insight::measurement::accounts::Accounts;
+use crate::insight::observation::events::action;
+use crate::insight::observation::events::log::Marker;
+use crate::insight::observation::exposition::Naming;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::metric::Metric;
+use crate::insight::observation::metrics::sampler::{self, TooManySeries};
+use crate::insight::observation::monitor::Monitor;
+use crate::insight::observation::real_clients::RealClients;
 use crate::logs::Logs;
 use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::narration::Narrator;
-use crate::scenario::{Loaded, Scenario};
+use crate::scenario::Scenario;
 use crate::secrets;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
@@ -77,7 +76,6 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Progress, Simulation};
 
-use journal::Views;
 use known::Known;
 use snapshot::Snapshots;
 use spec::RunSpec;
@@ -89,17 +87,6 @@ pub use snapshot::BYTES_MAX as SNAPSHOT_BYTES_MAX;
 /// From this many producers, the engine's output is drained every `FLEET_DRAIN`.
 const FLEET_PRODUCERS_MIN: usize = 100;
 const FLEET_DRAIN: SimSpan = SimSpan::from_millis(10);
-
-/// One command, as it was typed.
-#[derive(Clone, Debug, PartialEq)]
-pub struct JournalEntry {
-    /// The simulated time at which the command was given.
-    pub at: SimTime,
-    /// The command line.
-    pub line: String,
-    /// The parsed command.
-    pub command: Command,
-}
 
 /// Whether a session keeps snapshots, which it needs to rewind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -126,7 +113,6 @@ pub struct Session {
     /// `None` unless the scenario is a rehearsal.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
-    views: Views,
     /// How many of the log's scheduled operations have been submitted to the engine.
     given: usize,
     /// The time of the next sample.
@@ -156,8 +142,8 @@ pub struct Session {
 
 impl Session {
     /// Starts a run, at time zero, of a scenario loaded by [`crate::scenario::open`].
-    pub fn open(scenario: Loaded, memory: Memory) -> Self {
-        Self::start(RunSpec::new(scenario), memory)
+    pub fn open(scenario: impl Into<Arc<Scenario>>, memory: Memory) -> Self {
+        Self::start(RunSpec::new(scenario.into()), memory)
     }
 
     /// Starts the run that `spec` describes. Every session begins here.
@@ -169,7 +155,8 @@ impl Session {
         }
 
         let config = Arc::clone(&scenario.config);
-        let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
+        let mut insight =
+            Insight::from_specs(&config, &scenario.setup.focus, &scenario.expectations);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         insight.measure(&scenario.lesson.measures);
         // Every snapshot needs the history, or a rewind would lose it.
@@ -188,7 +175,6 @@ impl Session {
             logs: Logs::default(),
             shell: crate::shell::State::new(&scenario.shell, scenario.home()),
             rehearsal,
-            views: Views::default(),
             given: 0,
             next_sample: SimTime::ZERO,
             is_sample_stale: false,
@@ -214,11 +200,6 @@ impl Session {
 
     /// The scenario being run.
     pub fn scenario(&self) -> &Scenario {
-        &self.spec.scenario
-    }
-
-    /// [`Session::scenario`] with everything that its files specify.
-    pub(crate) fn loaded(&self) -> &Loaded {
         &self.spec.scenario
     }
 
@@ -483,7 +464,7 @@ impl Session {
 
     /// Whether a typed command takes effect at this time.
     pub(crate) fn has_typed_at(&self, at: SimTime) -> bool {
-        self.command_log().schedule().iter().any(|it| it.at == at)
+        self.journal().iter().any(|it| it.at == at)
     }
 
     /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
@@ -497,7 +478,7 @@ impl Session {
     }
 
     /// [`Session::ask`] for any metric.
-    pub(crate) fn track(&mut self, metric: MetricId) -> Result<sampler::SeriesId, TooManySeries> {
+    pub fn track(&mut self, metric: MetricId) -> Result<sampler::SeriesId, TooManySeries> {
         let id = self.insight.track(metric, self.next_sample)?;
         if !self.tracked.contains(&metric) {
             self.tracked.push(metric);
@@ -511,7 +492,7 @@ impl Session {
     fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
-            let earlier = self.command_log().schedule()[..self.given]
+            let earlier = self.journal()[..self.given]
                 .iter()
                 .filter_map(|it| it.operation.command());
             simulation

@@ -12,48 +12,16 @@
 //! - Colour alone never carries meaning, and untrusted text never reaches the terminal unescaped.
 //! - The terminal is restored however the program ends.
 
-mod compat;
-pub(crate) mod frontend;
-pub(crate) mod keys;
+pub mod frontend;
+pub mod keys;
 pub mod panel;
-pub(crate) mod render;
+pub mod render;
 pub mod run;
-pub(crate) mod state;
-pub(crate) mod style;
+pub mod state;
+pub mod style;
 pub mod widget;
 
-// Public paths of modules that are defined elsewhere.
-pub use crate::text::number;
-pub use frontend::picker;
-pub use frontend::plain;
-pub use keys::key;
-pub use keys::keymap;
-pub use keys::line_edit;
-pub use keys::mouse;
-pub use render::cue;
-pub use render::draw;
-pub use render::layout;
-pub use render::scene;
-pub use state::listing;
-pub use state::model;
-pub use state::msg;
-pub use state::pace;
-pub use state::pane;
-pub use state::preset;
-pub use state::prompt;
-pub use state::seek;
-pub use state::settings;
-pub use state::update;
-pub use state::zoom;
-pub use style::glyph;
-pub use style::shorten;
-pub use style::text;
-pub use style::theme;
-
-pub use compat::{Load, Options, show};
-pub(crate) use frontend::event_loop::dashboard;
 pub(crate) use frontend::launch::Launch;
 pub use frontend::launch::{Exit, Outcome, Start};
-pub use render::draw::draw;
 pub use run::{Patience, Run};
 pub use state::checklist::Checklist;

@@ -42,7 +42,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::time::{Duration, Instant};
 
-use crate::insight::real_clients::{TimelineStart, Usage};
+use crate::insight::observation::real_clients::{TimelineStart, Usage};
 use crate::session::Session;
 use crate::sim::external::{
     Channel, ConsumerRequest, ExternalEvent, ExternalRequest, Request, RequestId, TxnAsk,

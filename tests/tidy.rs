@@ -7,8 +7,6 @@
     reason = "a file that cannot be read fails the test"
 )]
 
-#[path = "tidy/compat.rs"]
-mod compat;
 #[path = "tidy/cycles.rs"]
 mod cycles;
 #[path = "tidy/packing.rs"]

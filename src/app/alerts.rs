@@ -16,10 +16,9 @@ use super::rehearse::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
-use crate::os::interrupt;
 use crate::os::progress::{bar, interrupt_flag};
-use crate::os::{Exit, open_output};
-use crate::scenario::{Loaded, Overrides, Source, library, open, select};
+use crate::os::{Exit, interrupt, open_output};
+use crate::scenario::{Overrides, Scenario, Source, library, open, select};
 use crate::sim::config::DURATION_MAX;
 use crate::sim::time::SimSpan;
 
@@ -124,7 +123,7 @@ fn sources(options: &AlertsOptions) -> Result<(Vec<Placed>, Vec<Skipped>), Strin
 }
 
 /// Loads each scenario, extended by `--max-time`, together with its original duration.
-fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
+fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Scenario, SimSpan)>, String> {
     let mut monitor = options.monitor.clone();
     monitor.rules.insert(0, options.file.clone());
     let mut set = [options.set.clone(), options.cluster.overrides()].concat();

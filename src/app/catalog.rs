@@ -1,7 +1,5 @@
 //! Subcommands that run no simulation: `list`, `show`, `metrics` and `check`.
 
-mod compat;
-
 use std::fmt::Write as _;
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -12,15 +10,13 @@ use super::rehearse::ClusterOptions;
 use super::{refuse, symptoms};
 use crate::compact::Sort;
 use crate::explain;
-use crate::insight::metrics::listing;
+use crate::insight::observation::metrics::listing;
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::library::{Entry, Match, Reason};
 use crate::scenario::transplant::standalone;
 use crate::scenario::{self, Overrides, Verdict, library, select};
 use crate::text::strings::{abridged, escaped};
 use crate::text::wrap::{labelled, wrapped_command};
-
-pub use compat::{check, list, metrics, show};
 
 /// The most matches of a search that a terminal shows.
 const MATCHES_MAX: usize = 15;

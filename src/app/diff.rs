@@ -3,7 +3,6 @@
 //!
 //! Each run is identical to `kdrill run`. The report is written atomically.
 
-mod compat;
 mod consumers;
 mod differences;
 mod text;
@@ -15,19 +14,16 @@ use clap::Args;
 use super::rehearse::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::insight::comparison::{Summary, changes};
-use crate::os::interrupt;
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
-use crate::os::{Exit, open_output};
+use crate::os::{Exit, interrupt, open_output};
 use crate::report::Report;
 use crate::report::summary::SummaryTable;
-use crate::scenario::select;
-use crate::scenario::{Loaded, Overrides, Source, secrets};
+use crate::scenario::{Overrides, Scenario, Source, secrets, select};
 use crate::session::assumptions::Assumptions;
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 
-pub use compat::{load_both, open_both, run};
 pub use differences::Comparison;
 
 /// The format of the diff report.
@@ -111,7 +107,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let mut caveats = runs.map(|(run, it)| run.untested_caveats(&it.triage));
     caveats[0].extend(consumers::later_starts(a, b));
     caveats[1].extend(consumers::later_starts(b, a));
-    let is_sizing = a.loaded().config.brokers.len() != b.loaded().config.brokers.len();
+    let is_sizing = a.scenario().config.brokers.len() != b.scenario().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
     let text = match request.format {
         Format::Text => {
@@ -129,7 +125,10 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
 }
 
 /// Loads both scenarios, or reports all their problems.
-pub(crate) fn open_sides(request: &Request, options: &Options) -> Result<(Loaded, Loaded), String> {
+pub(crate) fn open_sides(
+    request: &Request,
+    options: &Options,
+) -> Result<(Scenario, Scenario), String> {
     let shared = Overrides {
         seed: request.seed,
         set: [request.set.clone(), options.cluster.overrides()].concat(),

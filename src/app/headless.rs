@@ -4,18 +4,10 @@
 //! The [`Session`] advances in slices so that Ctrl+C takes effect promptly. The report is written
 //! atomically; errors, notes and progress go to standard error.
 
-mod compat;
 mod metrics;
 pub(crate) mod options;
 mod outputs;
 mod pace;
-
-// Public paths of modules that are defined elsewhere.
-pub use super::catalog;
-pub use super::rehearse;
-pub use super::rehearse::attempts;
-pub use super::rehearse::picker as wheel;
-pub use crate::scenario::select;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -25,12 +17,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::rehearse::{Placed, Skipped};
 use super::{refuse, rendered, sweep, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
-use crate::insight::judge;
+use crate::insight::verdict::expect::judge;
 use crate::report::backfill::Backfill;
 use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
-use crate::scenario::{Loaded, Overrides, Problems};
+use crate::scenario::{Overrides, Problems, Scenario, select};
 use crate::session::replay::Budget;
 use crate::session::replay::findings::Findings;
 use crate::session::{Memory, Session};
@@ -38,11 +30,7 @@ use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 
-use crate::os::{interrupt, open_output};
-
-pub use compat::{run, run_with};
-
-pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
+use crate::os::{Exit, interrupt, open_output, print_error, protect_inputs};
 
 use crate::os::progress::{ProgressLine, interrupt_flag, loading, supervise, termination_flag};
 use crate::scenario::select::select;
@@ -286,7 +274,7 @@ fn one(
 
 /// Runs a scenario with its own seed, and tests its causes and fixes.
 fn report(
-    scenario: Loaded,
+    scenario: Scenario,
     name: &str,
     (request, options): (&Request, &RunOptions),
     outputs: &mut Outputs<'_>,
@@ -298,7 +286,7 @@ fn report(
         return Ok(unloadable(name.to_owned(), problem));
     }
     if let Some(folder) = &options.logs {
-        outputs.begin_logs(folder, &session, session.loaded().files())?;
+        outputs.begin_logs(folder, &session, session.scenario().files())?;
     }
 
     let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));

@@ -5,7 +5,6 @@
 //! cannot be serialized.
 
 mod block;
-mod compat;
 mod csv_rows;
 mod input;
 mod json_rows;
@@ -24,10 +23,9 @@ use std::path::PathBuf;
 
 use crate::kafka::serializer::KeySerializer;
 
-pub use compat::{NoRows, pass, run, run_as};
 pub use input::{Source, open};
 pub use lines::{LINE_BYTES_MAX, LineError, Lines};
-pub use pass::Reading;
+pub use pass::{Reading, literal_reader, pass_with};
 pub use place::{Hashes, Placed, Places};
 pub use rows::Rows;
 pub(crate) use rows::{Options, execute};

@@ -13,7 +13,7 @@ use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::{Exit, paint_for};
 use crate::scenario::challenge::Challenge;
-use crate::scenario::{Loaded, Source, library};
+use crate::scenario::{Scenario, Source, library};
 use crate::text::strings::{append, escaped, nearest};
 use crate::tui::state::lesson::{Entry, Progress};
 
@@ -101,7 +101,7 @@ impl Course {
     }
 
     /// Loads the challenge at an index, or prints why not.
-    pub(crate) fn load(&self, index: usize) -> Result<(Loaded, std::sync::Arc<Challenge>), Exit> {
+    pub(crate) fn load(&self, index: usize) -> Result<(Scenario, std::sync::Arc<Challenge>), Exit> {
         let paint = paint_for(&std::io::stderr());
         self.entries[index].open(paint).map_err(refuse)
     }

@@ -2,7 +2,6 @@
 //!
 //! The file is parsed like a scenario's `config-file`, so errors and notes match the client's.
 
-mod compat;
 mod java;
 mod rdkafka;
 mod retries;
@@ -21,7 +20,6 @@ use crate::scenario::open_producer_file;
 use crate::text::number::{bytes, seconds};
 use crate::text::strings::escaped;
 
-pub use compat::{Request, run};
 use review::Review;
 
 /// One paragraph of the explanation.

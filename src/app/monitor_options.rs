@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use crate::compact::Sort;
-use crate::insight::exposition::{Naming, Profile};
+use crate::insight::observation::exposition::{Naming, Profile};
 use crate::scenario::BUILTIN_RULES;
 
 // clap would take a doc comment for the description of the command that this extends.

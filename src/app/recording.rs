@@ -8,7 +8,6 @@ mod animation;
 pub(crate) mod attempt;
 mod auto;
 mod cast;
-mod compat;
 mod director;
 pub(crate) mod fix;
 mod header;
@@ -29,13 +28,12 @@ use crate::os::interrupt::Interrupted;
 use crate::os::output::has_extension;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
-use crate::scenario::{Loaded, select};
+use crate::scenario::{Scenario, select};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
 pub use cast::Asciicast;
-pub use compat::{run, run_with};
 pub(crate) use request::FPS;
 pub use request::Request;
 pub use script::{Script, ScriptProblem};
@@ -73,7 +71,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         note,
     } = open(request, options).map_err(refuse)?;
     let interrupted = interrupt_flag();
-    let inputs = session.loaded().files().iter().chain([&request.scenario]);
+    let inputs = session.scenario().files().iter().chain([&request.scenario]);
     let destination = open_output(request.output.as_deref(), inputs)?;
     let supervision = supervise(&session.scenario().name, Some(interrupted.clone()));
     let mut director = match &request.script.header {
@@ -130,7 +128,7 @@ fn open(request: &Request, options: &Options) -> Result<Replay, String> {
     })
 }
 
-fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Loaded, Journal), String> {
+fn load(request: &Request, cluster: &ClusterOptions) -> Result<(Scenario, Journal), String> {
     let mut overrides = request.overrides.clone();
     overrides.until = overrides
         .until

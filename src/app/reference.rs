@@ -4,7 +4,8 @@
 use std::fs;
 use std::path::Path;
 
-use crate::insight::{events, metrics, warning};
+use crate::insight::diagnosis::warning;
+use crate::insight::observation::{events, metrics};
 
 #[test]
 fn each_reference_page_is_current() {

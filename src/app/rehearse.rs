@@ -3,7 +3,6 @@
 
 pub mod attempts;
 mod cluster_options;
-mod compat;
 mod opening;
 pub mod own_cluster;
 pub mod picker;
@@ -18,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
@@ -29,7 +28,7 @@ use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::report::summary::summarized;
-use crate::scenario::{Loaded, Overrides, Source, open};
+use crate::scenario::{Overrides, Scenario, Source, open};
 use crate::session::{Memory, Session, Trials};
 use crate::text::strings::escaped;
 
@@ -37,7 +36,6 @@ use super::monitor_options::MonitorOptions;
 use super::{refuse, rendered, unwritten};
 
 pub(crate) use cluster_options::{ClusterOptions, Placed, Skipped};
-pub use compat::{load_rehearsal, open_rehearsal, publish, run, run_in, run_with};
 pub(crate) use opening::Opening;
 pub(crate) use setting::{Arranged, Detail, Setting, Twists};
 
@@ -121,7 +119,7 @@ pub(crate) fn execute(
     trials: Option<Trials>,
 ) -> Result<Exit, Exit> {
     let set = options.overrides();
-    let scenario = open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
+    let scenario = open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
     let is_reviewed = replay.is_some() || scenario.setup.focus.is_partial();
     let mode = options.mode.or(is_reviewed.then(Mode::default));
     let (lines, note) = match &request.script {
@@ -196,13 +194,13 @@ pub(crate) fn open_debrief<'a>(
 /// Opens the session of an interactive rehearsal: in operator mode, at its first page.
 ///
 /// Without a `mode`, a scenario that operator mode cannot play is practised, with a note.
-pub fn begin(scenario: &Loaded, mode: Option<Mode>) -> Result<Session, String> {
+pub fn begin(scenario: &Scenario, mode: Option<Mode>) -> Result<Session, String> {
     begin_from(scenario, mode, None)
 }
 
 /// [`begin`], which continues the `opening` that was arranged with the scenario.
 pub(crate) fn begin_from(
-    scenario: &Loaded,
+    scenario: &Scenario,
     mode: Option<Mode>,
     opening: Option<Opening>,
 ) -> Result<Session, String> {
@@ -266,11 +264,11 @@ fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
 }
 
 /// Loads a scenario that can be won or lost, with `--set` overrides. The error is ready to print.
-pub fn open_rehearsal_with(
+pub fn open_rehearsal(
     source: &Source,
     seed: Option<u64>,
     set: &[String],
-) -> Result<Loaded, String> {
+) -> Result<Scenario, String> {
     let overrides = Overrides {
         seed,
         vary: seed,
@@ -328,7 +326,7 @@ mod tests {
     #[test]
     fn the_brief_debrief_has_the_unmet_goals_the_score_and_the_cause() {
         let source = Source::Embedded("missing-replica".to_owned());
-        let scenario = open_rehearsal_with(&source, None, &[]).unwrap();
+        let scenario = open_rehearsal(&source, None, &[]).unwrap();
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         play(&mut session, &[]).unwrap();
         let review = summarized(session.quick_review().unwrap(), &session);

@@ -24,7 +24,7 @@ use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::runbook::{Runbook, Variable};
-use crate::scenario::{self, Loaded, Overrides, Source, select};
+use crate::scenario::{self, Overrides, Scenario, Source, select};
 use crate::sim::config::DURATION_MAX;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
@@ -104,7 +104,7 @@ enum Format {
 /// The scenario that a runbook is played in.
 struct Stage {
     /// Long enough for every command, unless its end is the incident's deadline.
-    scenario: Loaded,
+    scenario: Scenario,
     overrides: Overrides,
     /// The duration as written.
     duration: SimSpan,

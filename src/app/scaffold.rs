@@ -5,7 +5,6 @@
 
 mod clients;
 mod cluster;
-mod compat;
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -22,8 +21,6 @@ use crate::scenario::guesses::MARK;
 use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
-
-pub use compat::{Request, run};
 
 /// Writes a new scenario. Notes about its inputs go to standard error.
 pub fn generate(options: &NewOptions) -> Exit {

@@ -5,7 +5,6 @@
 //! or environment.
 
 pub mod ansi;
-mod compat;
 mod glyph;
 mod palette;
 mod png;
@@ -23,7 +22,7 @@ use super::{refuse, unwritten};
 use crate::os::output::{Destination, has_extension, unused_names};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};
-use crate::scenario::{Loaded, Overrides};
+use crate::scenario::{Overrides, Scenario};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
@@ -36,7 +35,6 @@ use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::{View, named};
 use crate::tui::style::text::{self, cells};
 
-pub use compat::{run, run_at_key};
 pub use palette::Background;
 
 /// The format of a screenshot.
@@ -140,7 +138,8 @@ pub(crate) fn save(run: &Run, wanted: &Path) -> Result<String, String> {
         ..run.model.clone()
     };
     let mut buffer = Buffer::empty(model.area);
-    let _cursor = crate::tui::draw(&mut buffer, &model, (&run.session, run.other.as_ref()));
+    let _cursor =
+        crate::tui::render::draw::draw(&mut buffer, &model, (&run.session, run.other.as_ref()));
 
     let terminal = if model.settings.is_on_light {
         Background::Light
@@ -211,7 +210,7 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
     Ok(())
 }
 
-fn start(scenario: Loaded, request: &Request) -> Run {
+fn start(scenario: Scenario, request: &Request) -> Run {
     // Only a rehearsal's debrief needs snapshots of the past.
     let memory = match scenario.plan {
         Some(_) => Memory::Snapshots,

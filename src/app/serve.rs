@@ -18,13 +18,13 @@ use clap::Args;
 
 use super::{refuse, unwritten};
 use crate::command::units;
-use crate::insight::real_clients::TimelineStart;
+use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
 use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
-use crate::scenario::{Clients, Loaded, Overrides, Source, select};
+use crate::scenario::{Clients, Overrides, Scenario, Source, select};
 use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::command::ProducerFault;
@@ -136,7 +136,7 @@ impl ServerOptions {
         source: &Source,
         overrides: &Overrides,
         is_open_ended: bool,
-    ) -> Result<Loaded, Exit> {
+    ) -> Result<Scenario, Exit> {
         let with_added = with_added_producer(overrides);
         let open = |overrides| select::open_source(Clients::Real, source.clone(), overrides);
         let loaded = match &self.producer {
@@ -155,7 +155,7 @@ impl ServerOptions {
         served.map_err(|problem| refuse(format!("error: {problem}")))
     }
 
-    fn bind(&self, scenario: Loaded, listen: &Listen) -> Result<(Session, Server), Exit> {
+    fn bind(&self, scenario: Scenario, listen: &Listen) -> Result<(Session, Server), Exit> {
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         let server = Server::bind(&mut session, listen, self.max_stored)
             .map_err(|error| refuse(format!("error: cannot listen on {error}")))?;

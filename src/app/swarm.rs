@@ -10,7 +10,6 @@
 
 mod audit;
 mod check;
-mod compat;
 mod consumers;
 mod delivery;
 mod drive;
@@ -37,8 +36,7 @@ use crate::os::Exit;
 use crate::scenario::{self, Overrides, Paint, Source};
 use crate::sim::extension::Setup;
 
-use check::Ending;
-pub use compat::{judge, judge_scenario, run, run_with};
+pub use check::Ending;
 use exemption::Coverage;
 pub(crate) use exemption::exemptions_help;
 pub use fuzz::Request;
@@ -88,12 +86,12 @@ fn run_plan(plan: &Plan) -> (Verdict, Coverage) {
         text,
     };
     match scenario::open(source, &Overrides::default()) {
-        Ok(scenario) => judge_run(scenario.setup(), Ending::Healed),
+        Ok(scenario) => judge_run(&scenario.setup, Ending::Healed),
         Err(problems) => failed(Invariant::Loads, problems.render(Paint::Plain)),
     }
 }
 
-fn judge_run(setup: &Setup, ending: Ending) -> (Verdict, Coverage) {
+pub fn judge_run(setup: &Setup, ending: Ending) -> (Verdict, Coverage) {
     catch_panic(|| judge_observed(setup, &drive::observe(setup, setup.config.seed), ending))
 }
 

@@ -32,7 +32,7 @@ use super::{catalog, refuse, unwritten};
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::tui::frontend::heat_map::{self, Choice, Cursor};
 use crate::tui::state::settings::Settings;
 
@@ -251,7 +251,7 @@ pub fn run(options: &SweepOptions, settings: &Settings) -> Exit {
 }
 
 /// Shows a scenario on the dashboard until the user quits.
-pub type Dashboard<'a> = &'a dyn Fn(Loaded) -> Result<crate::tui::Exit, Exit>;
+pub type Dashboard<'a> = &'a dyn Fn(Scenario) -> Result<crate::tui::Exit, Exit>;
 
 /// Runs the sweep under a live heat map, then prints its report. Returns the exit code.
 pub fn show(

@@ -13,7 +13,7 @@ use crate::os::home::{self, State};
 use crate::os::output::Destination;
 use crate::os::{Exit, print_error};
 use crate::report::serve::Exporter;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::tui::frontend::event_loop::{self, Cue, Library};
 use crate::tui::frontend::picker::Activity;
@@ -43,7 +43,7 @@ pub(super) fn has_terminal() -> bool {
 }
 
 /// A run of `scenario` at time zero.
-pub(super) fn start(scenario: Loaded) -> Start {
+pub(super) fn start(scenario: Scenario) -> Start {
     Start::Run(Box::new(Session::open(scenario, Memory::Snapshots)))
 }
 
@@ -70,7 +70,7 @@ pub(super) fn browse(
         && !session.scenario().is_blind()
         && extras.lesson.is_none()
     {
-        for note in session.loaded().run_notes() {
+        for note in session.scenario().run_notes() {
             print_error(&note.rendered);
         }
     }

@@ -189,15 +189,11 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
-
-    use super::super::Cli;
-
     #[test]
     fn record_rejects_max_speed_and_zero_fps() {
         let parse = |words: &[&str]| {
             let words = ["kdrill", "record", "full-buffer"].iter().chain(words);
-            Cli::try_parse_from(words).is_ok()
+            crate::cli::command().try_get_matches_from(words).is_ok()
         };
         assert!(parse(&["--speed", "4", "--fps", "30"]));
         assert!(!parse(&["--speed", "max"]));

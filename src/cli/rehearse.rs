@@ -331,7 +331,7 @@ impl Rehearse {
         let screen = &self.args.screen;
         let set = self.options.overrides();
         let scenario =
-            rehearse::open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
+            rehearse::open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.looks.config);
         let file = rehearse::open_debrief(request, inputs)?;
         let session = rehearse::begin_from(&scenario, self.options.mode, arranged.opening);

@@ -231,17 +231,14 @@ pub(super) fn size(text: &str) -> Result<(u16, u16), String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
+    use clap::FromArgMatches;
 
-    use super::super::{Action, Cli};
     use super::*;
 
     fn shot(words: &[&str]) -> ShotArgs {
         let words = ["kdrill", "shot"].iter().chain(words);
-        match Cli::parse_from(words).action {
-            Some(Action::Shot(args)) => args,
-            other => panic!("{other:?}"),
-        }
+        let matches = crate::cli::command().get_matches_from(words);
+        ShotArgs::from_arg_matches(matches.subcommand().unwrap().1).unwrap()
     }
 
     #[test]

@@ -1,10 +1,6 @@
 //! Arguments of the prompt commands that navigate a run: the branch of a fork, and a time to seek.
 
-mod compat;
-
 use crate::sim::time::{SimSpan, SimTime};
-
-pub use compat::{REFERENCE, ScreenCommand, complete, meant, parse, verb};
 
 /// One of the two branches of a forked run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use super::*;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::command::{
-    AbortTransaction, BrokerFault, ConsumerFault, CoordinatorKill, EarlierMoves, ElectionType,
-    HangingScope, Inquiry, LinkFault, Placement, ProducerFault, Reassign, Throttles,
+    AbortTransaction, BrokerFault, Command, ConsumerFault, CoordinatorKill, EarlierMoves,
+    ElectionType, HangingScope, Inquiry, LinkFault, Placement, ProducerFault, Reassign, Throttles,
     TransactionToAbort, TransactionsInquiry,
 };
 use crate::sim::config::Peer;
@@ -24,6 +24,12 @@ fn names() -> Names {
     )
     .with_groups(&[("billing", 1), ("timelines", 3)])
     .with_transactional_ids(&["fares-0", "fares-1"])
+}
+
+/// Parses a line that stands for one command.
+pub(super) fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
+    let command = parse_action(line, names)?.command().cloned();
+    command.ok_or_else(|| CommandProblem::new("this is not one command", 0..line.len()))
 }
 
 /// The line with a caret line below, the message and the hint.

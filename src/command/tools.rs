@@ -176,7 +176,7 @@ impl Resolver<'_> {
 }
 
 /// The line that parses to this action.
-pub(crate) fn render_action(action: &Operation, names: &Names) -> String {
+pub fn render_action(action: &Operation, names: &Names) -> String {
     let line = || action.line.clone();
     action.command().map_or_else(line, |it| render(it, names))
 }

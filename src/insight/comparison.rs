@@ -8,12 +8,12 @@ pub(in crate::insight) mod summary;
 use serde::Serialize;
 
 use crate::compact::SortedMap;
-use crate::insight::expect::judge::Outcome;
-use crate::insight::expect::spec::Spec;
-use crate::insight::measure::Pair;
+use crate::insight::observation::measure::Pair;
+use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::text::strings::escaped;
 
-pub(crate) use crate::insight::measure::Measure;
+pub(crate) use crate::insight::observation::measure::Measure;
 pub(crate) use summary::Summary;
 
 /// One difference between two runs.

@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::Insight;
-use super::accounts::{Accounts, Settlement};
-use super::ending::{self, Ending};
-use super::expect::judge::Judge;
-use super::expect::judge::blind_spots::Circumstances;
-use super::real_clients::Contents;
-use super::trend::Calm;
+use crate::insight::measurement::accounts::{Accounts, Settlement};
+use crate::insight::measurement::ending::{self, Ending};
+use crate::insight::measurement::trend::Calm;
+use crate::insight::observation::real_clients::Contents;
+use crate::insight::verdict::expect::judge::Judge;
+use crate::insight::verdict::expect::judge::blind_spots::Circumstances;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command};

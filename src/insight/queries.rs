@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use super::ledger::Account;
-use super::metrics::latency::by_record::Distribution;
-use super::metrics::latency::windowed::Period;
-use super::metrics::metric::{Metric, OwnFigure};
-use super::metrics::series::Series;
 use super::{
-    Aborted, Audit, Diary, EventLog, Insight, Judgement, Latency, Ledger, MetricId, Monitor,
-    Overview, Reading, Sampler, TransactionHistory, Warnings, reading_of, record_trace, why,
+    Aborted, Audit, Diary, EventLog, Insight, Latency, Ledger, MetricId, Monitor, Overview,
+    Reading, Sampler, TransactionHistory, Warnings, reading_of,
 };
+use crate::insight::diagnosis::why;
+use crate::insight::observation::ledger::Account;
+use crate::insight::observation::metrics::latency::by_record::Distribution;
+use crate::insight::observation::metrics::latency::windowed::Period;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::record_trace;
+use crate::insight::verdict::expect::judge::Judgement;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
 use crate::sim::Simulation;

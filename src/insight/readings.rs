@@ -1,8 +1,8 @@
 //! Reads the accounts and the limits on them at a fixed interval, whatever the scenario's `sample`.
 
 use super::Insight;
-use super::accounts::{GroupAccount, READING_INTERVAL};
-use super::history::{History, Sources};
+use crate::insight::measurement::accounts::{GroupAccount, READING_INTERVAL};
+use crate::insight::measurement::history::{History, Sources};
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 

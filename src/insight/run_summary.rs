@@ -3,13 +3,14 @@
 mod delivery;
 mod rows;
 
-use crate::insight::accounts::{PartitionAccount, simulated};
+use crate::insight::Insight;
 use crate::insight::comparison::summary::Subject;
 use crate::insight::comparison::{Measure, Summary};
-use crate::insight::delay::{self, ServiceLatency};
-use crate::insight::trend::Trend;
-use crate::insight::triage::Triage;
-use crate::insight::{Insight, warning};
+use crate::insight::diagnosis::triage::Triage;
+use crate::insight::diagnosis::warning;
+use crate::insight::measurement::accounts::{PartitionAccount, simulated};
+use crate::insight::measurement::delay::{self, ServiceLatency};
+use crate::insight::measurement::trend::Trend;
 use crate::sim::Simulation;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::batches::BatchTotals;

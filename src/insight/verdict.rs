@@ -1,4 +1,4 @@
 //! The expectations of a scenario, judged by the measurements, and their caveats.
 
 pub(crate) mod caveat;
-pub(crate) mod expect;
+pub mod expect;

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use super::fold::Fold;
 use super::{processes, render, settings};
 use crate::compact::SortedMap;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};

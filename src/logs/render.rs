@@ -11,7 +11,7 @@ use super::templates::Template;
 use super::{is_client_start, settings};
 use crate::command::tools::common::uuid;
 use crate::command::tools::properties::{CLIENT_PORT as PORT, broker_ip as ip};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member, Process};

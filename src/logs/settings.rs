@@ -2,7 +2,7 @@
 //! values:`, with the values that were deployed at that time.
 
 use crate::compact::SortedMap;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigKey, DefaultValue, MASK, ValueKind, consumer, java};
 use crate::kafka::version::KafkaVersion;

@@ -7,9 +7,9 @@ mod text;
 use serde::Serialize;
 
 use crate::insight::Insight;
-use crate::insight::events::action;
-use crate::insight::ledger::Account;
-use crate::insight::why::Chain;
+use crate::insight::diagnosis::why::Chain;
+use crate::insight::observation::events::action;
+use crate::insight::observation::ledger::Account;
 use crate::rehearsal::handover::Handover;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;

@@ -64,10 +64,10 @@ pub(crate) enum Kind {
 
 /// An operation for the engine.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Scheduled {
-    pub(crate) at: SimTime,
+pub struct Scheduled {
+    pub at: SimTime,
     /// The command line that a saved run stores.
-    pub(crate) line: String,
+    pub line: String,
     pub(crate) operation: Arc<Operation>,
 }
 

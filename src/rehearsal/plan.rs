@@ -3,9 +3,9 @@
 
 use super::playbook::{Check, Opening, Playbook, PlaybookStep, Predicate, Task};
 use super::script::ScriptLine;
-use crate::insight::expect::expectation::{Bound, EventCheck};
-use crate::insight::expect::spec::Options;
-use crate::insight::metrics::metric::Metric;
+use crate::insight::observation::metrics::metric::Metric;
+use crate::insight::verdict::expect::expectation::{Bound, EventCheck};
+use crate::insight::verdict::expect::spec::Options;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::time::{SimSpan, SimTime};

@@ -4,10 +4,10 @@
 use super::plan::{Objective, Secrecy};
 use super::script::ScriptLine;
 use super::subject::Subject;
-use crate::insight::expect::expectation::{Bound, EventCheck};
-use crate::insight::expect::spec::{Across, Options};
-use crate::insight::metrics::MetricId;
-use crate::insight::monitor::RuleId;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::monitor::RuleId;
+use crate::insight::verdict::expect::expectation::{Bound, EventCheck};
+use crate::insight::verdict::expect::spec::{Across, Options};
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::{BrokerFault, Command};

@@ -11,7 +11,7 @@ use super::playbook::{Check, Predicate, Twist};
 use super::transcript::Transcript;
 use super::{GoalState, Mode, Rehearsal, Verdict, grade, steps};
 use crate::insight::comparison::{Change, Measure, Summary, changes};
-use crate::insight::expect::judge::quantity;
+use crate::insight::verdict::expect::judge::quantity;
 use crate::rehearsal::handover::Handover;
 use crate::sim::command::operation::Verb;
 use crate::sim::time::SimTime;

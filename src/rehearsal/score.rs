@@ -5,8 +5,8 @@
 
 use serde::Serialize;
 
-use crate::insight::events::message;
-use crate::insight::ledger::Account;
+use crate::insight::observation::events::message;
+use crate::insight::observation::ledger::Account;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 
@@ -132,7 +132,7 @@ pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::ledger::Tally;
+    use crate::insight::observation::ledger::Tally;
 
     #[test]
     fn the_error_budget_counts_lost_failed_refused_and_late_records() {

@@ -2,7 +2,7 @@
 
 use super::handover::topics_of;
 use crate::command::{self, Names};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::text::pattern::is_in;

@@ -7,11 +7,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::events::row::Event;
-use crate::insight::expect::judge;
-use crate::insight::expect::spec::Across;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::sampler::Watched;
+use crate::insight::observation::events::row::Event;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::sampler::Watched;
+use crate::insight::verdict::expect::judge;
+use crate::insight::verdict::expect::spec::Across;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 

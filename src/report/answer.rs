@@ -11,10 +11,10 @@ use super::text::{COLUMNS, Verbosity};
 use super::{Report, harms, result};
 use crate::compact::{Sort, push_new};
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
-use crate::insight::triage::{Class, Symptom};
-use crate::insight::warning::WarningKind;
-use crate::insight::why::{Explanation, Mechanism};
+use crate::insight::diagnosis::triage::{Class, Symptom};
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::{Explanation, Mechanism};
+use crate::insight::observation::events::message::count;
 use crate::remedy::{self, Approach};
 use crate::session::faults::{self, Fault};
 use crate::session::replay::bottleneck::Bottleneck;
@@ -537,7 +537,7 @@ fn sentence(clause: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::warning::Subject;
+    use crate::insight::diagnosis::warning::Subject;
 
     #[test]
     fn a_full_buffer_explains_only_the_records_that_it_keeps_out() {

@@ -8,8 +8,8 @@ use super::Measured;
 use super::build::series;
 use super::openmetrics::{Families, RunNames, labels};
 use super::serve::targets::Targets;
-use crate::insight::exposition::{Kind, Profile, Role, UP};
-use crate::insight::metrics::MetricId;
+use crate::insight::observation::exposition::{Kind, Profile, Role, UP};
+use crate::insight::observation::metrics::MetricId;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 

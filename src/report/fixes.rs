@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{harms, outlook};
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
-use crate::insight::triage::{Class, Symptom};
+use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::scenario::Source;
 use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
@@ -301,8 +301,8 @@ pub(super) struct CommandLine {
 
 impl CommandLine {
     pub(super) fn of(session: &Session) -> Self {
-        let origin = &session.loaded().origin;
-        let document = Arc::clone(&session.loaded().document);
+        let origin = &session.scenario().origin;
+        let document = Arc::clone(&session.scenario().document);
         let scenario = match &origin.source {
             Source::Path(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),
             Source::Embedded(name) => name.clone(),

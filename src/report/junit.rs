@@ -3,8 +3,8 @@
 //! A failed expectation is a failure. An inconclusive one, or a scenario that could not be loaded,
 //! is an error. Durations are omitted, because wall-clock times are not reproducible.
 
-use crate::insight::caveat::CaveatKind;
-use crate::insight::judge;
+use crate::insight::verdict::caveat::CaveatKind;
+use crate::insight::verdict::expect::judge;
 use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 

@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::model::rounded;
 use crate::insight::comparison::Measure;
-use crate::insight::delay::ServiceLatency;
-use crate::insight::events::message::count;
-use crate::insight::metrics::latency::by_record::Late;
+use crate::insight::measurement::delay::ServiceLatency;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::metrics::latency::by_record::Late;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::text::strings::{append, escaped};

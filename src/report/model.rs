@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::exposition::Exposed;
-use crate::insight::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 
 /// The version of the format.
 pub(crate) const FORMAT: u32 = 1;

@@ -9,7 +9,7 @@ use crate::text::strings::escaped_lines;
 use std::fmt::Write as _;
 
 use super::{Measured, Outcome, SeriesRow};
-use crate::insight::exposition::Kind;
+use crate::insight::observation::exposition::Kind;
 
 /// Samples by label set: values, and their timestamps in seconds since the Unix epoch.
 type Family = SortedMap<String, Vec<(f64, Option<f64>)>>;

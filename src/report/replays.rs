@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::harms;
 use super::model::rounded;
 use crate::compact::Sort;
-use crate::insight::triage::Symptom;
+use crate::insight::diagnosis::triage::Symptom;
 use crate::session::faults::Fault;
 use crate::session::replay::causes::{Causes, Conclusion, Tested};
 use crate::session::replay::problem::TestedProblem;

@@ -2,13 +2,13 @@
 
 use super::details::Details;
 use super::{Report, harms, latency};
-use crate::insight::accounts::thresholds::is_remarkable;
-use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
-use crate::insight::judge::Outcome;
-use crate::insight::monitor::and_more;
-use crate::insight::triage::Symptom;
+use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::measurement::accounts::thresholds::is_remarkable;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::monitor::and_more;
+use crate::insight::verdict::caveat::{Caveat, CaveatKind};
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::problem::TestedProblem;
 use crate::text::number::{self, plural};

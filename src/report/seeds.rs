@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use crate::insight::events::message::count;
-use crate::insight::judge::Outcome;
+use crate::insight::observation::events::message::count;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::text::number;
 use crate::text::strings::abridged;
 

@@ -13,7 +13,7 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::insight::exposition::Profile;
+use crate::insight::observation::exposition::Profile;
 use crate::session::Session;
 
 use http::{Request, Response, Server, Status};
@@ -25,7 +25,7 @@ pub struct Exporter {
     server: Server,
     latest: Arc<Mutex<Option<Arc<Scrape>>>>,
     /// Replaces each run's profile. Only the released API sets this and `labels`.
-    pub(crate) profile: Option<Profile>,
+    pub profile: Option<Profile>,
     /// `NAME=VALUE` labels in addition to each run's.
     pub(crate) labels: Vec<String>,
 }

@@ -3,7 +3,6 @@
 //! Invariants: tracing does not affect the run; only one line is held in memory; a trace that its
 //! limit truncated says so in its last line.
 
-mod compat;
 pub mod entity;
 mod fields;
 mod line;
@@ -14,8 +13,8 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
-use crate::insight::events::kind::FactKind;
-use crate::insight::events::row::Event;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::row::Event;
 use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::fact::Fact;

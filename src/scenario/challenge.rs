@@ -5,9 +5,9 @@ pub(crate) mod limit;
 
 use std::sync::Arc;
 
-use super::Loaded;
+use super::Scenario;
 use crate::command::Names;
-use crate::insight::expect::spec::Spec;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
@@ -109,7 +109,7 @@ impl Challenge {
     }
 }
 
-impl Loaded {
+impl Scenario {
     /// The same scenario, with producers that would start only after its end.
     pub(crate) fn without_producers(&self) -> Self {
         let mut idle = self.clone();
@@ -117,7 +117,7 @@ impl Loaded {
         for producer in &mut config.producers {
             producer.start = SimTime::ZERO + config.duration + SimSpan::from_seconds(1);
         }
-        Arc::make_mut(&mut idle.scenario).config = Arc::clone(&idle.setup.config);
+        idle.config = Arc::clone(&idle.setup.config);
         idle
     }
 }

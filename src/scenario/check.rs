@@ -11,7 +11,7 @@ use crate::text::strings::{append, escaped};
 use super::problem::Paint;
 use super::select::{self, scenarios_in};
 use super::sources::Source;
-use super::{Loaded, Overrides, Problems, open, open_producer_file, served};
+use super::{Overrides, Problems, Scenario, open, open_producer_file, served};
 
 /// A larger file is not read just to tell its kind.
 const SNIFFED_BYTES_MAX: u64 = 1 << 20;
@@ -64,7 +64,7 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
 }
 
 /// Loads a scenario, and again with each suggestion of its lesson.
-fn open_with_suggestions(source: &Source) -> Result<Loaded, Problems> {
+fn open_with_suggestions(source: &Source) -> Result<Scenario, Problems> {
     let scenario = open(source.clone(), &Overrides::default())?;
     // A changed lesson need not accept the suggestions.
     if scenario.lesson_changed_from().is_none() {

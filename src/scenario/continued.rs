@@ -8,8 +8,6 @@
 //! Invariant: every candidate text is verified. `continues` checks that the reloaded text gives the
 //! same run.
 
-mod compat;
-
 use std::path::Path;
 use std::sync::Arc;
 
@@ -17,19 +15,19 @@ use crate::command::render_action;
 use crate::compact::Sort;
 use crate::rehearsal::log::Scheduled;
 use crate::sim::command::Command;
-use crate::sim::extension::{Operation, Setup};
+use crate::sim::command::operation::Operation;
+use crate::sim::extension::Setup;
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
 
 use super::relocate::{Relocation, reference};
 use super::tree::quoted;
-use super::{Loaded, Scenario, Source, library, secrets};
+use super::{Scenario, Source, library, secrets};
 
-pub use crate::os::output::folder_of;
-pub use compat::{Typed, is_same, texts};
+use crate::os::output::folder_of;
 
 /// Candidate texts for a file at `path` that reproduces the run, best first.
-pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) -> Vec<String> {
+pub(crate) fn candidates(scenario: &Scenario, typed: &[Scheduled], path: &Path) -> Vec<String> {
     let folder = folder_of(path);
     // A bare name resolves to a file in the same folder, and a file cannot extend itself.
     let is_itself = |parent: &String| {
@@ -42,9 +40,8 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
         to: Some(folder),
     };
     let mut scenario = scenario.clone();
-    let moved = Arc::make_mut(&mut scenario.scenario);
-    moved.text = relocation.document(&moved.text);
-    for set in &mut moved.origin.overrides.set {
+    scenario.text = relocation.document(&scenario.text);
+    for set in &mut scenario.origin.overrides.set {
         *set = relocation.set(set);
     }
     let scenario = &mut scenario;
@@ -60,11 +57,7 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     texts.push(whole(scenario, &timeline.typed));
     texts.push(whole(scenario, &timeline.all()));
     // A what-if can leave out commands of the original's timeline.
-    Arc::make_mut(&mut scenario.scenario)
-        .origin
-        .overrides
-        .set
-        .push(timeline.as_override());
+    scenario.origin.overrides.set.push(timeline.as_override());
     let none = Timeline::default();
     let extended = parents
         .iter()
@@ -100,7 +93,7 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> 
 }
 
 /// Whether two scenarios give the same run.
-pub(crate) fn is_same_run(one: &Loaded, other: &Loaded) -> bool {
+pub(crate) fn is_same_run(one: &Scenario, other: &Scenario) -> bool {
     continues(&one.setup, &other.setup, &[])
 }
 
@@ -135,7 +128,7 @@ struct Timeline {
 }
 
 impl Timeline {
-    fn of(scenario: &Loaded, typed: &[Scheduled]) -> Self {
+    fn of(scenario: &Scenario, typed: &[Scheduled]) -> Self {
         // Commands may name partitions that other commands add.
         let mut names = scenario.names();
         let end = SimTime::ZERO + scenario.config.duration;

@@ -1,8 +1,8 @@
 //! Turns on record history for the topics whose keys a command may move to other partitions,
 //! whether the command is in the timeline or typed.
 
-use super::Loaded;
-use crate::insight::placing::placers;
+use super::Scenario;
+use crate::insight::observation::placing::placers;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::config::buffer_limit::peak_rate;
@@ -75,7 +75,7 @@ fn keyed_records(config: &Config) -> u64 {
     records.fold(0, u64::saturating_add)
 }
 
-impl Loaded {
+impl Scenario {
     /// The values of `--set` that keep this run's history where a file with these operations would
     /// derive another, as after a command that moved keys was left out or rewound.
     pub(crate) fn history_overrides<'a>(

@@ -2,7 +2,7 @@
 //! and the lesson that follows.
 
 use crate::command::prompt::table::Change;
-use crate::insight::judge::gauge::GaugeSpec;
+use crate::insight::verdict::expect::judge::gauge::GaugeSpec;
 
 /// The least share by which `lowers` and `raises` change a value.
 const CHANGE_MIN: f64 = 0.1;

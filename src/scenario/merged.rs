@@ -9,11 +9,11 @@ use crate::sim::config::environment::{ClientIndex, FailedSend};
 
 use super::problem::{Diagnostics, Problems};
 use super::sources::Sources;
-use super::{Loaded, Source, extend, secrets, set, tree};
+use super::{Scenario, Source, extend, secrets, set, tree};
 
 /// The scenario as TOML, with secrets masked. The settings of each producer's `config-file`
 /// replace the reference to it; other paths stay as they are written.
-pub(crate) fn text(scenario: &Loaded) -> String {
+pub(crate) fn text(scenario: &Scenario) -> String {
     let mut root = document_with(&scenario.origin.source, &overrides(scenario));
     if scenario.lesson_changed_from().is_some() {
         // In one file, they would claim to describe the changed run.
@@ -32,13 +32,13 @@ pub(crate) fn text(scenario: &Loaded) -> String {
 }
 
 /// The scenario's `--set` and `--seed`, as values of `set`.
-pub(super) fn overrides(scenario: &Loaded) -> Vec<String> {
+pub(super) fn overrides(scenario: &Scenario) -> Vec<String> {
     let overrides = &scenario.origin.overrides;
     let seed = overrides.seed.map(|it| format!("scenario.seed={it}"));
     overrides.set.iter().cloned().chain(seed).collect()
 }
 
-fn inline_config_file(table: &mut Table, scenario: &Loaded) {
+fn inline_config_file(table: &mut Table, scenario: &Scenario) {
     if !table.contains_key("config-file") {
         return;
     }

@@ -1,7 +1,7 @@
 //! Generates the Markdown reference of the scenario file format from its schema.
 
 use crate::command::units::Quantity;
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::text::strings::{append, listed};
 
 use super::fields::{Field, Kind, Presence, ROOT, TableSpec};

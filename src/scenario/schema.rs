@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 use strum::VariantArray;
 
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::text::strings::append;
 
 use super::fields::{Field, Kind, Merge, Presence, ROOT, TableSpec};

@@ -2,8 +2,6 @@
 //!
 //! An existing path wins over the name of a built-in scenario.
 
-mod compat;
-
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,11 +11,9 @@ use crate::compact::Sort;
 use crate::explain;
 use crate::os::progress::loading;
 use crate::scenario::served::suggest_serve;
-use crate::scenario::{Clients, Loaded, Overrides, Problems, Source, library, open, open_for};
+use crate::scenario::{Clients, Overrides, Problems, Scenario, Source, library, open, open_for};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
-
-pub use compat::load_one;
 
 /// The maximum depth of nested folders that is searched.
 const FOLDER_DEPTH_MAX: usize = 16;
@@ -45,7 +41,7 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 }
 
 /// Loads the single scenario that `wanted` names. The error is ready to print.
-pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
+pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
     open_source(Clients::Simulated, one(wanted)?, overrides)
 }
 
@@ -54,7 +50,7 @@ pub(crate) fn open_source(
     clients: Clients,
     source: Source,
     overrides: &Overrides,
-) -> Result<Loaded, String> {
+) -> Result<Scenario, String> {
     let paint = crate::os::paint_for(&std::io::stderr());
     let name = shown(&source);
     let overrides = overrides.clone();
@@ -68,7 +64,7 @@ pub(crate) fn open_source(
     loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
 }
 
-fn open_simulated(source: &Source, overrides: &Overrides) -> Result<Loaded, Problems> {
+fn open_simulated(source: &Source, overrides: &Overrides) -> Result<Scenario, Problems> {
     open(source.clone(), overrides).map_err(|problems| suggest_serve(problems, source, overrides))
 }
 
@@ -92,7 +88,7 @@ pub(crate) fn open_until(
     source: &Source,
     mut overrides: Overrides,
     until: Option<SimSpan>,
-) -> Result<Loaded, Problems> {
+) -> Result<Scenario, Problems> {
     let scenario = open_simulated(source, &overrides)?;
     overrides.until =
         until.filter(|until| *until == SimSpan::ZERO || scenario.config.duration < *until);

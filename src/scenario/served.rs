@@ -6,13 +6,13 @@ pub(crate) mod placeholders;
 
 use std::sync::Arc;
 
-use super::{Clients, Loaded, Overrides, Problems, Source, open_for};
-use crate::insight::events::kind::FactKind;
-use crate::insight::expect::expectation::{Check, EventKind, Window};
-use crate::insight::expect::limit::LimitKind;
-use crate::insight::expect::spec::Spec;
-use crate::insight::metrics::pattern;
-use crate::insight::outcome::RecordOutcome;
+use super::{Clients, Overrides, Problems, Scenario, Source, open_for};
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::metrics::pattern;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::verdict::expect::expectation::{Check, EventKind, Window};
+use crate::insight::verdict::expect::limit::LimitKind;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::environment::ClientIndex;
@@ -47,7 +47,7 @@ fn with_producer(overrides: &Overrides, name: &str) -> Overrides {
 pub(super) fn open_if_for_serve(
     source: &Source,
     overrides: &Overrides,
-) -> Option<Result<Loaded, Problems>> {
+) -> Option<Result<Scenario, Problems>> {
     if is_pipe(source) {
         return None;
     }
@@ -76,7 +76,7 @@ pub(super) fn open_if_for_serve(
 }
 
 /// Loads a file as `kdrill serve --suite --fault` does, if it is a fault.
-pub(super) fn open_if_fault(source: &Source) -> Option<Result<Loaded, Problems>> {
+pub(super) fn open_if_fault(source: &Source) -> Option<Result<Scenario, Problems>> {
     let example = match source {
         Source::Path(path) if !is_pipe(source) => fault::example_of(path)?,
         _ => return None,
@@ -215,7 +215,7 @@ impl Served {
     }
 }
 
-impl Loaded {
+impl Scenario {
     /// Replaces this producer with real clients. A service name means its first instance.
     pub(crate) fn served(mut self, name: &str, is_open_ended: bool) -> Result<Self, String> {
         let producer = self.find_producer(name)?;
@@ -235,9 +235,9 @@ impl Loaded {
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
             self = wider;
         }
-        let served = Served::new(&self.specs, producer, &self.setup, is_open_ended);
+        let served = Served::new(&self.expectations, producer, &self.setup, is_open_ended);
         // Until the timeline starts, every time is out of reach.
-        self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
+        self.expectations = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
         self.setup.external = Some(producer);
         // Tracking more keys takes a replay.
@@ -248,18 +248,14 @@ impl Loaded {
         let host = self.setup.environment.clients.entry(client);
         host.or_default().principal = principal;
         self.edit_config(|config| give_way(config, producer));
-        let scenario = Arc::make_mut(&mut self.scenario);
-        scenario.plan = None;
+        self.plan = None;
         // The settings of its table still hold for a service's other instances.
         let own = Service {
             name: name.to_owned(),
             producers: producer.0..producer.0 + 1,
         };
         if self.setup.focus.services().contains(&own) {
-            let mut about = std::mem::take(&mut self.note_producers).into_iter();
-            scenario
-                .notes
-                .retain(|_| about.next().flatten() != Some(producer));
+            self.notes.retain(|note| note.producer != Some(producer));
         }
         // A rehearsal, captions and a challenge are written for the simulated producer.
         (self.playbook, self.narration, self.challenge) = Default::default();

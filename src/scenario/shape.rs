@@ -7,7 +7,7 @@ use strum::VariantNames;
 
 use crate::command::units::{self, Flaw, Quantity, QuantityError};
 use crate::import::unsupported::client_advice;
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{DURATION_MAX, RATE_MAX};
 use crate::text::strings::{escaped, is_harmless, listed, nearest};

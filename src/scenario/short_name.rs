@@ -10,7 +10,7 @@ use super::read::table_spec;
 use super::secrets::redact_override;
 use super::set::{name_of, set_value};
 use super::tree::{Node, Table};
-use crate::insight::expect::limit::LimitKind;
+use crate::insight::verdict::expect::limit::LimitKind;
 use crate::kafka::config::catalog::Component;
 
 /// The arrays of tables whose keys have short names, apart from loads.

@@ -47,7 +47,7 @@ fn load_with(text: &str, set: &[&str]) -> Result<Scenario, Problems> {
         set,
         ..Overrides::default()
     };
-    load(
+    open(
         Source::Text {
             name: "small.toml".into(),
             text: text.into(),

@@ -26,15 +26,15 @@ use regex::{Captures, Regex};
 use toml::{Table, Value};
 
 use crate::command::units::show_duration;
-use crate::insight::metrics::registry::Scope;
-use crate::insight::monitor::Setup;
+use crate::insight::observation::metrics::registry::Scope;
+use crate::insight::observation::monitor::Setup;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
 
 use super::fields::ROOT;
 use super::merged::{document, document_with};
-use super::{Loaded, Overrides, Source, open};
+use super::{Overrides, Scenario, Source, open};
 use kept::Kept;
 use needs::Need;
 use phrases::Rewriter;
@@ -71,7 +71,7 @@ pub(crate) fn is_portable(incident: &Source) -> bool {
 /// An incident with its roles.
 #[derive(Clone)]
 pub(crate) struct Incident {
-    loaded: Loaded,
+    loaded: Scenario,
     document: Table,
     roles: Roles,
     kept: Kept,
@@ -83,7 +83,7 @@ pub(crate) struct Incident {
 
 impl Incident {
     /// Fails if `[portable]` excludes the host, or names something that the incident lacks.
-    pub(crate) fn new(mut loaded: Loaded, host: &Host, variant: u64) -> Result<Self, String> {
+    pub(crate) fn new(mut loaded: Scenario, host: &Host, variant: u64) -> Result<Self, String> {
         let source = loaded.origin.source.clone();
         let mut document = document(&source);
         let portable = table(&document, "portable");

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Session;
 use crate::command::units::duration;
 use crate::compact::push_new;
-use crate::insight::why::Demand;
+use crate::insight::diagnosis::why::Demand;
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
 use crate::sim::workload::payload;
@@ -98,7 +98,7 @@ impl Assumptions {
             unlimited.push(Resource::Cpus);
         }
         Self {
-            guesses: session.loaded().guesses.clone(),
+            guesses: session.scenario().guesses.clone(),
             unlimited,
             simplifications: Vec::new(),
         }

@@ -8,12 +8,12 @@ use super::until::Stride;
 use super::{Memory, Session};
 use crate::command::prompt;
 use crate::command::prompt::table::{Line, WhatIf};
-use crate::insight::expect::judge::{Judgement, Outcome};
+use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::challenge::limit::Reading;
 use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::scenario::secrets::redact_override;
-use crate::scenario::{self, Loaded, Overrides};
+use crate::scenario::{self, Overrides, Scenario};
 
 /// One goal, constraint or prediction choice, with its outcome in the run.
 #[derive(Clone, Debug, PartialEq)]
@@ -57,12 +57,12 @@ impl Assessment {
 
 /// Runs the unchanged scenario, and judges each choice and each goal in it.
 pub(crate) fn outcome(
-    scenario: &Loaded,
+    scenario: &Scenario,
     challenge: &Challenge,
 ) -> Result<(Vec<Check>, Vec<Check>), Interrupted> {
     let mut configured = scenario.clone();
     let choices = challenge.choices.iter().map(|it| &it.spec);
-    configured.specs = choices.chain(&*scenario.specs).cloned().collect();
+    configured.expectations = choices.chain(&*scenario.expectations).cloned().collect();
     let mut session = Session::open(configured, Memory::ForwardsOnly);
     session.run_to("judging the prediction", session.end())?;
     let mut choices = session.checks();

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::compact::{Sort, SortedMap, push_new};
-use crate::insight::events::action;
-use crate::insight::triage::ProblemHarm;
+use crate::insight::diagnosis::triage::ProblemHarm;
+use crate::insight::observation::events::action;
 use crate::rehearsal::log::Scheduled;
 use crate::remedy::Remedy;
 use crate::remedy::repair::repair_of;
@@ -212,7 +212,7 @@ impl Session {
             line: render_action(operation, &self.names),
             operation: Arc::new(operation.clone()),
         });
-        let typed = self.command_log().schedule().iter().cloned();
+        let typed = self.journal().iter().cloned();
         let mut commands: Vec<_> = timeline.chain(typed).collect();
         let config = self.simulation.config();
         commands.retain(|command| {

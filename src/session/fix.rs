@@ -20,12 +20,12 @@ mod transactions;
 use super::Session;
 use super::faults::Fault;
 use crate::compact::{Sort, push_new};
-use crate::insight::hazard::Hazard;
-use crate::insight::triage::{Class, Finding, ProblemHarm, Symptom, Triage};
-use crate::insight::warning::Warning;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::triage::{Class, Finding, ProblemHarm, Symptom, Triage};
+use crate::insight::diagnosis::warning::Warning;
+use crate::insight::diagnosis::why::Mechanism;
+use crate::insight::measurement::hazard::Hazard;
 use crate::remedy::{self, Approach, Remedy};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
 use crate::sim::fact::symptom::SymptomKind;
@@ -61,7 +61,7 @@ pub(crate) struct Fix {
 }
 
 impl Fix {
-    pub(crate) fn suggested(suggestion: &Suggestion, scenario: &Loaded) -> Self {
+    pub(crate) fn suggested(suggestion: &Suggestion, scenario: &Scenario) -> Self {
         Self {
             suggestion: Some(suggestion.clone()),
             ..Self::of_changes(suggestion.changes.clone(), scenario)
@@ -69,7 +69,7 @@ impl Fix {
     }
 
     /// `changes` are paths of `--set` and their values.
-    pub(crate) fn of_changes(changes: Vec<(String, String)>, scenario: &Loaded) -> Self {
+    pub(crate) fn of_changes(changes: Vec<(String, String)>, scenario: &Scenario) -> Self {
         let document = &scenario.document;
         let target = |(path, _): &(String, String)| Target::of(path, document);
         let mut shown = Vec::new();

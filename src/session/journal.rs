@@ -1,22 +1,14 @@
 //! A session's command journal: records commands, and submits them to the engine when they are due.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use crate::command::{CommandProblem, render_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
-use crate::rehearsal::typed::Deed;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::{JournalEntry, Session};
-
-/// The public API's views of the command log, each built on first use.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Views {
-    pub(super) journal: OnceLock<Vec<JournalEntry>>,
-    pub(super) deeds: OnceLock<Vec<Deed>>,
-}
+use super::Session;
 
 impl Session {
     /// The operator's commands. After a rewind, this includes those that will be replayed.
@@ -24,8 +16,13 @@ impl Session {
         &self.spec.attempt.log
     }
 
-    pub(super) fn log_mut(&mut self) -> &mut CommandLog {
-        self.views = Views::default();
+    /// The operations that typed commands have given to the engine, or will give, in time order.
+    #[doc(hidden)]
+    pub fn journal(&self) -> &[Scheduled] {
+        self.command_log().schedule()
+    }
+
+    pub(super) const fn log_mut(&mut self) -> &mut CommandLog {
         &mut self.spec.attempt.log
     }
 

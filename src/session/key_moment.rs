@@ -2,10 +2,10 @@
 //! demos stop there.
 
 use super::Session;
-use crate::insight::metrics::metric::{GroupFigure, Metric, OwnFigure};
-use crate::insight::metrics::series::Series;
-use crate::insight::triage::{Class, ProblemHarm, Symptom, SymptomPart, Triage};
-use crate::insight::warning::Subject;
+use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom, SymptomPart, Triage};
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::observation::metrics::metric::{GroupFigure, Metric, OwnFigure};
+use crate::insight::observation::metrics::series::Series;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A delay or lag is at its height from this share of its peak on. The peak itself is often the

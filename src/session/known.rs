@@ -3,7 +3,7 @@
 //!
 //! The run is deterministic, so it repeats itself up to that time. A new command invalidates both.
 
-use crate::insight::events::log::Marker;
+use crate::insight::observation::events::log::Marker;
 use crate::sim::time::SimTime;
 
 /// The progress of a run that survives a rewind.

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use super::Session;
 use crate::command::render_action;
-use crate::insight::real_clients::{Gauge, RealClients, TimelineStart};
+use crate::insight::observation::real_clients::{Gauge, RealClients, TimelineStart};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::served::{Served, placeholders};
 use crate::sim::command::operation::Operation;

@@ -10,15 +10,15 @@ use crate::os::interrupt::Interrupted;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
 use crate::rehearsal::{Mode, Rehearsal};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 
 impl Session {
     /// A run of a scenario without goals, whose handover compares it with the cluster at `begins`.
-    pub(crate) fn for_maintenance(scenario: Loaded, begins: SimTime, memory: Memory) -> Self {
+    pub(crate) fn for_maintenance(scenario: Scenario, begins: SimTime, memory: Memory) -> Self {
         let spec = RunSpec {
             maintenance: Some(begins),
-            ..RunSpec::new(scenario)
+            ..RunSpec::new(scenario.into())
         };
         Self::start(spec, memory)
     }
@@ -26,7 +26,7 @@ impl Session {
     /// Planned maintenance for the dashboard, at its beginning. Actions have the delays of `mode`,
     /// but nothing is hidden.
     pub(crate) fn for_stepping(
-        scenario: Loaded,
+        scenario: Scenario,
         begins: SimTime,
         mode: Mode,
     ) -> Result<Self, Interrupted> {
@@ -55,7 +55,7 @@ impl Session {
     }
 
     /// Another scenario at time zero, with this run's commands still to come.
-    pub(crate) fn rerun_in(&self, scenario: Loaded) -> Self {
+    pub(crate) fn rerun_in(&self, scenario: Scenario) -> Self {
         Self::start(self.spec.with_scenario(scenario), Memory::ForwardsOnly)
     }
 }

@@ -42,7 +42,7 @@ impl Session {
         let spec = &self.spec;
         let lesson = spec.scenario.changes.lesson.as_ref()?;
         let typed = spec.typed().next().map(|it| it.at);
-        let schedule = self.command_log().schedule();
+        let schedule = self.journal();
         let omitted = spec
             .omitted
             .iter()
@@ -149,7 +149,7 @@ impl Session {
                 .insight
                 .judgements()
                 .iter()
-                .all(|it| it.outcome == crate::insight::Outcome::Held)
+                .all(|it| it.outcome == crate::insight::verdict::expect::judge::Outcome::Held)
     }
 
     /// The caption at the end of the run.

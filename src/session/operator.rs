@@ -12,7 +12,7 @@ use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::show_duration;
 use crate::command::{self, CommandProblem, Problem};
 use crate::compact::Sort;
-use crate::insight::overview::board::{Board, Table};
+use crate::insight::observation::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind};

@@ -3,7 +3,7 @@
 //! The runs are compared by their event digests. They are identical up to the divergence, and
 //! independent after it.
 
-use crate::insight::events::message::sentence;
+use crate::insight::observation::events::message::sentence;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 

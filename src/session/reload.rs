@@ -5,19 +5,19 @@ use super::spec::RunSpec;
 use super::{Memory, Session};
 use crate::command::{Names, parse_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
-use crate::scenario::{Flag, Loaded, Overrides};
+use crate::scenario::{Flag, Overrides, Scenario};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
 impl Session {
     /// Whether `loaded` comes from other file contents than this run.
-    pub(crate) fn is_edited_in(&self, loaded: &Loaded) -> bool {
+    pub(crate) fn is_edited_in(&self, loaded: &Scenario) -> bool {
         let own = &self.spec.scenario;
         own.text != loaded.text || loaded.snapshot.edited_since(&own.snapshot).next().is_some()
     }
 
     /// Names a flag that undoes an edit from this run's files to those of `loaded`.
-    pub(crate) fn overridden_edit(&self, loaded: &Loaded) -> Option<String> {
+    pub(crate) fn overridden_edit(&self, loaded: &Scenario) -> Option<String> {
         let overrides = &loaded.origin.overrides;
         let sets = overrides.set.iter().cloned();
         let sets = sets.map(|set| Flag { name: "--set", set });
@@ -41,9 +41,9 @@ impl Session {
 
     /// A new run of the edited scenario at time zero. It drops the earlier what-ifs, which could
     /// hide the edit, and the typed commands that no longer apply. Its label names all of that.
-    pub(crate) fn reloaded(&self, loaded: Loaded) -> Self {
+    pub(crate) fn reloaded(&self, loaded: Scenario) -> Self {
         let old = &self.spec;
-        let (log, dropped) = retyped(self.command_log().schedule(), &loaded.config);
+        let (log, dropped) = retyped(self.journal(), &loaded.config);
         let mut changes: Vec<_> = dropped
             .iter()
             .map(|it| format!("without {}", it.line))
@@ -62,7 +62,7 @@ impl Session {
             .collect();
         let label = summarized(changes.iter().chain(&files).map(String::as_str));
 
-        let mut spec = RunSpec::new(loaded.clone());
+        let mut spec = RunSpec::new(loaded.clone().into());
         spec.attempt.log = log;
         spec.what_ifs.clone_from(&old.what_ifs);
         spec.what_ifs
@@ -74,18 +74,17 @@ impl Session {
     }
 
     /// This run in a changed scenario. With other hosts, its commands are parsed again.
-    pub(super) fn spec_for(&self, scenario: Loaded) -> RunSpec {
+    pub(super) fn spec_for(&self, scenario: Scenario) -> RunSpec {
         let mut spec = self.spec.clone();
         if !scenario.has_hosts_of(&spec.scenario) {
-            (spec.attempt.log, _) = retyped(self.command_log().schedule(), &scenario.config);
+            (spec.attempt.log, _) = retyped(self.journal(), &scenario.config);
         }
         spec.with_scenario(scenario)
     }
 
     /// Whether the indexes in a command or a metric mean the same in both runs.
     pub(crate) fn is_aligned_with(&self, other: &Self) -> bool {
-        self.spec.scenario.has_hosts_of(&other.spec.scenario)
-            && self.command_log().schedule() == other.command_log().schedule()
+        self.spec.scenario.has_hosts_of(&other.spec.scenario) && self.journal() == other.journal()
     }
 }
 
@@ -139,7 +138,7 @@ mod tests {
     use crate::scenario::{Source, open};
     use crate::sim::time::SimSpan;
 
-    fn flagged(cluster: &str) -> Loaded {
+    fn flagged(cluster: &str) -> Scenario {
         let source = Source::Text {
             name: "flagged".to_owned(),
             text: format!(

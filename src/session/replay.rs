@@ -27,11 +27,11 @@ use super::snapshot::Effort;
 use super::until::Stride;
 use super::{Memory, Session};
 use crate::compact::Sort;
+use crate::insight::diagnosis::triage::{Symptom, Triage};
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::{Symptom, Triage};
 use crate::os::interrupt;
 use crate::os::task::{Task, cores};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use outcome::ReplayOutcome;
@@ -326,7 +326,7 @@ impl<'a> Replayer<'a> {
     fn open(&self, variation: &Variation) -> Result<Session, Skipped> {
         let spec = &self.run.spec;
         let mut scenario = match &variation.overrides[..] {
-            [] => Loaded::clone(&spec.scenario),
+            [] => Scenario::clone(&spec.scenario),
             sets => spec
                 .scenario
                 .with_sets(sets)

@@ -6,13 +6,12 @@
 use std::fmt;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use tempfile::{NamedTempFile, PersistError};
 
-use crate::os::output::unused_names;
+use crate::os::output::{folder_of, unused_names};
 use crate::scenario::continued::{self};
-use crate::scenario::{Loaded, Overrides, Source, open};
+use crate::scenario::{Overrides, Scenario, Source, open};
 
 use super::Session;
 
@@ -75,12 +74,12 @@ impl Session {
 
     /// A temporary file beside `path` that was read back and reproduces the run.
     fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
-        let mut scenario = Loaded::clone(&self.spec.scenario);
+        let mut scenario = Scenario::clone(&self.spec.scenario);
         scenario
             .setup
             .timeline
             .retain(|(at, operation)| !self.spec.omits(*at, operation));
-        let overrides = &mut Arc::make_mut(&mut scenario.scenario).origin.overrides;
+        let overrides = &mut scenario.origin.overrides;
         overrides.set.extend(self.detail_overrides());
         let typed: Vec<_> = self.spec.typed().cloned().collect();
         for text in continued::candidates(&scenario, &typed, path) {
@@ -117,7 +116,7 @@ fn with_extension(path: &Path) -> PathBuf {
 
 /// Writes `text` to a temporary file beside `path`.
 fn write_temporary(path: &Path, text: &str) -> io::Result<NamedTempFile> {
-    let folder = continued::folder_of(path);
+    let folder = folder_of(path);
     if !folder.is_dir() {
         return Err(io::Error::new(ErrorKind::NotFound, "no such directory"));
     }

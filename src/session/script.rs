@@ -4,7 +4,7 @@
 use crate::command::prompt;
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::insight::comparison::Summary;
-use crate::insight::delay;
+use crate::insight::measurement::delay;
 use crate::insight::run_summary::RunSummary;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;

@@ -58,7 +58,7 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::expect::judge::Outcome;
+    use crate::insight::verdict::expect::judge::Outcome;
     use crate::os::interrupt::{self, Interrupted};
     use crate::scenario::{Overrides, Source, open};
     use crate::session::Memory;

@@ -197,7 +197,7 @@ impl Backend for Session {
     }
 
     fn changes(&self) -> usize {
-        self.command_log().schedule().len()
+        self.journal().len()
     }
 
     fn is_rehearsal(&self) -> bool {

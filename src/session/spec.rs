@@ -8,7 +8,7 @@ use crate::os::interrupt::Interrupted;
 use crate::rehearsal::attempt::Attempt;
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::document::Difference;
-use crate::scenario::{Loaded, focus_override};
+use crate::scenario::{Scenario, focus_override};
 use crate::sim::command::operation::Operation;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
@@ -17,7 +17,7 @@ use crate::sim::time::SimTime;
 #[derive(Clone, Debug)]
 pub(super) struct RunSpec {
     /// The files, with the settings, seed, duration and focus that override them.
-    pub(super) scenario: Arc<Loaded>,
+    pub(super) scenario: Arc<Scenario>,
     /// The mode and the command log, even if the run is not a rehearsal.
     pub(super) attempt: Attempt,
     /// Commands of the timeline or the log that are left out.
@@ -33,10 +33,10 @@ pub(super) struct RunSpec {
 }
 
 impl RunSpec {
-    pub(super) fn new(scenario: Loaded) -> Self {
+    pub(super) fn new(scenario: Arc<Scenario>) -> Self {
         Self {
             opened_with: scenario.changes.from_base.clone(),
-            scenario: Arc::new(scenario),
+            scenario,
             attempt: Attempt::default(),
             omitted: Vec::new(),
             what_ifs: Vec::new(),
@@ -47,7 +47,7 @@ impl RunSpec {
 
     /// The same commands and omissions in another scenario, which gets the key tracking and focus
     /// that they need.
-    pub(super) fn with_scenario(&self, scenario: Loaded) -> Self {
+    pub(super) fn with_scenario(&self, scenario: Scenario) -> Self {
         let prepared = self.prepared(&scenario);
         Self {
             scenario: Arc::new(prepared.unwrap_or(scenario)),
@@ -55,8 +55,8 @@ impl RunSpec {
         }
     }
 
-    /// [`Loaded::prepared_for`] the typed commands.
-    pub(super) fn prepared(&self, scenario: &Loaded) -> Option<Loaded> {
+    /// [`Scenario::prepared_for`] the typed commands.
+    pub(super) fn prepared(&self, scenario: &Scenario) -> Option<Scenario> {
         let typed = self.attempt.log.schedule().iter();
         let typed: Vec<_> = typed.map(|it| &*it.operation).collect();
         if typed.is_empty() {
@@ -150,7 +150,7 @@ impl Session {
 
     /// Replays the run up to now in a more detailed form of its scenario. An interruption leaves
     /// the run unchanged.
-    pub(super) fn replay_as(&mut self, scenario: Loaded) -> Result<(), Interrupted> {
+    pub(super) fn replay_as(&mut self, scenario: Scenario) -> Result<(), Interrupted> {
         let mut next = self.successor(self.spec.with_scenario(scenario), self.snapshots.memory);
         next.run_to("replaying in more detail", self.now())?;
         if self.is_on_call() && self.called_at().is_some() {

@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use crate::insight::monitor::Monitor;
+use crate::insight::observation::monitor::Monitor;
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::Mode;
 use crate::rehearsal::playbook::{Playbook, Predicate};
 use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::command::Command;
 use crate::sim::time::SimTime;
 
@@ -21,7 +21,7 @@ impl Session {
     /// A trial at the first page, or at the last sample before one of `lines` is due. Clones of it
     /// can [`play`](Self::play) any of these lines.
     pub(crate) fn trial(
-        scenario: Loaded,
+        scenario: Scenario,
         mode: Mode,
         lines: &[ScriptLine],
     ) -> Result<Self, Interrupted> {
@@ -69,7 +69,7 @@ impl Session {
     }
 
     /// Continues as `scenario`, which may differ only in its unavoidable records.
-    pub(crate) fn adopt(&mut self, scenario: Loaded) {
+    pub(crate) fn adopt(&mut self, scenario: Scenario) {
         self.spec.scenario = Arc::new(scenario);
         self.follow_playbook();
     }

@@ -42,9 +42,9 @@ impl Session {
     pub(crate) fn undo_last_change(&mut self) -> Option<TypedChange> {
         let change = self.last_change().filter(|_| self.snapshots.are_kept())?;
         let (kept, _) = self.last_changing_input()?;
-        let before = self.command_log().schedule().to_vec();
+        let before = self.journal().to_vec();
         self.log_mut().keep_first(kept);
-        let after = self.command_log().schedule().iter();
+        let after = self.journal().iter();
         let common = after.zip(&before).take_while(|(a, b)| a == b).count();
 
         // A snapshot of the same instant may already have the command.

@@ -192,7 +192,7 @@ mod tests {
             );
             // The first checkpoint comes after one stride, which is at most one sample.
             assert!(session.now() <= SimTime::ZERO + session.spec.scenario.config.sample);
-            assert!(session.command_log().schedule().is_empty(), "{command}");
+            assert!(session.journal().is_empty(), "{command}");
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::command::{self, CommandProblem};
 use crate::kafka::config::shown;
 use crate::kafka::settings::CompressionType;
 use crate::os::interrupt::Interrupted;
-use crate::scenario::{self, Loaded, Overrides, Problems, quoted};
+use crate::scenario::{self, Overrides, Problems, Scenario, quoted};
 use crate::secrets::is_scenario_path;
 use crate::sim::command::deploy::{Deploy, generates_values};
 use crate::sim::config::{Call, Config, LoadConfig, Peer};
@@ -96,7 +96,7 @@ impl Session {
             let text = "a what-if cannot add, remove or rename brokers, topics or clients";
             return Err(problem(text).hint("compare such runs with `kdrill diff`"));
         }
-        let typed = self.command_log().schedule().iter();
+        let typed = self.journal().iter();
         let typed = typed.filter_map(|it| it.operation.command());
         loaded.config.check_buffer_limit(typed).map_err(problem)?;
 
@@ -261,8 +261,8 @@ impl Session {
         if self.simulation.focus() != other.simulation.focus() {
             self.focus_on(&other.spec.scenario.exact_clients())?;
         }
-        let commands = self.command_log().schedule();
-        let other_commands = other.command_log().schedule();
+        let commands = self.journal();
+        let other_commands = other.journal();
         let common = commands
             .iter()
             .zip(other_commands)
@@ -310,7 +310,7 @@ impl Session {
     }
 
     /// The scenario with these overrides in place of its own.
-    fn open_with(&self, set: Vec<String>) -> Result<Loaded, Problems> {
+    fn open_with(&self, set: Vec<String>) -> Result<Scenario, Problems> {
         let origin = &self.spec.scenario.origin;
         let overrides = Overrides {
             set,
@@ -321,7 +321,7 @@ impl Session {
 
     /// The scenario as its files give it. Fails if a program has changed it since loading it, which
     /// would look like a what-if's effect.
-    fn reopen_unchanged(&self) -> Result<Loaded, CommandProblem> {
+    fn reopen_unchanged(&self) -> Result<Scenario, CommandProblem> {
         if let Ok(reopened) = self.spec.scenario.with_sets(&self.detail_overrides())
             && let reopened = self.spec.prepared(&reopened).unwrap_or(reopened)
             && scenario::continued::is_same_run(&reopened, &self.spec.scenario)
@@ -336,7 +336,7 @@ impl Session {
     fn table_of<'a>(
         &self,
         producer: ProducerIndex,
-        scenario: &'a Loaded,
+        scenario: &'a Scenario,
     ) -> Result<&'a str, CommandProblem> {
         let service = scenario.setup.focus.service_of(producer);
         service.map(|service| service.name.as_str()).ok_or_else(|| {

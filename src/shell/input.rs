@@ -12,9 +12,8 @@ use regex::Regex;
 use super::machine::{Stop, invalid, unsupported};
 use super::nesting::{self, Nesting};
 use super::{support, work};
-use crate::command::prompt;
 use crate::command::prompt::table::{Line, SessionCommand};
-use crate::command::{self, Names, pipe, words};
+use crate::command::{self, Names, pipe, prompt, words};
 use crate::text::pattern::{compiled, is_in, pattern};
 
 pub(crate) const BYTES_MAX: usize = 64 << 10;

@@ -31,7 +31,7 @@ pub struct Output {
 
 impl Output {
     /// A copy, for consumers of the engine's own batch.
-    pub(crate) fn to_batch(&self) -> EventBatch {
+    pub fn to_batch(&self) -> EventBatch {
         let latencies = self.flows.iter().filter_map(|flow| match flow {
             Flow::Acknowledged(batch) => Some(RecordLatency::of_batch(batch)),
             _ => None,

@@ -32,8 +32,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::fact::Disconnect;
 use crate::sim::fact::log_event::{ConsumerEvent, NetworkEvent};
+use crate::sim::fact::{Disconnect, Exception, Fact};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
 
 use crate::kafka::settings::ConsumerSettings;
@@ -47,7 +47,6 @@ use crate::sim::consumer::membership::Membership;
 use crate::sim::consumer::metadata::Metadata;
 use crate::sim::consumer::metrics::Metrics;
 use crate::sim::consumer::subscription::Subscription;
-use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};

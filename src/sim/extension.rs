@@ -4,7 +4,6 @@
 //! Those types are exhaustive, so they never gain a field or variant. New engine inputs go into
 //! [`Setup`], new commands into [`Operation`] and new events into [`Occurrence`].
 
-mod compat;
 pub(crate) mod groups;
 
 use std::sync::Arc;
@@ -18,9 +17,8 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex,
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
 
-pub use crate::sim::command::operation::Operation;
-pub use crate::sim::fact::symptom::Symptom;
-pub use compat::Action;
+use crate::sim::command::operation::Operation;
+use crate::sim::fact::symptom::Symptom;
 
 /// Everything that a simulation is built from.
 #[derive(Clone, Debug, PartialEq)]

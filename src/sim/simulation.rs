@@ -37,13 +37,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
-use crate::sim::command::operation::RequestDelay;
+use crate::sim::command::operation::{Operation, RequestDelay};
 use crate::sim::command::tool::StoredQuotas;
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::focus::Focus;
 use crate::sim::config::{Config, Peer};
 use crate::sim::consumer::Consumer;
-use crate::sim::extension::{Operation, Setup};
+use crate::sim::extension::Setup;
 use crate::sim::fact::Fact;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};

@@ -1,6 +1,6 @@
 //! Input handling of the dashboard: translates keys and mouse events into messages.
 
-pub(super) mod bindings;
+pub mod bindings;
 pub mod key;
 pub mod keymap;
 pub mod line_edit;

@@ -8,7 +8,6 @@ pub(super) mod board;
 pub mod caption;
 pub mod card;
 pub mod cluster;
-mod compat;
 mod consumers;
 pub mod difference;
 pub(super) mod end_card;

@@ -4,7 +4,6 @@
 
 mod before;
 mod chart;
-mod compat;
 mod complete;
 mod console;
 mod controls;
@@ -39,7 +38,7 @@ use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::report::summary::summarized;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::frontend::input::signals;
@@ -61,8 +60,6 @@ use crate::tui::state::update::rehearsal::RehearsalMsg;
 use crate::tui::state::update::what_if::WhatIfMsg;
 use crate::tui::state::update::{Message, Task};
 
-pub use compat::Load;
-
 /// The simulated time between checks for new series to sample, when advancing without drawing.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
@@ -70,7 +67,7 @@ const SLICE_TIME: Duration = Duration::from_millis(40);
 const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 
 /// Opens a scenario by name, for a restart or the picker. The error is the text to show.
-pub(crate) type Loader<'a> = dyn Fn(&str) -> Result<Loaded, String> + 'a;
+pub type Loader<'a> = dyn Fn(&str) -> Result<Scenario, String> + 'a;
 
 /// Whether a frame may be drawn before the engine has reached the frame's target time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -191,7 +188,7 @@ impl Run {
     }
 
     /// Maps a key to an input in the current state.
-    pub(crate) fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
+    pub fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
         // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
         let is_line_feed = self.model.layer == Layer::Prompt
             && *key == KeyEvent::new(KeyCode::Char('j'), KeyModifiers::CONTROL);
@@ -206,7 +203,7 @@ impl Run {
 
     /// Applies an input and performs its effects on the session. Returns the effects that need the
     /// terminal or the user's files.
-    pub(crate) fn handle(&mut self, input: impl Into<InputMsg>, load: &Loader<'_>) -> Vec<Effect> {
+    pub fn handle(&mut self, input: impl Into<InputMsg>, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let was_going = self.model.life == Life::Going;
         let was_replaying = self.model.is_replaying();
@@ -327,7 +324,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
             run.session.attach_prompt();
-            let commands = run.session.command_log().schedule().to_vec();
+            let commands = run.session.journal().to_vec();
             if run.model.is_at_console() {
                 run.enter(&line, load);
             } else {
@@ -335,7 +332,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
                 run.dispatch(result, load);
                 run.begin_watch();
             }
-            if run.session.command_log().schedule() != commands {
+            if run.session.journal() != commands {
                 what_if::after_command(run);
             }
             rehearsing::conclude(run);
@@ -552,7 +549,7 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
             run.other = None;
             run.open_checklist();
             ask_for_series(&mut run.session);
-            let same = !before.is_edited_in(run.session.loaded());
+            let same = !before.is_edited_in(run.session.scenario());
             what_if::follow_edit(run, &before);
             if has_console {
                 run.open_console();
@@ -566,7 +563,7 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
                 .what_if_label(None)
                 .map_or("", |_| ", without the what-if");
             let text = format!("restarted with {what}{dropped}");
-            Msg::Restarted(match before.overridden_edit(run.session.loaded()) {
+            Msg::Restarted(match before.overridden_edit(run.session.scenario()) {
                 Some(flag) => format!("{text}, but {flag}"),
                 None => text,
             })

@@ -11,13 +11,12 @@ use super::context::Shared;
 use super::records::contents;
 use super::store::Store;
 use crate::compact::Sort;
-use crate::insight::interval::IntervalSet;
-use crate::insight::names;
-use crate::insight::real_clients::{ContentId, Contents, Count, Followed, repeats};
+use crate::insight::observation::interval::IntervalSet;
+use crate::insight::observation::names;
+use crate::insight::observation::real_clients::{ContentId, Contents, Count, Followed, repeats};
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
-use crate::sim::ids::GroupIndex;
-use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 
 const NOT_KEPT: &str = "some records were deleted, unreadable or beyond --max-stored";

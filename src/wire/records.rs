@@ -7,7 +7,7 @@ use bytes::{Buf, BufMut};
 
 use super::batch::Batch;
 use super::decode::varint;
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::real_clients::ContentId;
 use crate::kafka::settings::CompressionType;
 
 /// A batch that decompresses to more is not read.

@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use super::batch::Batch;
 use super::records::{contents, cut};
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::real_clients::ContentId;
 use crate::sim::external::Part;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::log::batches::LogBatch;

@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use super::context::{Context, Plan, text, unix_time};
 use super::decode::varint;
-use crate::insight::real_clients::{Gauge, PUSH_INTERVAL};
+use crate::insight::observation::real_clients::{Gauge, PUSH_INTERVAL};
 
 const PREFIX: &str = "org.apache.kafka.producer.";
 const AVAILABLE: &str = "buffer.available.bytes";

@@ -31,7 +31,7 @@ use kafka_protocol::messages::{self as m, ApiKey};
 use kafka_protocol::protocol::{Message, Request};
 
 use super::context::text;
-use crate::insight::real_clients::Gauge;
+use crate::insight::observation::real_clients::Gauge;
 use crate::sim::time::SimSpan;
 use client::{
     Cluster, PLAIN, fetch_request, frame, produce_request, records, timed_request, topic,

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::net::TcpStream;
 
-use clap::FromArgMatches;
-use kdrill::cli::{self, RunOptions};
+use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Paint, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
@@ -206,9 +205,8 @@ fn recorded(page: &Value) -> Option<Page> {
 }
 
 fn scrape(session: &Session, profile: &str, path: &str) -> Option<Page> {
-    let matches = cli::command().get_matches_from(["kdrill", "--naming", profile]);
-    let options = RunOptions::from_arg_matches(&matches).expect("valid options");
-    let exporter = options.serve(([127, 0, 0, 1], 0).into()).expect("a port");
+    let mut exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).expect("a port");
+    exporter.profile = profile.parse().ok();
     exporter.publish(session);
     let mut stream = TcpStream::connect(exporter.address()).expect("it listens");
     write!(stream, "GET /metrics/{path} HTTP/1.1\r\n\r\n").expect("it reads");

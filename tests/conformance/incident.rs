@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::LazyLock;
 
-use kdrill::scenario::{self, Loaded, Overrides, Paint, Source};
+use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::sim::fact::{Acknowledged, Fact, Flow, Stamped};
 use kdrill::sim::{Output, Simulation};
 use regex::Regex;
@@ -36,7 +36,7 @@ pub struct Run {
 }
 
 /// Loads a scenario; `rest` begins within `[scenario]`.
-pub fn open(seconds: f64, rest: &str) -> Loaded {
+pub fn open(seconds: f64, rest: &str) -> Scenario {
     let text = format!("[scenario]\ntitle = 'incident'\nduration = '{seconds:.3}s'\n{rest}");
     let name = "incident".to_owned();
     scenario::open(Source::Text { name, text }, &Overrides::default())
@@ -45,7 +45,7 @@ pub fn open(seconds: f64, rest: &str) -> Loaded {
 
 impl Run {
     pub fn new(seconds: f64, rest: &str) -> Self {
-        let mut simulation = Simulation::from_setup(open(seconds, rest).setup());
+        let mut simulation = Simulation::from_setup(&open(seconds, rest).setup);
         let _ = simulation.advance_to(simulation.end(), u64::MAX);
         let mut output = Output::default();
         simulation.drain(&mut output);

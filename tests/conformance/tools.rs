@@ -254,9 +254,9 @@ config = { enable.idempotence = true, batch.num.messages = 10, linger.ms = 500 }
 
 pub fn session_of(text: String) -> Session {
     let name = "tools".to_string();
-    let scenario = scenario::load(Source::Text { name, text }, &Overrides::default())
+    let scenario = scenario::open(Source::Text { name, text }, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    Session::with_memory(scenario.into(), Memory::ForwardsOnly)
+    Session::open(scenario, Memory::ForwardsOnly)
 }
 
 fn beside(golden: &Golden, case: &str, session: &mut Session) -> Comparison {

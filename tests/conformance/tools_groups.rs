@@ -93,7 +93,7 @@ config.partition.assignment.strategy = "org.apache.kafka.clients.consumer.RangeA
         );
     }
     let name = "groups".to_string();
-    let scenario = scenario::load(Source::Text { name, text }, &Overrides::default())
+    let scenario = scenario::open(Source::Text { name, text }, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    Session::with_memory(scenario.into(), Memory::ForwardsOnly)
+    Session::open(scenario, Memory::ForwardsOnly)
 }

@@ -26,7 +26,7 @@ pub fn scenario(duration: &str, rest: &str) -> Arc<Config> {
 }
 
 fn load(source: Source) -> Arc<Config> {
-    let scenario = scenario::load(source, &Overrides::default())
+    let scenario = scenario::open(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
     scenario.config
 }

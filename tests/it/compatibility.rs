@@ -4,10 +4,8 @@
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
 mod demos;
-mod keys;
 mod limits;
 mod paced;
-mod released_paths;
 mod results;
 mod twists;
 mod variants;
@@ -16,9 +14,9 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::process::Command;
 
-use kdrill::headless::attempts;
-use kdrill::home::State;
-use kdrill::tui::settings::{Settings, file};
+use kdrill::app::rehearse::attempts;
+use kdrill::os::home::State;
+use kdrill::tui::state::settings::{Settings, file};
 use serde_json::Value;
 
 use crate::support::plays::{Play, Way};

@@ -9,8 +9,8 @@ pub mod tier;
 use std::process::Command;
 use std::sync::Arc;
 
-use kdrill::insight::judge::Outcome;
-use kdrill::insight::why::{Question, why};
+use kdrill::insight::diagnosis::why::{Question, why};
+use kdrill::insight::verdict::expect::judge::Outcome;
 use kdrill::report::{self, Format, Report};
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::{Memory, Session};
@@ -32,7 +32,7 @@ pub fn written(text: &str) -> Arc<Scenario> {
 
 /// Loads a scenario, and panics if it is invalid.
 pub fn loaded(source: Source) -> Arc<Scenario> {
-    match scenario::load(source, &Overrides::default()) {
+    match scenario::open(source, &Overrides::default()) {
         Ok(scenario) => Arc::new(scenario),
         Err(problems) => panic!("{}", problems.render(Paint::Plain)),
     }
@@ -40,7 +40,7 @@ pub fn loaded(source: Source) -> Arc<Scenario> {
 
 /// Runs a scenario to its end, as a headless run does.
 pub fn run_to_end(scenario: Arc<Scenario>) -> Session {
-    let mut session = Session::with_memory(scenario, Memory::ForwardsOnly);
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
     while session.advance_to(session.end(), 1_000_000).progress == Progress::BudgetSpent {}
     session.finish();
     session
@@ -48,7 +48,7 @@ pub fn run_to_end(scenario: Arc<Scenario>) -> Session {
 
 /// Runs a scenario up to this time.
 pub fn run_to(scenario: Arc<Scenario>, moment: SimTime) -> Session {
-    let mut session = Session::new(scenario);
+    let mut session = Session::open(scenario, Memory::Snapshots);
     let _ = session.advance_to(moment, u64::MAX);
     session
 }

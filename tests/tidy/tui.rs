@@ -11,7 +11,7 @@ fn the_modules_of_the_dashboard_have_no_cycle() {
         Some((folder @ ("panel" | "run" | "widget"), _)) => folder.to_owned(),
         _ => name.to_owned(),
     };
-    graph.retain(|module, _| module != PARENT && module != "compat");
+    graph.retain(|module, _| module != PARENT);
     for (module, used) in std::mem::take(&mut graph) {
         let module = whole(&module);
         let used = used.iter().map(|name| whole(name));

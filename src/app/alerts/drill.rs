@@ -3,11 +3,11 @@
 
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
-use crate::insight::caveat::{Caveat, CaveatKind};
-use crate::insight::ledger::Tally;
-use crate::insight::monitor::{Doubt, Monitor, RuleId, Setup};
+use crate::insight::observation::ledger::Tally;
+use crate::insight::observation::monitor::{Doubt, Monitor, RuleId, Setup};
+use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::promql::rules::{Kind, Rule};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -18,7 +18,7 @@ const ONSET: SimSpan = SimSpan::from_seconds(120);
 pub(super) const RECORDED_DEPTH_MAX: usize = 3;
 
 pub(super) struct Drill {
-    scenario: Loaded,
+    scenario: Scenario,
     /// The time of the first fault; `None` in a healthy run.
     fault: Option<SimTime>,
     /// The earliest end of the run. The run is extended while a pending alert can fire by `latest`.
@@ -43,7 +43,7 @@ pub(super) struct Outcome {
 
 impl Drill {
     /// The runs of a scenario whose own duration is `length`.
-    pub(super) fn of(scenario: &Loaded, length: SimSpan, max_time: SimSpan) -> Vec<Self> {
+    pub(super) fn of(scenario: &Scenario, length: SimSpan, max_time: SimSpan) -> Vec<Self> {
         let first_command = scenario.setup.timeline.iter().map(|(at, _)| *at).min();
         // A rehearsal without a timeline has its fault in its configuration.
         let rehearsal = scenario.plan.as_ref().filter(|it| !it.victory.is_empty());

@@ -1,10 +1,10 @@
 //! Finds the differences between two runs that come from when a group joins or commits, and not
 //! from how fast it reads.
 
-use crate::insight::caveat::{Caveat, CaveatKind};
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
+use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;

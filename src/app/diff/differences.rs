@@ -3,8 +3,8 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
+use crate::insight::verdict::caveat::Caveat;
 use crate::report::summary::SummaryTable;
 use crate::session::assumptions::Assumptions;
 use crate::session::pair::Parting;

@@ -4,10 +4,10 @@ use serde_json::Value;
 use strum::VariantArray;
 
 use crate::compact::Sort;
-use crate::insight::caveat::Caveat;
 use crate::insight::comparison::Change;
-use crate::insight::metrics::registry::has_useful_mean;
+use crate::insight::observation::metrics::registry::has_useful_mean;
 use crate::insight::run_summary::RowKind;
+use crate::insight::verdict::caveat::Caveat;
 use crate::report::summary::{Style, SummaryTable};
 use crate::session::assumptions::Assumptions;
 use crate::text::number::signed_count;

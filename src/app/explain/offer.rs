@@ -2,11 +2,11 @@
 //! settings to one of them.
 
 use crate::explain::{self, Diagnosis, Settings};
-use crate::insight::warning::{Warning, WarningKind};
-use crate::insight::why::Harm;
+use crate::insight::diagnosis::warning::{Warning, WarningKind};
+use crate::insight::diagnosis::why::Harm;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::version::KafkaVersion;
-use crate::scenario::{self, Loaded, Overrides, Source};
+use crate::scenario::{self, Overrides, Scenario, Source};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 use crate::text::pattern::pattern;
@@ -24,7 +24,7 @@ pub(crate) struct Offer {
 
 /// A scenario that is ready to be shown.
 pub(crate) struct Opening {
-    pub(crate) scenario: Loaded,
+    pub(crate) scenario: Scenario,
     pub(crate) at: SimTime,
     /// One line for the dashboard.
     pub(crate) notice: String,
@@ -134,11 +134,11 @@ struct Transfer {
 }
 
 /// The user's settings that would change a producer of `scenario`.
-fn transfers(user: &Settings, scenario: &Loaded) -> Vec<Transfer> {
+fn transfers(user: &Settings, scenario: &Scenario) -> Vec<Transfer> {
     // These belong to the user's cluster, and can hold secrets.
     let connection = pattern!(r"^(bootstrap|sasl|ssl|security|metadata\.broker)\.|\.(id|rack)$");
     let mut all: Vec<Transfer> = Vec::new();
-    for service in scenario.setup().focus.services() {
+    for service in scenario.setup.focus.services() {
         let producer = &scenario.config.producers[usize::from(service.producers.start)];
         let client = producer.client.component();
         for (name, key) in client.keys() {
@@ -180,7 +180,7 @@ fn transfers(user: &Settings, scenario: &Loaded) -> Vec<Transfer> {
 
 /// What a run of a scenario shows.
 struct Trial {
-    scenario: Loaded,
+    scenario: Scenario,
     key_moment: Option<SimTime>,
     first_warning: Option<SimTime>,
     harms: Vec<Harm>,

@@ -3,7 +3,7 @@
 use super::Explanation;
 use crate::app::symptoms::candidate;
 use crate::explain::{Basis, Diagnosis, Revealed, Suspect};
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::text::strings::append;
 use crate::text::wrap::{labelled, wrapped_command};
 

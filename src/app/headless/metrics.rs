@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use crate::insight::metrics::registry::Scope;
-use crate::insight::metrics::sampler::ASKED_MAX;
-use crate::insight::metrics::{inventory, path};
+use crate::insight::observation::metrics::registry::Scope;
+use crate::insight::observation::metrics::sampler::ASKED_MAX;
+use crate::insight::observation::metrics::{inventory, path};
 use crate::session::Session;
 use crate::text::pattern;
 use crate::text::strings::escaped;

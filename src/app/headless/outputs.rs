@@ -4,12 +4,13 @@
 use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 
-use super::{Exit, Request, print_error};
+use super::Request;
 use crate::app::headless::options::OutputArgs;
 use crate::app::{refuse, unwritten, unwritten_to};
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::logs::export::Export;
 use crate::os::output::Stream;
+use crate::os::{Exit, print_error};
 use crate::report::Format;
 use crate::report::backfill::Backfill;
 use crate::report::serve::Exporter;

@@ -77,7 +77,7 @@ impl Problems {
     }
 }
 
-pub(super) fn literal_reader(request: &Request) -> KeyReader {
+pub fn literal_reader(request: &Request) -> KeyReader {
     let separator = match request.separator {
         Separator::Byte(byte) => Some(byte),
         Separator::None => None,
@@ -86,7 +86,7 @@ pub(super) fn literal_reader(request: &Request) -> KeyReader {
 }
 
 /// Maps the keys that `reader` finds in `lines` to partitions.
-pub(super) fn pass_with<R: Read>(
+pub fn pass_with<R: Read>(
     reader: &mut KeyReader,
     lines: &mut Lines<'_, R>,
     request: &Request,

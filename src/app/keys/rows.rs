@@ -1,8 +1,7 @@
 //! Runs `kdrill keys`: opens the input and output, and passes each mapped key to the writer of the
 //! chosen format.
 
-use std::io::Read;
-use std::io::{self, BufWriter};
+use std::io::{self, BufWriter, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -11,10 +10,9 @@ use clap::Args;
 
 use crate::app::{refuse, unwritten_to};
 use crate::import::keys::{FORMATS, HEAD_BYTES};
-use crate::insight::events::message;
-use crate::os::open_output;
+use crate::insight::observation::events::message;
 use crate::os::output::{Stream, Tap};
-use crate::os::{Exit, paint_for, print_error};
+use crate::os::{Exit, open_output, paint_for, print_error};
 use crate::text::number::count;
 
 use super::block::KEYS_MAX;

@@ -4,7 +4,7 @@
 mod ink;
 mod skew;
 
-use crate::insight::events::message;
+use crate::insight::observation::events::message;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::serializer::KeySerializer;
 use crate::scenario::Paint;

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use super::Course;
 use crate::app::catalog;
-use crate::insight::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::os::Exit;
 use crate::os::interrupt::Interrupted;
 use crate::os::progress::supervise;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::session::challenge::{Assessment, Check, outcome};
 use crate::session::{Memory, Session};
@@ -57,8 +57,8 @@ impl Course {
     }
 }
 
-fn findings(scenario: &Loaded, challenge: &Challenge) -> Result<Vec<Property>, Interrupted> {
-    let start = |scenario: Loaded| Session::open(scenario, Memory::ForwardsOnly);
+fn findings(scenario: &Scenario, challenge: &Challenge) -> Result<Vec<Property>, Interrupted> {
+    let start = |scenario: Scenario| Session::open(scenario, Memory::ForwardsOnly);
     let play = |lines: &[TimedLine]| {
         let session = start(scenario.clone()).with_lines(lines)?;
         session.assess(challenge).map_err(|it| it.to_string())

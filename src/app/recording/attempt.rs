@@ -5,9 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::journal::Journal;
 use super::request::Request;
-use crate::app::rehearse::{
-    ClusterOptions, begin, open_rehearsal_with, own_cluster, replay_command,
-};
+use crate::app::rehearse::{ClusterOptions, begin, open_rehearsal, own_cluster, replay_command};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
@@ -75,7 +73,7 @@ pub(super) fn begin_rehearsal(
     let set = &request.overrides.set;
     let setting = cluster.setting(seed, set);
     let arranged = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
-    let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
+    let scenario = open_rehearsal(&arranged.source, seed, set)?;
     let mut session = begin(&scenario, Some(mode))?;
     let mut arguments = setting.arguments(&request.scenario.display().to_string(), &arranged);
     if cluster.variant == Some(0) {

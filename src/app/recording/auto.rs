@@ -11,7 +11,7 @@ use super::story::{self, Story};
 use super::storyboard::{Stop, Storyboard};
 use crate::app::refuse;
 use crate::insight::comparison::Measure;
-use crate::insight::triage::Symptom;
+use crate::insight::diagnosis::triage::Symptom;
 use crate::os::interrupt::Interrupted;
 use crate::os::{Exit, interrupt, print_error};
 use crate::session::Session;

@@ -25,7 +25,7 @@ use super::script::Action;
 use crate::command::prompt::table::Line;
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
@@ -90,9 +90,9 @@ enum Style {
 pub(super) struct Director {
     run: Run,
     /// The scenario to load on a restart.
-    pub(super) scenario: Loaded,
+    pub(super) scenario: Scenario,
     /// What the next restarts load instead.
-    loads: RefCell<VecDeque<Result<Loaded, String>>>,
+    loads: RefCell<VecDeque<Result<Scenario, String>>>,
     /// The run with a demo's change, at time zero.
     second_run: Option<Box<Session>>,
     area: Rect,
@@ -171,7 +171,7 @@ impl Director {
         Self {
             journal,
             news,
-            scenario: run.session.loaded().clone(),
+            scenario: run.session.scenario().clone(),
             run,
             loads: RefCell::default(),
             second_run: None,

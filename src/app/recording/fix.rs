@@ -89,14 +89,14 @@ impl Wanted {
                     })?)
                 }
                 Self::Settings(changes) => {
-                    let fix = Fix::of_changes(changes.clone(), session.loaded());
+                    let fix = Fix::of_changes(changes.clone(), session.scenario());
                     return Change::of(&fix, Kind::Change, run).map(Some);
                 }
             };
         suggestion
             .map(|it| {
                 let kind = if it.helps { Kind::Fix } else { Kind::Change };
-                Change::of(&Fix::suggested(it, session.loaded()), kind, run)
+                Change::of(&Fix::suggested(it, session.scenario()), kind, run)
             })
             .transpose()
     }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::command::render_action;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::command::operation::commands_of;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -15,8 +15,10 @@ pub(super) type Journal = VecDeque<(SimTime, String)>;
 
 /// Splits a saved run into the scenario without the commands that `original` lacks, and those
 /// commands. The saved run's seed and overrides are kept, so that the replay has the same digest.
-pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Journal), String> {
-    let saved = Arc::make_mut(&mut loaded.scenario);
+pub(super) fn split(
+    mut saved: Scenario,
+    original: &Scenario,
+) -> Result<(Scenario, Journal), String> {
     let names = saved.names();
     let config = Arc::make_mut(&mut saved.config);
     let end = SimTime::ZERO + config.duration;
@@ -27,14 +29,14 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
         .filter(|(at, _)| *at <= end)
         .peekable();
     let mut journal = Journal::new();
-    loaded.setup.timeline.retain(|entry| {
+    saved.setup.timeline.retain(|entry| {
         let stays = planned.next_if_eq(&entry).is_some();
         if !stays {
             journal.push_back((entry.0, render_action(&entry.1, &names)));
         }
         stays
     });
-    config.timeline = commands_of(&loaded.setup.timeline);
+    config.timeline = commands_of(&saved.setup.timeline);
     if planned.next().is_some()
         || saved.title != original.title
         || config.first_producers().len() != original.config.first_producers().len()
@@ -56,6 +58,6 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
         config.admit_action(action);
     }
     saved.name.clone_from(&original.name);
-    loaded.setup.config = Arc::clone(&saved.config);
-    Ok((loaded, journal))
+    saved.setup.config = Arc::clone(&saved.config);
+    Ok((saved, journal))
 }

@@ -7,7 +7,7 @@ use super::director::Director;
 use super::{Asciicast, Options, Request, Script, transcribe};
 use crate::app::rehearse::ClusterOptions;
 use crate::os::output::{Destination, has_extension, unused_names};
-use crate::scenario::{Loaded, Overrides, Source};
+use crate::scenario::{Overrides, Scenario, Source};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 use crate::tui::frontend::input_log::InputLog;
@@ -45,8 +45,8 @@ pub(crate) fn save(
     if has_extension(&file, "keys") {
         let first = &log.first.session;
         let is_edit =
-            |it: &Result<Loaded, String>| !it.as_ref().is_ok_and(|it| !first.is_edited_in(it));
-        if first.loaded().snapshot.is_outdated() || log.loads.iter().any(is_edit) {
+            |it: &Result<Scenario, String>| !it.as_ref().is_ok_and(|it| !first.is_edited_in(it));
+        if first.scenario().snapshot.is_outdated() || log.loads.iter().any(is_edit) {
             return Err(
                 "a key script cannot repeat an edit of the scenario; save a .cast or .gif file"
                     .to_owned(),

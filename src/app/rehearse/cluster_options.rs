@@ -11,13 +11,13 @@ use super::setting::{Arranged, Detail, Setting, Twists};
 use super::trial::Trial;
 use crate::app::focus_options::FocusOptions;
 use crate::app::rendered;
-use crate::insight::caveat::Caveat;
+use crate::insight::verdict::caveat::Caveat;
 use crate::os::progress::supervise;
 use crate::os::{output, print_error};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::transplant::{changes_host, standalone};
-use crate::scenario::{self, Loaded, Overrides, Problems, Source, select};
+use crate::scenario::{self, Overrides, Problems, Scenario, Source, select};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
@@ -81,7 +81,7 @@ impl Placed {
         &self,
         overrides: Overrides,
         until: Option<SimSpan>,
-    ) -> Result<Loaded, Problems> {
+    ) -> Result<Scenario, Problems> {
         Ok(select::open_until(&self.source, overrides, until)?.with_caveats(&self.caveats))
     }
 }
@@ -129,7 +129,7 @@ impl ClusterOptions {
     }
 
     /// Loads the scenario `wanted` on the chosen cluster. The error is ready to print.
-    pub(crate) fn open(&self, wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
+    pub(crate) fn open(&self, wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
         if self.is_as_written() {
             return select::open_one(wanted, overrides);
         }

@@ -2,10 +2,10 @@
 
 use crate::os::progress::supervise;
 use crate::os::task::Task;
-use crate::scenario::{Loaded, Source};
+use crate::scenario::{Scenario, Source};
 use crate::session::{Memory, Session};
 
-use super::open_rehearsal_with;
+use super::open_rehearsal;
 use super::setting::Setting;
 
 /// A run to the first page that may still be in progress.
@@ -20,14 +20,14 @@ impl Opening {
         let text = source.clone();
         let seed = setting.seed;
         let set = setting.set.to_vec();
-        let run = Task::start(move || on_call(open_rehearsal_with(&text, seed, &set).ok()?));
+        let run = Task::start(move || on_call(open_rehearsal(&text, seed, &set).ok()?));
         Self { source, run }
     }
 }
 
 /// `scenario` in operator mode at its first page; `None` if there is none. An `opening` must be
 /// the one that was arranged with it.
-pub(super) fn at_page(scenario: &Loaded, opening: Option<Opening>) -> Option<Session> {
+pub(super) fn at_page(scenario: &Scenario, opening: Option<Opening>) -> Option<Session> {
     let _progress = supervise("starting", None);
     let Some(opening) = opening else {
         return on_call(scenario.clone());
@@ -37,7 +37,7 @@ pub(super) fn at_page(scenario: &Loaded, opening: Option<Opening>) -> Option<Ses
     Some(session)
 }
 
-fn on_call(scenario: Loaded) -> Option<Session> {
+fn on_call(scenario: Scenario) -> Option<Session> {
     let mut session = Session::open(scenario, Memory::Snapshots);
     session.go_on_call().then_some(session)
 }

@@ -1,21 +1,19 @@
 //! `kdrill rehearse --on` and `--variant`: apply an incident to a team's own scenario, or to a
 //! generated cluster.
 
-mod compat;
-
+use super::cluster_options::ClusterOptions;
 use crate::os::print_error;
 use crate::os::progress::supervise;
-use crate::scenario::Source;
 use crate::scenario::transplant::common_briefing;
+use crate::scenario::{Scenario, Source};
 use crate::text::strings::{append, escaped};
 use crate::text::wrap::wrapped;
+use std::path::Path;
 
 use super::record::Record;
 use super::setting::{Arranged, Setting};
 use super::trial::Trial;
-use super::{open_rehearsal_with, picker};
-
-pub use compat::{OwnClusterOptions, apply, open, pick};
+use super::{open_rehearsal, picker};
 
 /// The progress line does not name the incident, which may be a blind one.
 pub(super) const FITTING: &str = "fitting the incident";
@@ -31,6 +29,24 @@ pub(crate) fn arrange(incident: &Source, setting: Setting<'_>) -> Result<Arrange
     try_arrange(incident, setting)?.map_err(|refusal| format!("error: {refusal}"))
 }
 
+/// The incident as `kdrill rehearse --on` plays it.
+pub fn open(
+    incident: &Source,
+    on: &Path,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Scenario, String> {
+    let cluster = ClusterOptions {
+        on: Some(on.to_owned()),
+        ..ClusterOptions::default()
+    };
+    open_rehearsal(
+        &arrange(incident, cluster.setting(seed, set))?.source,
+        seed,
+        set,
+    )
+}
+
 /// [`arrange`], whose inner error says why a valid incident does not apply to a valid host.
 pub(super) fn try_arrange(
     incident: &Source,
@@ -39,7 +55,7 @@ pub(super) fn try_arrange(
     if setting.is_as_written() {
         return Ok(Ok(incident.clone().into()));
     }
-    let loaded = open_rehearsal_with(incident, None, &[])?;
+    let loaded = open_rehearsal(incident, None, &[])?;
     let trial = brief(setting)?;
     let _progress = supervise(FITTING, None);
     let name = loaded.name.clone();
@@ -63,7 +79,7 @@ pub(crate) fn arrange_any(
     };
     let quick = games.filter(|_| setting.is_random).and_then(|record| {
         names.iter().take(QUICK_DRAWS_MAX).find_map(|name| {
-            let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[]).ok()?;
+            let incident = open_rehearsal(&Source::Embedded(name.clone()), None, &[]).ok()?;
             Some((name.clone(), trial.fit_first(incident, record)?))
         })
     });
@@ -80,7 +96,7 @@ pub(crate) fn arrange_drawn(
     record: &Record,
     setting: &mut Setting<'_>,
 ) -> Result<Arranged, String> {
-    let loaded = open_rehearsal_with(incident, None, &[])?;
+    let loaded = open_rehearsal(incident, None, &[])?;
     let mut trial = brief(*setting)?;
     let _progress = supervise(FITTING, None);
     for _ in 0..setting.on.map_or(QUICK_DRAWS_MAX, |_| 0) {
@@ -109,7 +125,7 @@ fn first_that_applies(
 ) -> Result<(String, Arranged), String> {
     let mut reasons = format!("error: no incident applies to {}", trial.host.shown);
     for name in names {
-        let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[])?;
+        let incident = open_rehearsal(&Source::Embedded(name.clone()), None, &[])?;
         match trial.fit(incident, record) {
             Ok(arranged) => return Ok((name, arranged)),
             Err(why) => append(&mut reasons, format_args!("\n  {name}: {why}")),

@@ -1,11 +1,7 @@
 //! Picks a library incident by seed and difficulty level, for `kdrill rehearse` without a name.
 
-mod compat;
-
 use crate::compact::{Sort, mix};
 use crate::scenario::{Level, library};
-
-pub use compat::pick;
 
 /// In variant 0 this incident is drawn at its released level, so that a script with `--level` and
 /// `--seed` still gets the incident that it was written for.

@@ -4,12 +4,12 @@
 use std::path::Path;
 
 use crate::app::focus_options::VICTIMS;
-use crate::insight::metrics::path::resolve;
-use crate::insight::warning::Subject;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::observation::metrics::path::resolve;
 use crate::scenario::transplant::{
     BYSTANDERS, Host, PartitionLoad, changes_host, first_rate, generated_cluster,
 };
-use crate::scenario::{self, Loaded, Overrides, focus_override, select};
+use crate::scenario::{self, Overrides, Scenario, focus_override, select};
 use crate::session::{Memory, Session};
 use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
@@ -27,7 +27,7 @@ const SLOW_BATCHES_PER_SECOND: f64 = 3_000.0;
 const LOAD_BATCHES_PER_SECOND_MAX: f64 = 500.0;
 
 /// Loads the host. Also returns the `extends` value that refers to it, and its name for messages.
-fn open_host(setting: &Setting<'_>) -> Result<(Loaded, Option<String>, String), String> {
+fn open_host(setting: &Setting<'_>) -> Result<(Scenario, Option<String>, String), String> {
     let set = setting.set.iter().filter(|it| changes_host(it));
     let names = match setting.detail {
         Detail::Exact => Some(Vec::new()),

@@ -6,13 +6,13 @@
 
 mod game;
 
-use crate::insight::events::kind::FactKind;
+use crate::insight::observation::events::kind::FactKind;
 use crate::os::task::Task;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{Mode, Rehearsal, Verdict};
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::transplant::{Host, Incident, Victims};
-use crate::scenario::{self, Loaded, Overrides, Problem, Source};
+use crate::scenario::{self, Overrides, Problem, Scenario, Source};
 use crate::session::faults::Fault;
 use crate::session::{Memory, Session};
 use crate::sim::config::Config;
@@ -24,7 +24,7 @@ use super::opening::Opening;
 use super::record::Record;
 use super::setting::{Arranged, Detail, Setting, Twists};
 use super::survey::survey;
-use super::{open_rehearsal_with, play};
+use super::{open_rehearsal, play};
 
 /// The number of victim choices that are tried before an incident is rejected.
 const TRIALS_MAX: u64 = 3;
@@ -52,7 +52,7 @@ impl<'a> Trial<'a> {
     }
 
     /// An incident, or the timeline of any other scenario, for a run that is not a rehearsal.
-    pub(super) fn fit_any(&self, scenario: Loaded) -> Result<Source, String> {
+    pub(super) fn fit_any(&self, scenario: Scenario) -> Result<Source, String> {
         let mut moved = match self.setting.variant {
             _ if !scenario.playbook.victory.is_empty() => {
                 self.fit(scenario, &Record::default())?.source
@@ -67,7 +67,7 @@ impl<'a> Trial<'a> {
     }
 
     /// A timeline applies if it has a fault, and the host accepts all its commands.
-    fn fit_timeline(&self, scenario: Loaded) -> Result<Source, String> {
+    fn fit_timeline(&self, scenario: Scenario) -> Result<Source, String> {
         let faults =
             Session::open(scenario.clone(), Memory::ForwardsOnly).faults_until(SimTime::NEVER);
         if faults.iter().all(Fault::is_setting) {
@@ -99,7 +99,7 @@ impl<'a> Trial<'a> {
 
     /// The incident with the first twist and victims that pass the trial. Any twist is tried in the
     /// order that `record` prefers.
-    pub(super) fn fit(&self, incident: Loaded, record: &Record) -> Result<Arranged, String> {
+    pub(super) fn fit(&self, incident: Scenario, record: &Record) -> Result<Arranged, String> {
         match self.setting.twist {
             None => self.fit_victims(incident, None),
             Some(Twists::Named(twist)) => self
@@ -121,7 +121,7 @@ impl<'a> Trial<'a> {
 
     /// The game of the first victims, and of the first twist that can apply, if it passes its
     /// trial. [`Self::fit`] gives the same game for that twist.
-    pub(super) fn fit_first(&self, incident: Loaded, record: &Record) -> Option<Arranged> {
+    pub(super) fn fit_first(&self, incident: Scenario, record: &Record) -> Option<Arranged> {
         let variant = self.setting.variant;
         let twists = match self.setting.twist? {
             Twists::Named(twist) => vec![twist],
@@ -154,7 +154,7 @@ impl<'a> Trial<'a> {
     }
 
     /// The incident with the first victims that pass the trial, or why the first choice failed.
-    fn fit_victims(&self, incident: Loaded, twist: Option<&Twist>) -> Result<Arranged, String> {
+    fn fit_victims(&self, incident: Scenario, twist: Option<&Twist>) -> Result<Arranged, String> {
         let mut incident = Incident::new(incident, &self.host, self.setting.variant)?;
         if twist.is_some() {
             incident = incident.for_games()?;
@@ -231,7 +231,7 @@ impl<'a> Trial<'a> {
         &self,
         incident: &Incident,
         victims: &Victims,
-    ) -> Result<(Loaded, Option<Opening>), String> {
+    ) -> Result<(Scenario, Option<Opening>), String> {
         let scenario = self.load(&incident.on(&self.host, victims))?;
         let opening = (self.setting.player == Some(Mode::Operator)).then(|| {
             let mut victims = victims.clone();
@@ -241,9 +241,9 @@ impl<'a> Trial<'a> {
         Ok((scenario, opening))
     }
 
-    fn load(&self, source: &Source) -> Result<Loaded, String> {
+    fn load(&self, source: &Source) -> Result<Scenario, String> {
         let Setting { seed, set, .. } = self.setting;
-        open_rehearsal_with(source, seed, set).map_err(|rendered| {
+        open_rehearsal(source, seed, set).map_err(|rendered| {
             // The lines of the combined text are in no file of the user's.
             let overrides = Overrides {
                 seed,
@@ -300,13 +300,13 @@ fn check_solved(solved: &Session) -> Result<(), String> {
 }
 
 /// A trial up to the first page, or to the solution's first command if that is earlier.
-fn until_page(scenario: &Loaded, mode: Mode) -> Result<Session, String> {
+fn until_page(scenario: &Scenario, mode: Mode) -> Result<Session, String> {
     let lines = &scenario.playbook.solution.lines;
     Session::trial(scenario.clone(), mode, lines).map_err(|it| it.to_string())
 }
 
 /// Plays the solution, from `paged` if the scenario has such a trial in operator mode.
-fn solve(scenario: &Loaded, paged: Option<Session>) -> Result<Session, String> {
+fn solve(scenario: &Scenario, paged: Option<Session>) -> Result<Session, String> {
     let lines = &scenario.playbook.solution.lines;
     if lines.is_empty() {
         return Err("it has no `solution` to show that it can be won there".to_owned());

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde::Serialize;
 
 use super::own_cluster::try_arrange;
-use super::{Format, Setting, open_rehearsal_with};
+use super::{Format, Setting, open_rehearsal};
 use crate::app::batch::pool::{self, Pool};
 use crate::app::{print, refuse};
 use crate::compact::SortedSet;
@@ -167,7 +167,7 @@ fn play(job: &Job<'_>, mode: Mode) -> Result<Game, String> {
     let Setting { seed, set, .. } = job.setting;
     let (arranged, runs) = match try_arrange(job.incident, job.setting)? {
         Ok(arranged) => {
-            let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
+            let scenario = open_rehearsal(&arranged.source, seed, set)?;
             let runs = rows::of(&scenario, mode, arranged.trials.is_some(), job);
             (arranged, runs.map_err(|it| it.to_string())?)
         }

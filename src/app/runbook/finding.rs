@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::os::Exit;
 
 /// The worst first.

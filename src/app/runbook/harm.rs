@@ -9,14 +9,14 @@ use super::report::{Checked, Effects, Played};
 use super::run::{Damage, JUDGING, Run, SETTLING, Trouble, owner};
 use crate::app::{refuse, rendered};
 use crate::compact::SortedSet;
-use crate::insight::expect::expectation::Check;
-use crate::insight::expect::judge::Outcome;
-use crate::insight::expect::spec::Spec;
+use crate::insight::verdict::expect::expectation::Check;
+use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::os::{Exit, interrupt};
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::rehearsal::script::ScriptLine;
 use crate::report::summary::{Mark, SummaryTable};
-use crate::scenario::{Loaded, Overrides};
+use crate::scenario::{Overrides, Scenario};
 use crate::session::{Memory, Session};
 use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
@@ -33,7 +33,7 @@ const CAUSE_FACTOR: u64 = 2;
 /// The runbook's run, and the runs without it. Each is played only if a comparison needs it.
 struct Comparison<'a> {
     run: Run,
-    scenario: Loaded,
+    scenario: Scenario,
     /// The lines that have changed something, each with the run without it.
     suspects: Vec<(&'a Played, OnceCell<Option<Run>>)>,
     handover: &'a Handover,
@@ -50,7 +50,7 @@ const fn exceeds(records: u64, anyway: u64) -> bool {
 /// A clause for each setting of the runbook whose effect the simulation lacks.
 fn unsimulated(session: &Session) -> Vec<String> {
     let mut keys = SortedSet::<&str>::new();
-    let commands = session.command_log().schedule().iter();
+    let commands = session.journal().iter();
     for step in commands.flat_map(|it| &it.operation.steps) {
         match step {
             Step::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
@@ -91,9 +91,9 @@ fn contained(session: &Session, handover: &Handover) -> Vec<String> {
 }
 
 /// The runbook's run after it has had time to settle, and the scenario that ends with it.
-fn finished(played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
+fn finished(played: Session, stage: &Stage) -> Result<(Run, Scenario), Exit> {
     let end = (played.now() + SETTLING).min(played.end());
-    if !stage.scenario.specs.iter().any(is_limit) {
+    if !stage.scenario.expectations.iter().any(is_limit) {
         return Ok((Run::of(played, end)?, stage.scenario.clone()));
     }
 
@@ -109,7 +109,7 @@ fn finished(played: Session, stage: &Stage) -> Result<(Run, Loaded), Exit> {
 }
 
 impl Comparison<'_> {
-    fn replay(&self, scenario: &Loaded, lines: &[ScriptLine]) -> Option<Run> {
+    fn replay(&self, scenario: &Scenario, lines: &[ScriptLine]) -> Option<Run> {
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
         session.set_mode(self.run.session.mode());
         if !lines.is_empty() {
@@ -120,7 +120,7 @@ impl Comparison<'_> {
 
     /// The run without the runbook. A runbook that changes nothing needs no replay.
     fn idle(&self) -> Option<&Run> {
-        if self.run.session.command_log().schedule().is_empty() {
+        if self.run.session.journal().is_empty() {
             return Some(&self.run);
         }
         self.idle
@@ -191,7 +191,7 @@ impl Comparison<'_> {
     /// The user's limits.
     fn expectations(&self) -> Vec<Checked> {
         let judgements = self.run.session.insight().judgements();
-        let limits = (0..judgements.len()).filter(|&it| is_limit(&self.scenario.specs[it]));
+        let limits = (0..judgements.len()).filter(|&it| is_limit(&self.scenario.expectations[it]));
         let expectations = limits.map(|index| {
             let judgement = &judgements[index];
             let is_as_bad = |other: &Run| {
@@ -274,7 +274,7 @@ impl Comparison<'_> {
     /// its scenario's `duration` is taken to keep them, which saves most of a long replay.
     fn idle_summary(&self, duration: SimSpan) -> Option<SummaryTable> {
         let session = &self.run.session;
-        let has_changes = !session.command_log().schedule().is_empty();
+        let has_changes = !session.journal().is_empty();
         let early = SimTime::ZERO + duration;
         if has_changes && self.idle.get().is_none() && early < session.now() {
             let mut idle = Session::open(self.scenario.clone(), Memory::ForwardsOnly);

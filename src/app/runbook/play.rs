@@ -122,7 +122,7 @@ impl Player {
 
     /// Runs an input, and again on the faulty broker if it has only lacked a host.
     fn run(&mut self, input: &str) -> Result<String, Problem> {
-        let changes = self.session.command_log().schedule().len();
+        let changes = self.session.journal().len();
         let result = self.session.run_input(input);
         let problem = result
             .as_ref()
@@ -130,7 +130,7 @@ impl Player {
             .or(self.session.input_caveats().untested.as_ref());
         if let Some(host) = &self.faulty_host
             && problem.is_some_and(|it| it.missing == Some(Missing::Host))
-            && changes == self.session.command_log().schedule().len()
+            && changes == self.session.journal().len()
         {
             self.has_assumed_host = true;
             return self.session.run_input_on(host, input);

@@ -7,7 +7,7 @@ use super::finding::{Decision, Finding, Severity};
 use super::report::{Incident, Played, Report, Status};
 use super::verdict::line_numbers;
 use crate::compact::push_new;
-use crate::insight::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::handover::Handover;
 use crate::report::junit::{document, failure, skipped, test_case};
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::{Serialize, Serializer};
 
 use super::finding::{Finding, Severity, Verdict};
-use crate::insight::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::report::summary::SummaryTable;
 

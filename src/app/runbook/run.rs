@@ -2,11 +2,11 @@
 //! run is compared with others in these terms.
 
 use crate::compact::SortedMap;
-use crate::insight::accounts::{simulated, thresholds};
-use crate::insight::events::message::count;
-use crate::insight::hazard::Hazard;
-use crate::insight::names;
-use crate::insight::warning::Subject;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::measurement::accounts::{simulated, thresholds};
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::os::interrupt::Interrupted;
 use crate::report::summary::SummaryTable;
 use crate::session::Session;

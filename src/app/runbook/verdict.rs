@@ -3,7 +3,7 @@
 use super::finding::{Finding, Severity, Verdict};
 use super::report::{Played, Report, Status};
 use crate::compact::{Sort, push_new};
-use crate::insight::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::handover::{Row, Standing};
 use crate::shell::GUARD_WARNING;
 use crate::text::strings::abridged;

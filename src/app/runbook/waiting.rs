@@ -1,7 +1,7 @@
 //! What the player of a runbook waits for. It checks no more than the runbook does.
 
 use super::run::{SETTLING, Trouble, threats};
-use crate::insight::accounts::simulated;
+use crate::insight::measurement::accounts::simulated;
 use crate::kafka::settings::OffsetReset;
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::log::{Entry, Kind};

@@ -3,7 +3,7 @@
 
 use std::process::ExitStatus;
 
-use crate::insight::real_clients::TimelineStart;
+use crate::insight::observation::real_clients::TimelineStart;
 use crate::report::Expected;
 use crate::report::served::COMMAND_SUCCEEDS;
 use crate::scenario::served::Served;

@@ -17,7 +17,7 @@ use std::time::Duration;
 use super::{checks, render_report};
 use crate::app::refuse;
 use crate::command::{CommandProblem, Kind};
-use crate::insight::real_clients::TimelineStart;
+use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::Exit;
 use crate::report::serve::http::{self, Response, Status};
 use crate::report::{Format, Report, Verbosity};
@@ -140,7 +140,7 @@ impl Control {
     ) -> (Response, Wait) {
         match action {
             Action::Command(text) => {
-                let known = session.command_log().schedule().len();
+                let known = session.journal().len();
                 let response = run_command(session, &text);
                 let deadline = session.now() + TERMINATION_TIMEOUT;
                 let ids = session.terminated_ids(known);

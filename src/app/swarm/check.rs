@@ -7,7 +7,7 @@ use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
 use super::{consumers, delivery, sources, transactions};
-use crate::insight::ledger::{Audit, DuplicateCause};
+use crate::insight::observation::ledger::{Audit, DuplicateCause};
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, OnFailed, Peer};
 use crate::sim::fact::{BrokerState, LinkState};
@@ -16,7 +16,7 @@ use crate::sim::view::{PartitionView, ProcessState, ThreadState};
 
 /// How a run ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub enum Ending {
     /// All loads and faults end long before the run does.
     Healed,
     /// Unknown: recovery is checked only if the cluster is healthy at the end.

@@ -6,7 +6,7 @@ use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::ledger::DuplicateCause;
+use crate::insight::observation::ledger::DuplicateCause;
 use crate::kafka::settings::Acks;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::config::ClientConfig;

@@ -8,7 +8,7 @@ use super::invariant::{Broken, Invariant};
 use super::rng::{Random, Stream};
 use super::watch::Watch;
 use crate::compact::SortedMap;
-use crate::insight::ledger::Ledger;
+use crate::insight::observation::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
 use crate::sim::extension::Setup;
 use crate::sim::fact::event_batch::EventBatch;

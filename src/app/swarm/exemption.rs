@@ -104,7 +104,7 @@ pub(crate) fn exemptions_help() -> String {
 
 /// For each exemption, the number of items that were checked and the number that were exempted.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Coverage(BTreeMap<Exemption, (u64, u64)>);
+pub struct Coverage(BTreeMap<Exemption, (u64, u64)>);
 
 impl Coverage {
     /// Counts one item as either checked or exempted, and returns `is_exempt`.

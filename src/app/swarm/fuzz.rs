@@ -15,8 +15,7 @@ use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, print_error};
-use crate::scenario::select;
-use crate::scenario::{Overrides, open};
+use crate::scenario::{Overrides, open, select};
 use crate::text::strings::escaped;
 
 /// The maximum number of failures to minimize. The rest show only their first violation.
@@ -264,7 +263,7 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
         match opened {
             Ok((name, scenario)) => {
                 let (Verdict { broken, .. }, coverage) =
-                    super::judge_run(scenario.setup(), super::Ending::Open);
+                    super::judge_run(&scenario.setup, super::Ending::Open);
                 total.merge(&coverage);
                 exit = exit.merge(report_file(&mut text, &name, &broken));
             }

@@ -62,14 +62,14 @@ fn healthy(transaction_version: &str) -> (Setup, Observed) {
     };
     let scenario = scenario::open(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    let run = drive::observe(scenario.setup(), 1);
+    let run = drive::observe(&scenario.setup, 1);
     assert_eq!(
-        judge_observed(scenario.setup(), &run, Ending::Healed)
+        judge_observed(&scenario.setup, &run, Ending::Healed)
             .0
             .broken,
         []
     );
-    (scenario.setup().clone(), run)
+    (scenario.setup.clone(), run)
 }
 
 fn log(run: &mut Observed) -> &mut Vec<LogBatch> {
@@ -167,7 +167,7 @@ fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
             });
         }
     }
-    run.ledger.observe(&output);
+    run.ledger.observe_batch(&output.to_batch());
     run.watch.observe(&output.to_batch(), &run.simulation);
     run.watch.check_offsets(&run.partitions, &run.simulation);
     judge_observed(setup, run, Ending::Healed).0
@@ -259,7 +259,7 @@ fn a_skipped_marker_exempts_only_its_partition_and_producer_id() {
         text: text.to_owned(),
     };
     let scenario = scenario::open(source, &Overrides::default()).unwrap();
-    let skipped = drive::observe(scenario.setup(), 1);
+    let skipped = drive::observe(&scenario.setup, 1);
     let fires = |run: &Observed, invariant| result(run, invariant, Exemption::SkippedMarker);
     assert_eq!(check::check(&skipped, Ending::Healed).0, []);
     assert_eq!(fires(&skipped, Invariant::Atomicity), (false, 2));

@@ -17,8 +17,7 @@ use crate::sim::fact::{Acknowledged, Consumed, Fact, Stamped};
 
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
-use crate::sim::view::PartitionView;
-use crate::sim::view::{Content, LogBatch};
+use crate::sim::view::{Content, LogBatch, PartitionView};
 
 /// A transaction that its coordinator has decided.
 #[derive(Clone, Debug)]

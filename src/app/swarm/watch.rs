@@ -7,7 +7,7 @@
 use super::invariant::{Broken, Invariant};
 use super::transactions::TransactionWatch;
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::interval::IntervalSet;
+use crate::insight::observation::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};

@@ -4,7 +4,7 @@
 use super::plan::{Find, Plan, Point};
 use super::results::{Outcome, Results, Spread, Summary};
 use super::search::{Search, SearchState};
-use crate::insight::monitor::and_more;
+use crate::insight::observation::monitor::and_more;
 use crate::text::number;
 use crate::text::strings::escaped;
 

@@ -13,7 +13,7 @@ use super::results::MEASURES;
 use super::runner::Runner;
 use super::search::SearchState;
 use crate::app::screenshot::{Background, svg};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::text::number;
 use crate::text::strings::escaped;
 use crate::tui::frontend::heat_map::{
@@ -227,7 +227,7 @@ impl<'a> Live<'a> {
     }
 
     /// The scenario of the selected run, unless it is invalid.
-    pub(super) fn scenario(&self, cursor: Cursor) -> Option<Loaded> {
+    pub(super) fn scenario(&self, cursor: Cursor) -> Option<Scenario> {
         let run = self.with(|report| self.run(&report.cell(cursor.cell), cursor));
         self.runner.subject.open(run).ok()
     }

@@ -10,7 +10,7 @@ use super::plan::Plan;
 use super::results::{MEASURES, Results};
 use super::search::SearchState;
 use crate::compact::SortedMap;
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::os::Exit;
 use crate::text::columns::Columns;
 use crate::text::strings::{csv_cell, escaped, titled};

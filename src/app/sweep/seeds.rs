@@ -12,13 +12,13 @@ use crate::app::{refuse, unwritten};
 use crate::compact::SortedSet;
 use crate::os::Exit;
 use crate::report::seeds::Seeds;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::config::Arrival;
 use crate::sim::time::SimTime;
 
 /// Runs a scenario up to `until` with `count` seeds, which begin with its own.
 pub(crate) fn run(
-    scenario: Loaded,
+    scenario: Scenario,
     count: u32,
     until: SimTime,
     stop: &Arc<AtomicBool>,

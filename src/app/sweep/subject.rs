@@ -10,16 +10,15 @@ use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{MEASURES, Outcome, Record, Verdict};
 use crate::app::rendered;
-use crate::insight::judge;
-use crate::insight::metrics::{MetricId, path, pattern};
+use crate::insight::observation::metrics::{MetricId, path, pattern};
 use crate::insight::run_summary::RunSummary;
-use crate::os::interrupt;
-use crate::os::{input, print_error};
+use crate::insight::verdict::expect::judge;
+use crate::os::{input, interrupt, print_error};
 use crate::report::Measured;
 use crate::report::summary::{Mark, SummaryTable, stored};
 use crate::scenario::secrets::redact_override;
 use crate::scenario::transplant::standalone::without_host_path;
-use crate::scenario::{Loaded, Overrides, Problem, Problems};
+use crate::scenario::{Overrides, Problem, Problems, Scenario};
 use crate::session::assumptions::Assumptions;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
@@ -39,7 +38,7 @@ pub(super) const HARM: [&str; 4] = [
 pub(super) struct Subject {
     pub(super) plan: Plan,
     /// The scenario with `--set`, but nothing varied.
-    pub(super) base: Loaded,
+    pub(super) base: Scenario,
     /// A run stops here, unless its scenario ends earlier.
     until: SimTime,
     _frozen: input::Frozen,
@@ -78,8 +77,11 @@ impl Subject {
         if is_moved && metrics.is_empty() {
             metrics = HARM.map(str::to_owned).to_vec();
         }
-        if is_moved && !valid.specs.is_empty() {
-            let names = valid.specs.iter().map(|it| escaped(&it.expectation.name));
+        if is_moved && !valid.expectations.is_empty() {
+            let names = valid
+                .expectations
+                .iter()
+                .map(|it| escaped(&it.expectation.name));
             let names = names.collect::<Vec<_>>().join("; ");
             print_error(&format!(
                 "note: `held` checks only these expectations: {names}"
@@ -98,7 +100,7 @@ impl Subject {
             inputs: subject.checksum(is_moved),
             set: overrides.set.iter().map(|it| redact_override(it)).collect(),
             metrics: subject.expand_metrics(&metrics, &valid)?,
-            has_expectations: !valid.specs.is_empty(),
+            has_expectations: !valid.expectations.is_empty(),
             ..subject.plan.spec.clone()
         };
         if !spec.has_expectations && spec.find.is_some() {
@@ -111,7 +113,7 @@ impl Subject {
     }
 
     /// A single cell, with `seeds` runs from the seed of `base`.
-    pub(super) fn of_seeds(base: Loaded, seeds: u32, until: SimTime) -> Result<Self, String> {
+    pub(super) fn of_seeds(base: Scenario, seeds: u32, until: SimTime) -> Result<Self, String> {
         let plan = Plan::new(Spec {
             seed: base.config.seed,
             seeds,
@@ -126,11 +128,11 @@ impl Subject {
     }
 
     /// Loads the scenario of one run.
-    pub(super) fn open(&self, (point, nth): Run) -> Result<Loaded, Problems> {
+    pub(super) fn open(&self, (point, nth): Run) -> Result<Scenario, Problems> {
         self.open_with(self.plan.overrides(point), self.plan.seed(nth))
     }
 
-    fn open_with(&self, set: Vec<String>, seed: u64) -> Result<Loaded, Problems> {
+    fn open_with(&self, set: Vec<String>, seed: u64) -> Result<Scenario, Problems> {
         let mut overrides = self.base.origin.overrides.clone();
         overrides.set.extend(set);
         overrides.seed = Some(seed);
@@ -138,7 +140,7 @@ impl Subject {
     }
 
     /// Points across the whole grid, each of which is loaded on demand.
-    fn spread(&self) -> impl Iterator<Item = Result<Loaded, Problems>> {
+    fn spread(&self) -> impl Iterator<Item = Result<Scenario, Problems>> {
         let cells = self.plan.cells() as u64;
         let tried = cells.min(TRIED_CELLS_MAX);
         let positions = match &self.plan.find {
@@ -153,7 +155,7 @@ impl Subject {
     }
 
     /// A valid cell. If there is none, the mistake is most likely in a path.
-    fn first_valid(&self) -> Result<Loaded, String> {
+    fn first_valid(&self) -> Result<Scenario, String> {
         let mut rejections = Vec::new();
         for loaded in self.spread() {
             match loaded {
@@ -227,12 +229,12 @@ impl Subject {
     fn expand_metrics(
         &self,
         wanted: &[String],
-        valid: &Loaded,
+        valid: &Scenario,
     ) -> Result<Vec<(String, String)>, String> {
         let mut all = Vec::new();
         for text in wanted {
             let (written, reduction) = split_reduction(text);
-            let expand = |loaded: &Loaded| {
+            let expand = |loaded: &Scenario| {
                 let describe = |it: MetricId| {
                     let unit = it.definition().unit.symbol().to_owned();
                     (format!("{}{reduction}", it.path(&loaded.config)), unit)
@@ -288,7 +290,7 @@ impl Subject {
         Some(Record::new(&self.plan, run, verdict, &metrics))
     }
 
-    fn simulate(&self, scenario: Loaded, stop: &Arc<AtomicBool>) -> Option<(Verdict, Vec<f64>)> {
+    fn simulate(&self, scenario: Scenario, stop: &Arc<AtomicBool>) -> Option<(Verdict, Vec<f64>)> {
         let config = Arc::clone(&scenario.config);
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         let mut tracked = Vec::new();

@@ -6,8 +6,7 @@ pub(crate) mod output;
 pub(crate) mod quotas;
 mod scram;
 
-use crate::kafka::config::shown;
-use crate::kafka::config::topic;
+use crate::kafka::config::{shown, topic};
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::kafka::settings::TopicSettings;
 use crate::kafka::version::KafkaVersion;

@@ -1,7 +1,5 @@
 //! Computes a Kafka CLI tool's output by dispatching its [`Command`] to the tool's module.
 
-mod compat;
-
 use crate::command::{Bootstrap, CommandProblem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::operation::{Operation, Step};
@@ -15,7 +13,6 @@ use super::topics::{create, output as topics};
 use super::{ToolOutput, get_offsets, leader_election, query, transactions, writer};
 
 pub use super::topics::output::refusal;
-pub use compat::outcome;
 
 /// The output or error of a tool invocation that can fail; `None` for other commands.
 fn command_outcome(

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::delay::ServiceLatency;
-use crate::insight::expect::judge::Outcome;
-use crate::insight::expect::spec::Spec;
-use crate::insight::measure::{Measure, Pair};
-use crate::insight::metrics::reading::{Spread, of_topic};
-use crate::insight::metrics::registry::consumer::{consumed, total_unread};
-use crate::insight::{Insight, names};
+use crate::insight::Insight;
+use crate::insight::measurement::delay::ServiceLatency;
+use crate::insight::observation::measure::{Measure, Pair};
+use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::observation::metrics::registry::consumer::{consumed, total_unread};
+use crate::insight::observation::names;
+use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;

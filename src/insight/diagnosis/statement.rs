@@ -1,6 +1,6 @@
 //! Identifies the warning whose sentence a note or an event repeats.
 
-use crate::insight::warning::{Subject, Warning, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind};
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::{Symptom, SymptomKind};

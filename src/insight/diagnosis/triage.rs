@@ -16,11 +16,12 @@ use std::cmp::Reverse;
 use strum::VariantArray;
 
 use crate::compact::{Sort, SortedSet};
+use crate::insight::Insight;
 use crate::insight::comparison::Measure;
-use crate::insight::hazard::Hazard;
-use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
-use crate::insight::{Insight, names};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Question};
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;

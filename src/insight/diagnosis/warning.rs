@@ -8,7 +8,6 @@ mod aborts;
 mod batching;
 mod bottleneck;
 mod cluster;
-mod compat;
 mod compression;
 pub(in crate::insight) mod consumer;
 mod evidence;
@@ -31,21 +30,20 @@ mod waiting;
 use strum::VariantArray;
 
 use crate::compact::SortedMap;
-use crate::insight::message::Message;
+use crate::insight::observation::message::Message;
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
-use crate::insight::accounts::GroupAccount;
-use crate::insight::ledger::Ledger;
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::metrics::sampler::traffic::Traffic;
-use crate::insight::names;
+use crate::insight::measurement::accounts::GroupAccount;
+use crate::insight::observation::ledger::Ledger;
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::metrics::sampler::traffic::Traffic;
+use crate::insight::observation::names;
 
-pub use crate::insight::subject::Subject;
-pub use compat::{DIAGNOSES, Diagnosis};
+pub use crate::insight::observation::subject::Subject;
 pub(in crate::insight) use evidence::Evidence;
 use evidence::ProducerEvidence;
 pub(crate) use history::History;
@@ -89,9 +87,9 @@ impl Warning {
     /// The service of the producer that it is about, if it is about one.
     pub(crate) fn service<'a>(&self, simulation: &'a Simulation) -> Option<&'a str> {
         match self.subject {
-            Subject::Producer(producer) => {
-                Some(crate::insight::names::service_of(simulation, producer))
-            }
+            Subject::Producer(producer) => Some(crate::insight::observation::names::service_of(
+                simulation, producer,
+            )),
             _ => None,
         }
     }

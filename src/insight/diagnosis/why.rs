@@ -38,9 +38,9 @@ mod warnings;
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::names::transactional_id;
-use crate::insight::obstacle::Obstacle;
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::obstacle::Obstacle;
+use crate::insight::observation::names::transactional_id;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;

@@ -14,8 +14,8 @@ pub(crate) mod unfinished;
 mod waits;
 
 use crate::compact::SortedMap;
-use crate::insight::ledger::{Aborted, Ledger};
-use crate::insight::metrics::latency::by_record::RecordLatencies;
+use crate::insight::observation::ledger::{Aborted, Ledger};
+use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::simulation::sample::Views;

@@ -3,9 +3,9 @@
 //!
 //! Each condition is a warning, and also a link in `why` chains.
 
-use crate::insight::events::symptom::client_name;
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::events::symptom::client_name;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Credential;
 use crate::sim::config::DURATION_MAX;

@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::metrics::latency::by_record::{Late, RecordLatencies};
-use crate::insight::metrics::latency::windowed::Period;
-use crate::insight::names;
+use crate::insight::observation::metrics::latency::by_record::{Late, RecordLatencies};
+use crate::insight::observation::metrics::latency::windowed::Period;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

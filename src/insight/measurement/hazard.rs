@@ -1,6 +1,6 @@
 //! The states at the end of a run that will do harm if it goes on.
 
-use crate::insight::subject::Subject;
+use crate::insight::observation::subject::Subject;
 use crate::sim::time::SimTime;
 
 /// A state at the end of a run that is a problem, even if no record has been harmed yet.

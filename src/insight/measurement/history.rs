@@ -15,12 +15,14 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
-use crate::insight::accounts::{Accounts, Health, PartitionAccount, ProducerAccount, simulated};
-use crate::insight::condition::SATURATED;
-use crate::insight::metrics::sampler::traffic::Traffic;
-use crate::insight::transaction_history::TransactionHistory;
-use crate::insight::trend::recorder::Curves;
-use crate::insight::trend::{Calm, Trend};
+use crate::insight::measurement::accounts::{
+    Accounts, Health, PartitionAccount, ProducerAccount, simulated,
+};
+use crate::insight::measurement::condition::SATURATED;
+use crate::insight::measurement::trend::recorder::Curves;
+use crate::insight::measurement::trend::{Calm, Trend};
+use crate::insight::observation::metrics::sampler::traffic::Traffic;
+use crate::insight::observation::transaction_history::TransactionHistory;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use groups::Unreplicated;

@@ -11,8 +11,8 @@ use std::cmp::Reverse;
 use std::mem::discriminant;
 
 use crate::compact::Sort;
-use crate::insight::accounts::Health;
-use crate::insight::condition;
+use crate::insight::measurement::accounts::Health;
+use crate::insight::measurement::condition;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::quota::{Quota, quota_of};
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};

@@ -1,8 +1,8 @@
 //! The data of the dashboard's flow view: the path of one producer's records from `send()` to the
 //! partition leaders, and the obstacles that delay them.
 
-use crate::insight::events::message::count;
-use crate::insight::obstacle::{self, Bottleneck, Obstacle, Route, Urgency};
+use crate::insight::measurement::obstacle::{self, Bottleneck, Obstacle, Route, Urgency};
+use crate::insight::observation::events::message::count;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;

@@ -10,7 +10,7 @@ pub(in crate::insight) mod sticky;
 use std::collections::BTreeSet;
 
 use crate::compact::SortedSet;
-use crate::insight::obstacle::for_each_backed_up;
+use crate::insight::measurement::obstacle::{DISK_SKEWS, for_each_backed_up, of_follower};
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -19,11 +19,10 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{BrokerView, PartitionView};
 
-use crate::insight::metrics::reading::Spread;
-use crate::insight::metrics::sampler::traffic::Volume;
-use crate::insight::names;
-use crate::insight::obstacle::{DISK_SKEWS, of_follower};
-use crate::insight::placing::{Placer, Placing, placers};
+use crate::insight::observation::metrics::reading::Spread;
+use crate::insight::observation::metrics::sampler::traffic::Volume;
+use crate::insight::observation::names;
+use crate::insight::observation::placing::{Placer, Placing, placers};
 
 /// A partition with more than this many times its topic's mean records is flagged.
 pub const FLAG_FACTOR: f64 = 2.0;

@@ -8,7 +8,7 @@ pub(crate) mod recorder;
 #[cfg(test)]
 mod tests;
 
-use crate::insight::curve::{Bucket, Curve, parts};
+use crate::insight::measurement::curve::{Bucket, Curve, parts};
 use crate::sim::time::SimSpan;
 
 /// The shortest window in which a backlog can be found to rise.

@@ -12,7 +12,7 @@ use std::str::FromStr;
 
 use strum::VariantNames;
 
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::metrics::reading::Reading;
 use crate::promql::Labels;
 use crate::sim::Simulation;
 use crate::text::strings::{escaped, listed};
@@ -60,7 +60,7 @@ const IDENTIFYING: [&str; 17] = [
 
 /// A monitoring stack's conventions for names and labels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
-pub(crate) enum Profile {
+pub enum Profile {
     /// The names in the metric reference; all are gauges.
     #[default]
     Kdrill,

@@ -31,14 +31,13 @@ use std::collections::BTreeMap;
 
 use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
-use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
-use crate::sim::{Cuts, Sparse, cache};
+use crate::sim::{Cuts, Simulation, Sparse, cache};
 
 pub(crate) use aborted::Aborted;
 pub use audit::Audit;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
-use crate::insight::placing::{Placer, Placing, placers};
+use crate::insight::observation::placing::{Placer, Placing, placers};
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::config::{ClientConfig, Config, LoadConfig, Peer, RATE_MAX, Rate, TransactionEnd};

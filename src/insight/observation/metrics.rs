@@ -20,4 +20,4 @@ pub(crate) mod transactions;
 pub(crate) use listing::listing;
 #[cfg(test)]
 pub(crate) use listing::reference;
-pub(crate) use registry::MetricId;
+pub use registry::MetricId;

@@ -9,8 +9,8 @@ mod setup;
 use std::sync::Arc;
 
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::ledger::Tally;
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::ledger::Tally;
+use crate::insight::observation::metrics::reading::Reading;
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
 use crate::sim::extension::Occurrence;

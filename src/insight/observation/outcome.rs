@@ -3,8 +3,8 @@
 
 use strum::VariantArray;
 
-use crate::insight::ledger::LedgerField;
-use crate::insight::measure::Measure;
+use crate::insight::observation::ledger::LedgerField;
+use crate::insight::observation::measure::Measure;
 use crate::text::strings::{listed, nearest};
 
 /// Converts to its keyword, which is its usual name in a `no` list.

@@ -6,9 +6,9 @@ pub(crate) mod board;
 use std::sync::LazyLock;
 
 use crate::compact::SortedSet;
-use crate::insight::exposition::Naming;
-use crate::insight::metrics::reading::Reading;
-use crate::insight::monitor::{Monitor, Setup};
+use crate::insight::observation::exposition::Naming;
+use crate::insight::observation::metrics::reading::Reading;
+use crate::insight::observation::monitor::{Monitor, Setup};
 use crate::kafka::metric_name::MetricUnit::{
     self, Bytes, BytesPerSecond, Count, Milliseconds, PerSecond, Records,
 };

@@ -4,7 +4,7 @@
 use strum::{EnumCount, VariantArray};
 
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::metrics::series::Series;
+use crate::insight::observation::metrics::series::Series;
 use crate::sim::command::operation::Operation;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};

@@ -1,6 +1,6 @@
 //! The entity that a warning, a backlog or a harm belongs to.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 

@@ -11,10 +11,10 @@ use std::sync::Arc;
 use strum::EnumCount;
 
 use crate::compact::SortedMap;
-use crate::insight::events::log::{exception_of, producer_of};
-use crate::insight::load_scale::scheduled_rate;
-use crate::insight::metrics::series::Series;
-use crate::insight::names::transactional_id;
+use crate::insight::observation::events::log::{exception_of, producer_of};
+use crate::insight::observation::load_scale::scheduled_rate;
+use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::names::transactional_id;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};

@@ -2,9 +2,9 @@
 
 use super::RunSummary;
 use crate::insight::Insight;
-use crate::insight::accounts::{ProducerAccount, simulated};
 use crate::insight::comparison::Measure;
 use crate::insight::comparison::summary::Subject;
+use crate::insight::measurement::accounts::{ProducerAccount, simulated};
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 

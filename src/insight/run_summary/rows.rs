@@ -1,7 +1,8 @@
 //! The rows of a run's summary, and the measures of each.
 
+use crate::insight::Insight;
 use crate::insight::comparison::Measure;
-use crate::insight::{Insight, names};
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 
 /// A row of the summary. The scenario decides which rows exist, and its outcome never does.

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::server::{CLOSED, POLL_TIMEOUT};
 use super::{PORT, Writer, ip, list};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::listeners::Disagreement;

@@ -2,7 +2,7 @@
 
 use super::{PORT, Writer, ip, list};
 use crate::command::tools::properties::CLIENT_IP;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::hash::coordinator_partition;
 use crate::logs::templates as t;

@@ -3,8 +3,8 @@
 
 use super::effects::Effect;
 use super::state::State;
-use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::rehearsal::log::Entry;
 use crate::sim::Simulation;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};

@@ -10,7 +10,7 @@ use super::state::{State, whole};
 use super::{safety, wording};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::Insight;
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::log::{CommandLog, Entry};
 use crate::rehearsal::playbook::Playbook;

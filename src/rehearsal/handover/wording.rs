@@ -4,7 +4,7 @@ use shell_words::quote;
 
 use super::safety::has_fewer_racks;
 use crate::command::units::show_duration;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::acl::{Acl, PatternType, ResourceType};
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;

@@ -1,7 +1,7 @@
 //! Builds a report's ledger: record counts by delivery outcome, and the causes of duplicates.
 
-use crate::insight::ledger::{Account, Audit, DuplicateCause};
-use crate::insight::names;
+use crate::insight::observation::ledger::{Account, Audit, DuplicateCause};
+use crate::insight::observation::names;
 use crate::report::model::{Fates, LedgerSummary};
 use crate::session::Session;
 use crate::sim::ids::ProducerIndex;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::compact::Sort;
-use crate::insight::names;
-use crate::insight::record_trace::record::{self, Story};
+use crate::insight::observation::names;
+use crate::insight::observation::record_trace::record::{self, Story};
 use crate::report::model::{RecordStory, StoryStep, rounded};
 use crate::session::Session;
 use crate::sim::config::Config;

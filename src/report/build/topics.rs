@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::insight::metrics::reading::Spread;
-use crate::insight::names;
-use crate::insight::skew::{self, Finding};
+use crate::insight::measurement::skew::{self, Finding};
+use crate::insight::observation::metrics::reading::Spread;
+use crate::insight::observation::names;
 use crate::report::model::{HotKey, Measured, SkewSummary, TopicSummary, rounded};
 use crate::session::Session;
 use crate::sim::ids::TopicIndex;

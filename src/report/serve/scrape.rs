@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::targets::{Scraped, Targets};
 use crate::compact::{Sort, SortedSet};
-use crate::insight::exposition::{Kind, Naming, Profile, Role, Target, UP};
-use crate::insight::metrics::registry::Origin;
-use crate::insight::metrics::{MetricId, inventory};
+use crate::insight::observation::exposition::{Kind, Naming, Profile, Role, Target, UP};
+use crate::insight::observation::metrics::registry::Origin;
+use crate::insight::observation::metrics::{MetricId, inventory};
 use crate::report::Measured;
 use crate::report::openmetrics::{Families, labels};
 use crate::session::Session;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use serde_json::{Map, Value, json};
 
 use crate::compact::SortedSet;
-use crate::insight::exposition::{Family, Naming, SIMULATOR_PREFIX, Target};
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::exposition::{Family, Naming, SIMULATOR_PREFIX, Target};
+use crate::insight::observation::metrics::subject::Subject;
 use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};

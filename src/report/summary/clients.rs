@@ -2,13 +2,13 @@
 
 use super::sparkline::Sparkline;
 use super::{Mark, Row, Source};
-use crate::insight::accounts::simulated;
-use crate::insight::accounts::thresholds::{FILL_COST, WAIT_COST, WAIT_PROBLEM};
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::measurement::accounts::simulated;
+use crate::insight::measurement::accounts::thresholds::{FILL_COST, WAIT_COST, WAIT_PROBLEM};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::insight::run_summary::RowKind;
-use crate::insight::warning::Subject;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 

@@ -1,6 +1,6 @@
 //! A curve as twenty heights. Its scale starts at zero and has a least size, so noise stays flat.
 
-use crate::insight::curve::{Bucket, Curve, parts};
+use crate::insight::measurement::curve::{Bucket, Curve, parts};
 
 pub(super) const CELLS: usize = 20;
 const HEIGHT_MAX: f32 = 7.0;

@@ -2,8 +2,8 @@
 //! paths: `producer.trips`, `consumer.timelines`, `broker.2`, `topic.events`, `topic.events.3`,
 //! `txn.payouts`.
 
-use crate::insight::metrics::inventory;
-use crate::insight::names;
+use crate::insight::observation::metrics::inventory;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, ProducerConfig};
 use crate::text::strings::{escaped, nearest};

@@ -1,8 +1,8 @@
 //! The structured fields that each kind of event has in a trace file (`kdrill run --trace`).
 
 use super::line::Line;
-use crate::insight::events::log::producer_of;
-use crate::insight::events::row::Event;
+use crate::insight::observation::events::log::producer_of;
+use crate::insight::observation::events::row::Event;
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::extension::Occurrence;

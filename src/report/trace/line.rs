@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use serde_json::{Map, Value};
 
 use crate::compact::SortedSet;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{Exception, Node};
 use crate::sim::ids::{

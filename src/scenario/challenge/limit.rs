@@ -1,7 +1,7 @@
 //! Limits that a `kdrill learn` challenge puts on producer and topic settings, checked against the
 //! settings' effective values in the running simulation.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::config::catalog::{Component, Pairs};
 use crate::kafka::config::shown;
 use crate::kafka::settings::Acks;
@@ -9,8 +9,7 @@ use crate::kafka::version::KafkaVersion;
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::text::number;
-use crate::text::pattern;
+use crate::text::{number, pattern};
 
 /// librdkafka's keys for which 0 means no limit.
 const UNLIMITED_AT_ZERO: [&str; 3] = [

@@ -1,7 +1,7 @@
 //! Scenario file schema of `[prometheus]`: rule files, series naming and scrape intervals.
 
 use super::{DURATION, Kind, TableSpec, default, optional};
-use crate::insight::exposition::Profile;
+use crate::insight::observation::exposition::Profile;
 
 pub(super) static PROMETHEUS: TableSpec = TableSpec {
     name: "[prometheus]",

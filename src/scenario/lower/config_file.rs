@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::compact::{Sort, push_new};
 use crate::import::config::{self, Imported, Selection};
 use crate::import::document::Entry;
-use crate::insight::caveat::{Caveat, CaveatKind};
+use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{Note, NoteKind, java, nearest, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;

@@ -2,7 +2,7 @@
 //! to the simulation's environment, and validates them.
 
 use crate::compact::SortedMap;
-use crate::insight::events::symptom::client_name;
+use crate::insight::observation::events::symptom::client_name;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
 use crate::kafka::listeners::Listeners;
 use crate::kafka::transport::{self, ClientTransport};

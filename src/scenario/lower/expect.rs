@@ -4,13 +4,13 @@
 use strum::VariantArray;
 
 use crate::command::units::show_duration;
-use crate::insight::events::kind::FactKind;
-use crate::insight::expect::expectation::{
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::verdict::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
-use crate::insight::expect::limit::LimitKind;
-use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::verdict::expect::limit::LimitKind;
+use crate::insight::verdict::expect::spec::{Across, Options, Spec, event_kinds};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};

@@ -1,12 +1,12 @@
 //! Resolves `[scenario] focus`, the clients that are simulated exactly, and rejects expectations
 //! about clients outside it.
 
-use crate::insight::events::kind::FactKind;
-use crate::insight::expect::expectation::{Check, EventKind};
-use crate::insight::expect::limit::LimitKind;
-use crate::insight::expect::spec::Spec;
-use crate::insight::metrics::pattern;
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::metrics::pattern;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::verdict::expect::expectation::{Check, EventKind};
+use crate::insight::verdict::expect::limit::LimitKind;
+use crate::insight::verdict::expect::spec::Spec;
 use crate::rehearsal::playbook::Playbook;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;

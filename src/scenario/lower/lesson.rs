@@ -2,8 +2,8 @@
 
 use super::narration::Filter;
 use super::{World, expect, metric, too_many};
-use crate::insight::expect::spec::{Across, Options};
-use crate::insight::judge::gauge::{GaugeSpec, Source};
+use crate::insight::verdict::expect::judge::gauge::{GaugeSpec, Source};
+use crate::insight::verdict::expect::spec::{Across, Options};
 use crate::scenario::lesson::{Effect, Lesson, Promise, Suggestion};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;

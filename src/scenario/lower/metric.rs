@@ -1,8 +1,8 @@
 //! Resolves the `metric` path (with wildcards) and `across` key of a scenario's expectations and
 //! conditions to metric ids.
 
-use crate::insight::expect::spec::Across;
-use crate::insight::metrics::{MetricId, pattern};
+use crate::insight::observation::metrics::{MetricId, pattern};
+use crate::insight::verdict::expect::spec::Across;
 use crate::scenario::fields::EXPECT;
 use crate::scenario::key_hints;
 use crate::scenario::problem::Problem;

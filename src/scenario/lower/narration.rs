@@ -3,7 +3,7 @@
 //! Neither affects the run, so an entry that `extends` or `--set` has invalidated is dropped
 //! instead of failing the load.
 
-use crate::insight::metrics::pattern;
+use crate::insight::observation::metrics::pattern;
 use crate::rehearsal::narration::{Caption, Trigger};
 use crate::rehearsal::playbook::Playbook;
 use crate::scenario::Overrides;

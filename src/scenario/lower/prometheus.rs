@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use super::World;
 use crate::compact::SortedMap;
-use crate::insight::exposition::{Naming, Profile};
-use crate::insight::monitor::{INLINE, RuleId, Setup, detect_profile};
+use crate::insight::observation::exposition::{Naming, Profile};
+use crate::insight::observation::monitor::{INLINE, RuleId, Setup, detect_profile};
 use crate::os::input::FileKind;
 use crate::promql::rules::{self, Group, RULES_MAX, Rule};
 use crate::promql::{Query, Work};

@@ -2,8 +2,8 @@
 //! on-call rehearsal, and validates their conditions.
 
 use crate::command::units::show_duration;
-use crate::insight::expect::spec::{Across, Options};
-use crate::insight::warning::warning_names;
+use crate::insight::diagnosis::warning::warning_names;
+use crate::insight::verdict::expect::spec::{Across, Options};
 use crate::rehearsal::plan::{Objective, Secrecy};
 use crate::rehearsal::playbook::{Alert, Check, Playbook, Predicate, Twist, Victory};
 use crate::scenario::problem::Problem;

@@ -1,9 +1,8 @@
 //! Parses a scenario's `[[producer.script]]` lines (`produce`, `flush`, transactional calls and so
 //! on) into the client calls of a scripted application thread.
 
-use crate::command::CommandProblem;
-use crate::command::units;
 use crate::command::words::{self, Word};
+use crate::command::{CommandProblem, units};
 use crate::kafka::settings::DeliveryReports;
 use crate::scenario::read::Fields;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord, ScriptStep};

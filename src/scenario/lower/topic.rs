@@ -1,16 +1,16 @@
 //! Converts a scenario's `[[topic]]` tables to validated topics: replica placement, start offsets,
 //! settings, and how much log history to keep.
 
-use crate::insight::metrics::metric::{GroupFigure, TopicFigure};
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::metrics::metric::{GroupFigure, TopicFigure};
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::config;
 use crate::kafka::settings::TopicSettings;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
-use crate::sim::config::{Call, Config};
 use crate::sim::config::{
-    ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig, TOPICS_MAX, TopicConfig,
+    Call, Config, ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig, TOPICS_MAX,
+    TopicConfig,
 };
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::text::pattern;

@@ -10,7 +10,7 @@ use super::{ADDED_PRODUCER, placeholders};
 use crate::command::roles::{self, Role};
 use crate::command::units::{duration, show_duration};
 use crate::compact::Sort;
-use crate::scenario::{Loaded, Source, merged, select};
+use crate::scenario::{Scenario, Source, merged, select};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
@@ -63,9 +63,9 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(scenario: Option<&Loaded>, producer: Option<&str>) -> Result<Self, String> {
+    pub(crate) fn new(scenario: Option<&Scenario>, producer: Option<&str>) -> Result<Self, String> {
         Ok(Self {
-            reference: scenario.map(Loaded::reference).transpose()?,
+            reference: scenario.map(Scenario::reference).transpose()?,
             producer: producer.unwrap_or(ADDED_PRODUCER).to_owned(),
             brokers: Vec::new(),
         })

@@ -11,7 +11,7 @@ fn load_files(files: &[(&str, &str)]) -> Result<Scenario, String> {
         fs::write(folder.path().join(name), text).unwrap();
     }
     let path = folder.path().join(files[0].0);
-    load(Source::Path(path), &Overrides::default()).map_err(|problems| {
+    open(Source::Path(path), &Overrides::default()).map_err(|problems| {
         let shown = folder.path().display().to_string();
         problems
             .render(Paint::Plain)

@@ -7,7 +7,7 @@ use super::*;
 use crate::sim::config::ValueConfig;
 
 fn refused_path(folder: &Path, path: &Path) -> String {
-    let problems = load(Source::Path(path.into()), &Overrides::default()).unwrap_err();
+    let problems = open(Source::Path(path.into()), &Overrides::default()).unwrap_err();
     problems
         .render(Paint::Plain)
         .replace(&format!("{}/", folder.display()), "")
@@ -57,7 +57,7 @@ fn inline_config_overrides_a_config_file_and_errors_hide_its_secrets() {
         &text,
     );
     fs::write(path("trips.properties"), properties.replace("-7", "7")).unwrap();
-    let scenario = load(Source::Path(path("a.toml")), &Overrides::default()).unwrap();
+    let scenario = open(Source::Path(path("a.toml")), &Overrides::default()).unwrap();
     let settings = scenario.config.producers[1]
         .client
         .java()
@@ -76,7 +76,7 @@ fn key_and_sample_files_are_resolved_relative_to_the_scenario() {
     fs::write(path("clicks.ndjson"), "{}\n{\"a\":1}\n").unwrap();
     let more = "key = { file = \"keys.txt\" }\nvalue = { sample = \"clicks.ndjson\" }\n";
     fs::write(path("a.toml"), small_and(more)).unwrap();
-    let scenario = load(Source::Path(path("a.toml")), &Overrides::default()).unwrap();
+    let scenario = open(Source::Path(path("a.toml")), &Overrides::default()).unwrap();
     let load = &scenario.config.producers[0].loads[0];
     assert_eq!(load.keys.keys, [b"a", b"b"]);
     let ValueConfig::Sample(values) = &load.values else {

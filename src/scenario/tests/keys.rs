@@ -90,7 +90,7 @@ fn a_file_has_a_key_in_each_line_and_its_weight_behind_a_tab() {
         std::fs::write(folder.path().join("keys.tsv"), lines).unwrap();
         let path = folder.path().join("scenario.toml");
         std::fs::write(&path, small_and("key = { file = \"keys.tsv\" }\n")).unwrap();
-        load(Source::Path(path), &Overrides::default())
+        open(Source::Path(path), &Overrides::default())
     };
     let weighted = load_with_keys("hot\t9\n\ncold item\t1.5\nplain\n").unwrap();
     let keys = &weighted.config.producers[0].loads[0].keys;

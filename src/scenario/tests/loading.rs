@@ -1,7 +1,7 @@
 //! Tests that valid scenario files load to the expected simulation configuration.
 
 use super::*;
-use crate::insight::expect::expectation::{Bound, Check, Window};
+use crate::insight::verdict::expect::expectation::{Bound, Check, Window};
 use crate::kafka::hash::murmur2;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{
@@ -18,7 +18,7 @@ fn java(scenario: &Scenario, producer: usize) -> &crate::kafka::settings::JavaPr
 #[test]
 fn the_embedded_full_buffer_scenario_loads_with_the_values_of_its_file() {
     let source = Source::Embedded("full-buffer".into());
-    let scenario = load(source, &Overrides::default()).unwrap();
+    let scenario = open(source, &Overrides::default()).unwrap();
     let config = &scenario.config;
     assert_eq!(scenario.name, "full-buffer");
     assert!(
@@ -82,7 +82,7 @@ fn every_embedded_scenario_loads_under_a_name_of_its_own() {
             !names[..at].contains(name),
             "two scenarios are called {name}"
         );
-        let loaded = load(Source::Embedded(name.clone()), &Overrides::default());
+        let loaded = open(Source::Embedded(name.clone()), &Overrides::default());
         let scenario = loaded.unwrap_or_else(|problems| panic!("{name}: {problems}"));
         assert!(scenario.question.contains('?'), "{name} asks no question");
     }
@@ -250,7 +250,7 @@ fn unnamed_expectations_get_generated_names() {
     let names: Vec<&str> = scenario
         .expectations
         .iter()
-        .map(|e| e.name.as_str())
+        .map(|e| e.expectation.name.as_str())
         .collect();
     assert_eq!(
         names,
@@ -261,7 +261,7 @@ fn unnamed_expectations_get_generated_names() {
             "no duplicate or reorder",
         ]
     );
-    let Check::Metric(metric) = &scenario.expectations[0].check else {
+    let Check::Metric(metric) = &scenario.expectations[0].expectation.check else {
         panic!()
     };
     assert_eq!(metric.window, Window::At(SimTime::from_seconds(30)));
@@ -286,7 +286,7 @@ fn overrides_change_what_the_file_says() {
         name: "small.toml".into(),
         text: SMALL.into(),
     };
-    let scenario = load(source, &overrides).unwrap();
+    let scenario = open(source, &overrides).unwrap();
     assert_eq!(java(&scenario, 0).linger_ms, 20);
     assert_eq!(scenario.config.seed, 99);
     assert_eq!(scenario.config.duration, SimSpan::from_seconds(5));

@@ -18,7 +18,7 @@ use crate::rehearsal::playbook::Playbook;
 use crate::rehearsal::script::{Moment, ScriptLine, parse_line};
 use crate::scenario::merged::document;
 use crate::scenario::vary::Draws;
-use crate::scenario::{Loaded, Source};
+use crate::scenario::{Scenario, Source};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -108,7 +108,7 @@ impl Incident {
 
 /// A variant and its twist, in the victims' names.
 pub(crate) struct Game {
-    variant: Loaded,
+    variant: Scenario,
     root: Table,
     twist: Twist,
 }
@@ -116,7 +116,7 @@ pub(crate) struct Game {
 impl Game {
     /// `variant` is [`Incident::on`] these victims. Fails if the twist cannot apply.
     pub(crate) fn new(
-        variant: Loaded,
+        variant: Scenario,
         twist: &Twist,
         (incident, host, victims): (&Incident, &Host, &Victims),
     ) -> Result<Self, String> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use toml::{Table, Value};
 
 use crate::command::mentions::{Mention, NameKind};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::config::{Config, LoadConfig, ProducerConfig, Rate};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -42,7 +42,7 @@ pub(super) struct Roles {
 }
 
 impl Roles {
-    pub(super) fn of(incident: &Loaded, document: &Table) -> Result<Self, String> {
+    pub(super) fn of(incident: &Scenario, document: &Table) -> Result<Self, String> {
         let config = &incident.config;
         let portable = table(document, "portable");
         let text = |key| portable.get(key).and_then(Value::as_str);
@@ -184,7 +184,7 @@ pub(super) fn column<'a>(
     items.filter_map(move |it| it.get(key)?.as_str())
 }
 
-fn group(incident: &Loaded, document: &Table, needs: &[Need]) -> Result<Option<String>, String> {
+fn group(incident: &Scenario, document: &Table, needs: &[Need]) -> Result<Option<String>, String> {
     let mut names = incident.config.groups.iter().map(|it| it.name.clone());
     let portable = table(document, "portable");
     if let Some(name) = portable.get("group").and_then(Value::as_str) {

@@ -4,10 +4,10 @@
 use toml::{Table, Value};
 
 use crate::compact::push_new;
-use crate::insight::caveat::{Caveat, CaveatKind};
-use crate::insight::expect::limit::LimitKind;
+use crate::insight::verdict::caveat::{Caveat, CaveatKind};
+use crate::insight::verdict::expect::limit::LimitKind;
 use crate::scenario::merged::{document, overrides};
-use crate::scenario::{Loaded, Overrides, Source, open, secrets};
+use crate::scenario::{Overrides, Scenario, Source, open, secrets};
 use crate::secrets::masked;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
@@ -44,7 +44,7 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
     let written = host.loaded.reopen(&Overrides::default()).ok();
     let is_lesson = written
         .as_ref()
-        .is_some_and(Loaded::has_lesson_expectations);
+        .is_some_and(Scenario::has_lesson_expectations);
     let obstacle = |table: &Value| {
         if TIMES.iter().any(|key| table.get(key).is_some()) {
             Some("it has a fixed time, and the timeline was replaced")
@@ -66,7 +66,7 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
             kept.push(table.clone());
             continue;
         };
-        let mut specs = written.iter().flat_map(|it| it.specs.iter());
+        let mut specs = written.iter().flat_map(|it| it.expectations.iter());
         let name = match specs.find(|it| it.table == index) {
             Some(spec) => format!("\"{}\"", spec.expectation.name),
             None => format!("expectation {}", index + 1),
@@ -120,7 +120,7 @@ pub(crate) fn refitted(moved: &Source, unchanged: &Source) -> Option<Caveat> {
 
 /// The caveat for a timeline that names each broker of its own cluster, as a rolling restart does,
 /// and that leaves out some brokers of a larger host.
-pub(crate) fn spared_brokers(original: &Loaded, host: &Host) -> Option<Caveat> {
+pub(crate) fn spared_brokers(original: &Scenario, host: &Host) -> Option<Caveat> {
     let mut named = Vec::new();
     for (_, operation) in &original.setup.timeline {
         if let [Step::Command(Command::Broker(broker, _))] = &operation.steps[..] {
@@ -140,14 +140,14 @@ pub(crate) fn spared_brokers(original: &Loaded, host: &Host) -> Option<Caveat> {
 
 /// The text of a moved scenario with its overrides, which repeats the run without any option.
 /// Secrets are masked.
-pub(crate) fn text(moved: &Loaded) -> String {
+pub(crate) fn text(moved: &Scenario) -> String {
     let set = overrides(moved).into_iter();
     let set = set.map(|it| secrets::redact_override(&it).into());
     secrets::redact_toml(&with(&moved.text, "set", set.collect()))
 }
 
 /// The text of a moved scenario without the host's path, which depends on the machine.
-pub(crate) fn without_host_path(moved: &Loaded) -> String {
+pub(crate) fn without_host_path(moved: &Scenario) -> String {
     with(&moved.text, "extends", Vec::new())
 }
 

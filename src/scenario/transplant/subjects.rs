@@ -2,7 +2,7 @@
 
 use crate::command::mentions::{Mention, NameKind, in_command, in_prose};
 use crate::command::words;
-use crate::insight::metrics::pattern::expand;
+use crate::insight::observation::metrics::pattern::expand;
 use crate::sim::config::Config;
 use crate::text::pattern::{is_in, pattern};
 

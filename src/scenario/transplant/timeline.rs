@@ -7,7 +7,7 @@ use toml::Value;
 
 use crate::command::mentions::NameKind::{Broker, Client, ListedBroker};
 use crate::kafka::transport::ClientTransport;
-use crate::scenario::{Loaded, Source};
+use crate::scenario::{Scenario, Source};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -18,7 +18,7 @@ use super::{Host, Incident, Victims, focus, items, subjects, table};
 
 impl Incident {
     /// An incident whose commands all aim at one producer and one group.
-    pub(crate) fn of_timeline(loaded: Loaded, host: &Host) -> Result<Self, String> {
+    pub(crate) fn of_timeline(loaded: Scenario, host: &Host) -> Result<Self, String> {
         let mut producers = loaded.config.producers.iter();
         let count = loaded.config.producers.len();
         let is_late = |start| count > 1 && start > SimTime::ZERO;

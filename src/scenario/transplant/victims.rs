@@ -1,7 +1,7 @@
 //! Chooses the victims (producer, partition, brokers and consumer group) when an incident is
 //! applied to another scenario, using the load measured in a healthy run.
 
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::scenario::vary::Draws;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
@@ -15,7 +15,7 @@ const ASSUMED_HEADROOM: f64 = 2.0;
 
 /// A scenario that an incident is applied to, and the load of its healthy run.
 pub(crate) struct Host {
-    pub(crate) loaded: Loaded,
+    pub(crate) loaded: Scenario,
     /// The value of `extends` that names it; `None` for the generated cluster of a variant.
     pub(crate) reference: Option<String>,
     /// Its name in messages.
@@ -183,7 +183,7 @@ impl Host {
 }
 
 /// Without `User:`; `None` for an anonymous producer.
-pub(super) fn principal(scenario: &Loaded, producer: ProducerIndex) -> Option<String> {
+pub(super) fn principal(scenario: &Scenario, producer: ProducerIndex) -> Option<String> {
     let environment = &scenario.setup.environment;
     environment.principal(&scenario.config, ClientIndex::Producer(producer))
 }

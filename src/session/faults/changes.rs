@@ -3,7 +3,7 @@
 
 use super::{Fault, Remainder};
 use crate::compact::Sort;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::rehearsal::log::Entry;
 use crate::remedy::Remedy;
 use crate::secrets::masked;

@@ -2,8 +2,8 @@
 
 use super::draft::{Draft, HEADROOM, MIB, ample, services_of, setting};
 use super::size::Unit;
-use crate::insight::warning::WarningKind;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::Mechanism;
 use crate::kafka::settings::OffsetReset;
 use crate::scenario::set_value;
 use crate::sim::command::Command;

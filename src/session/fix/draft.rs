@@ -10,9 +10,9 @@ use super::{Fix, Shown, fit_of};
 use crate::compact::{Sort, push_new};
 use crate::explain::client::{Configured, Library};
 use crate::explain::platform::spell_setting;
-use crate::insight::triage::{Class, SymptomPart};
-use crate::insight::warning::Subject;
-use crate::insight::why::{Demand, Mechanism};
+use crate::insight::diagnosis::triage::{Class, SymptomPart};
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::why::{Demand, Mechanism};
 use crate::remedy::Remedy;
 use crate::scenario::document::Document;
 use crate::session::Session;
@@ -449,7 +449,7 @@ pub(super) fn services_of(
     run: &Session,
     producers: impl Iterator<Item = ProducerIndex>,
 ) -> Vec<Service<'_>> {
-    let setup = run.spec.scenario.setup();
+    let setup = &run.spec.scenario.setup;
     // A clone has the settings of its original.
     let original = |producer| {
         let found = setup

@@ -4,7 +4,7 @@ use super::Fix;
 use super::size::Unit;
 use super::target::{self, Group, Kind, Target};
 use crate::compact::push_new;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::config::{self, catalog::Component};
 use crate::session::Session;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
@@ -139,7 +139,7 @@ impl Fix {
 
             let texts: Vec<_> = texts.iter().map(String::as_str).collect();
             if !texts.is_empty() {
-                let document = &run.loaded().document;
+                let document = &run.scenario().document;
                 let is_obvious = match target.kind {
                     Kind::Producer => document.count("producer") == 1,
                     Kind::Consumer => document.count("consumer") == 1,
@@ -303,7 +303,7 @@ fn configured(run: &Session, target: &Target, key: &str) -> Option<String> {
 
 /// The number that the scenario has at a path such as `topic.orders.partitions`.
 fn written(run: &Session, path: &str) -> Option<String> {
-    let document = &run.loaded().document;
+    let document = &run.scenario().document;
     let (table, rest) = path.split_once('.')?;
     let (name, key) = document.split_name(table, rest)?;
     let text = document.text(table, name, key)?;

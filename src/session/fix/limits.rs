@@ -3,10 +3,10 @@
 
 use super::draft::{Draft, Service, services_of};
 use super::{Fix, capacity};
-use crate::insight::names;
-use crate::insight::triage::{Class, ProblemHarm};
-use crate::insight::warning::{Subject, WarningKind as Kind};
-use crate::insight::why::{self, Explanation, Mechanism};
+use crate::insight::diagnosis::triage::{Class, ProblemHarm};
+use crate::insight::diagnosis::warning::{Subject, WarningKind as Kind};
+use crate::insight::diagnosis::why::{self, Explanation, Mechanism};
+use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::session::Session;
 use crate::sim::ids::ProducerIndex;

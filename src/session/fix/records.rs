@@ -1,10 +1,12 @@
 //! Fits the remedies for record sizes, keys and partitioners.
 
 use super::draft::{Draft, MIB, services_of, setting};
-use crate::insight::placing::family::{Form, can_divide, deserialized, families, weighted_list};
-use crate::insight::placing::key_map::keyed_loads;
-use crate::insight::warning::WarningKind;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::Mechanism;
+use crate::insight::observation::placing::family::{
+    Form, can_divide, deserialized, families, weighted_list,
+};
+use crate::insight::observation::placing::key_map::keyed_loads;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::config::{ClientConfig, KeyChoice, LoadConfig};

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::Fix;
-use crate::insight::trend::recorder::Buffered;
+use crate::insight::measurement::trend::recorder::Buffered;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
 use crate::text::number;
 

@@ -4,16 +4,18 @@ use super::draft::{Draft, HEADROOM, Service, ample, services_of, setting};
 use super::durability::{has_idempotence, replicas};
 use super::size::Unit;
 use crate::explain::client::IN_FLIGHT;
-use crate::insight::triage::Class;
-use crate::insight::warning::Subject;
-use crate::insight::why::{Mechanism, RequestLimit};
-use crate::insight::{names, obstacle};
+use crate::insight::diagnosis::triage::Class;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::why::{Mechanism, RequestLimit};
+use crate::insight::measurement::obstacle;
+use crate::insight::observation::names;
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{quoted, set_value};
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
-use crate::sim::config::TransactionEnd;
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::config::{AwaitAcks, ClientConfig, LoadConfig, Peer, Polling, Rate, ValueConfig};
+use crate::sim::config::{
+    AwaitAcks, ClientConfig, LoadConfig, Peer, Polling, Rate, TransactionEnd, ValueConfig,
+};
 use crate::sim::time::{SimSpan, SimTime};
 
 const BATCH_BYTES: u32 = 131_072;

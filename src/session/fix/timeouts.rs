@@ -3,8 +3,8 @@
 use super::draft::{Draft, Service, setting};
 use super::size::Unit;
 use crate::explain::client::Library;
-use crate::insight::warning::WarningKind;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::Mechanism;
 use crate::remedy::Remedy;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
@@ -220,7 +220,7 @@ pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
-    let setup = draft.run.spec.scenario.setup();
+    let setup = &draft.run.spec.scenario.setup;
     let steps = setup.timeline.iter().flat_map(|(_, it)| &it.steps);
     let added = steps.filter_map(|step| match *step {
         Step::IdleTimeout(_, _, timeout) => timeout,

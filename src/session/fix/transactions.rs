@@ -4,7 +4,7 @@ use super::draft::{Draft, Service, ample, services_of, setting};
 use super::target::{Kind, Target};
 use super::{operations, timeouts};
 use crate::compact::SortedSet;
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::kafka::settings::IsolationLevel;
 use crate::scenario::set_value;
 use crate::sim::command::operation::Step;

@@ -14,7 +14,7 @@ impl Session {
         // Only the shell reads files, and only in these folders. No command writes one.
         self.shell.folders.clear();
         self.take_refusal();
-        let known = self.command_log().schedule().len();
+        let known = self.journal().len();
         let output = self.run_input(text);
         let result = if let Some(refusal) = self.take_refusal() {
             Err(Problem::rejected(CommandProblem::on_line(refusal, text)))
@@ -54,7 +54,7 @@ impl Session {
 
     /// The transactional ids that the commands from index `first` of the log terminate.
     pub(crate) fn terminated_ids(&self, first: usize) -> Vec<String> {
-        let added = self.command_log().schedule().iter().skip(first);
+        let added = self.journal().iter().skip(first);
         let id = |step: &Step| match step {
             Step::Command(Command::ForceTerminate(id)) => Some(id.clone()),
             _ => None,

@@ -1,9 +1,9 @@
 //! Checks, for `kdrill serve`, that the scenario's faults were applied and affected the real
 //! clients, so that a test does not pass without testing anything.
 
-use crate::insight::caveat::Refusal;
-use crate::insight::events::row::Event;
-use crate::insight::real_clients::Usage;
+use crate::insight::observation::events::row::Event;
+use crate::insight::observation::real_clients::Usage;
+use crate::insight::verdict::caveat::Refusal;
 use crate::kafka::acl::ResourceType;
 use crate::session::Session;
 use crate::sim::Simulation;

@@ -1,8 +1,8 @@
 //! A session's handover, with the replays that decide what a doubtful change has done.
 
-use crate::insight::accounts::simulated;
-use crate::insight::accounts::thresholds::is_remarkable;
 use crate::insight::comparison::{Measure, Summary};
+use crate::insight::measurement::accounts::simulated;
+use crate::insight::measurement::accounts::thresholds::is_remarkable;
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::handover::{Handover, Proof, Row, Standing, Survey};

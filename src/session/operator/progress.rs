@@ -1,7 +1,7 @@
 //! Tells a rehearsal's operator why a quiet incident is still open, without revealing its cause.
 
-use crate::insight::expect::expectation::Bound;
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::verdict::expect::expectation::Bound;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::playbook::Predicate;
 use crate::session::Session;

@@ -1,8 +1,8 @@
 //! Hints for the `query` command: suggests Prometheus series names, and flags misleading results.
 
 use crate::compact::Sort;
-use crate::insight::exposition::{Family, Profile};
-use crate::insight::metrics::registry::{Attribute, Origin};
+use crate::insight::observation::exposition::{Family, Profile};
+use crate::insight::observation::metrics::registry::{Attribute, Origin};
 use crate::text::strings::{listed, nearest};
 
 /// The prefixes of exporters that real clusters have.

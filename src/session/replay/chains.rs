@@ -2,9 +2,9 @@
 
 use super::Replayer;
 use super::causes::Attribution;
-use crate::insight::events::action;
-use crate::insight::triage::Symptom;
-use crate::insight::why::{Diagnosis, Explanation, Link, Mechanism};
+use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::diagnosis::why::{Diagnosis, Explanation, Link, Mechanism};
+use crate::insight::observation::events::action;
 use crate::session::faults;
 use crate::sim::command::operation::Step;
 use crate::text::strings::escaped;

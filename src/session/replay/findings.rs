@@ -8,8 +8,10 @@ use super::problem::TestedProblem;
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap, push_new};
 use crate::insight::comparison::Measure;
+use crate::insight::diagnosis::triage::{
+    Finding, Problem, ProblemHarm, Role, Symptom, SymptomPart,
+};
 use crate::insight::run_summary::RunSummary;
-use crate::insight::triage::{Finding, Problem, ProblemHarm, Role, Symptom, SymptomPart};
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
 use crate::session::fix::Fix;

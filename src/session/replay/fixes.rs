@@ -10,7 +10,7 @@ use super::outcome::Leftover;
 use super::{Replayer, Variation};
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure};
-use crate::insight::triage::{Problem, ProblemHarm, Symptom};
+use crate::insight::diagnosis::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
 use crate::session::effects::MeasuredChange;

@@ -4,7 +4,7 @@
 
 use super::findings::Findings;
 use super::{Budget, RUN_EVENTS_MAX, advance, exceeds};
-use crate::insight::caveat::Caveat;
+use crate::insight::verdict::caveat::Caveat;
 use crate::os::task::Task;
 use crate::session::background::Job;
 use crate::session::{Memory, Session};

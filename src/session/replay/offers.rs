@@ -2,8 +2,8 @@
 //! explanation. Listing them runs no replay.
 
 use crate::compact::Sort;
-use crate::insight::triage::{ProblemHarm, Triage};
-use crate::insight::why::Chain;
+use crate::insight::diagnosis::triage::{ProblemHarm, Triage};
+use crate::insight::diagnosis::why::Chain;
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
 use crate::session::fix::Fix;

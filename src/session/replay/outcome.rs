@@ -4,12 +4,14 @@ use std::cell::LazyCell;
 
 use super::Variation;
 use crate::insight::comparison::{Measure, Summary};
+use crate::insight::diagnosis::triage::{
+    Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage,
+};
+use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind};
+use crate::insight::diagnosis::why::Diagnosis;
+use crate::insight::measurement::trend::recorder::Buffered;
 use crate::insight::run_summary::RunSummary;
-use crate::insight::trend::recorder::Buffered;
-use crate::insight::triage::{Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage};
-use crate::insight::warning::{Subject, Warning, WarningKind};
-use crate::insight::why::Diagnosis;
-use crate::insight::{Judgement, Outcome};
+use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::session::fix::Fix;
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;

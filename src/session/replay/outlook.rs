@@ -7,15 +7,14 @@ use std::cell::Cell;
 
 use super::problem::TestedProblem;
 use super::{RUN_EVENTS_MAX, events};
-use crate::insight::Outcome;
-use crate::insight::accounts::simulated;
-use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
-use crate::insight::events::message::count;
-use crate::insight::expect::spec::Spec;
-use crate::insight::hazard::Hazard;
-use crate::insight::judge::blind_spots;
-use crate::insight::outcome::RecordOutcome;
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
+use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
+use crate::insight::measurement::accounts::simulated;
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::verdict::expect::judge::{Outcome, blind_spots};
+use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::transport::BrokerTransport;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
@@ -304,7 +303,7 @@ fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> 
 /// The user's upper limits that held, with their indexes.
 fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Spec)> {
     // The expectations of a library incident describe its fault.
-    let is_users = !run.is_live() && !matches!(run.loaded().origin.source, Source::Embedded(_));
+    let is_users = !run.is_live() && !matches!(run.scenario().origin.source, Source::Embedded(_));
     let judgements = run.insight.judgements();
     let specs = run.insight.judge().specs().iter().enumerate();
     specs.filter(move |&(index, spec)| {
@@ -389,8 +388,8 @@ impl Session {
     fn rerun_until(&self, end: SimTime) -> Option<Self> {
         let overrides = Overrides {
             until: Some(end.since(SimTime::ZERO)),
-            ..self.loaded().origin.overrides.clone()
+            ..self.scenario().origin.overrides.clone()
         };
-        Some(self.rerun_in(self.loaded().reopen(&overrides).ok()?))
+        Some(self.rerun_in(self.scenario().reopen(&overrides).ok()?))
     }
 }

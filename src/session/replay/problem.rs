@@ -7,8 +7,10 @@ use super::findings::Examined;
 use super::fixes::{FixVerdict, Trial};
 use super::{ESSENTIAL_EVENTS, Replayer, Variation};
 use crate::compact::push_new;
-use crate::insight::triage::{Class, Finding, Problem, ProblemHarm, Symptom, SymptomPart};
-use crate::insight::why::Explanation;
+use crate::insight::diagnosis::triage::{
+    Class, Finding, Problem, ProblemHarm, Symptom, SymptomPart,
+};
+use crate::insight::diagnosis::why::Explanation;
 use crate::remedy::{Approach, Remedy};
 use crate::session::faults::{self, Fault};
 use crate::session::fix::Fix;

@@ -2,7 +2,7 @@
 
 use super::Replayer;
 use super::fixes::verdict::EFFECT;
-use crate::insight::triage::{Amounts, ProblemHarm, Symptom};
+use crate::insight::diagnosis::triage::{Amounts, ProblemHarm, Symptom};
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 use crate::session::fix::Fix;
@@ -51,7 +51,7 @@ impl Replayer<'_> {
         let all = run.lesson().suggestions.iter();
         all.filter(|it| it.helps && is_allowed(it))
             .filter(|_| run.follows_its_lesson())
-            .map(|it| Fix::suggested(it, run.loaded()))
+            .map(|it| Fix::suggested(it, run.scenario()))
             .collect()
     }
 

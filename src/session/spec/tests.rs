@@ -112,7 +112,7 @@ impl Values {
     }
 }
 
-fn load(path: &Path, overrides: &Overrides) -> Loaded {
+fn load(path: &Path, overrides: &Overrides) -> Scenario {
     open(Source::Path(PathBuf::from(path)), overrides).unwrap()
 }
 

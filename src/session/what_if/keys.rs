@@ -3,7 +3,9 @@
 
 use super::{first_problem, problem};
 use crate::command::CommandProblem;
-use crate::insight::placing::family::{Form, LISTED_MAX, can_divide, families, weighted_list};
+use crate::insight::observation::placing::family::{
+    Form, LISTED_MAX, can_divide, families, weighted_list,
+};
 use crate::session::Session;
 use crate::sim::config::LoadConfig;
 use crate::sim::ids::ProducerIndex;

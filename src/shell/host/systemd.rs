@@ -2,11 +2,10 @@
 
 use super::{Control, Phase, is_broker_service, number_in, pid};
 use crate::logs::processes::Exit;
-use crate::shell::expand;
 use crate::shell::files::base_name;
-use crate::shell::filters;
 use crate::shell::machine::{Machine, Status, Stop, invalid, unsupported};
 use crate::shell::options::Options;
+use crate::shell::{expand, filters};
 use crate::sim::fact::log_event::Process;
 use crate::text::pattern::is_in;
 use crate::text::strings::append;
@@ -123,7 +122,7 @@ impl Machine<'_> {
         };
         let mut text = format!(
             "{mark} {unit}.service - {unit} on {}\n     \
-             Loaded: loaded (/etc/systemd/system/{unit}.service; enabled)\n     \
+             Scenario: loaded (/etc/systemd/system/{unit}.service; enabled)\n     \
              Active: {} ({detail})",
             self.host_name(process),
             active_state(seen.phase),

@@ -3,7 +3,7 @@
 
 use crate::compact::SortedMap;
 use crate::kafka::quota::QuotaEntity;
-use crate::sim::command::{Command, GroupScope, ResetOffsets, ResetTo};
+use crate::sim::command::{GroupScope, ResetTo};
 use crate::sim::config::{ClientConfig, LoadConfig, ScriptStep};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;
@@ -64,16 +64,7 @@ pub(crate) enum ResetTarget {
     Listed,
 }
 
-impl GroupReset {
-    /// The released command for one of its groups. A reset to a time or from a file has none.
-    pub(crate) fn command(&self, group: GroupIndex) -> Option<Command> {
-        let ResetTarget::Position(to) = self.to else {
-            return None;
-        };
-        let scope = self.scope.clone();
-        Some(Command::ResetOffsets(ResetOffsets { group, scope, to }))
-    }
-}
+impl GroupReset {}
 
 /// Quotas that are stored and described, but throttle nothing: by entity and key, as the bits of
 /// an `f64`.

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use crate::compact::SortedMap;
 use crate::sim::Cuts;
-use crate::sim::extension::{Occurrence, Operation, Symptom};
+use crate::sim::command::operation::Operation;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
+use crate::sim::fact::symptom::Symptom;
 use crate::sim::fact::{ErrorClass, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -15,7 +17,7 @@ use crate::sim::trace::Trace;
 
 /// Everything that happened since the previous drain.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EventBatch {
+pub struct EventBatch {
     /// By time, [`Precedence`], rank, and each entity's own order.
     pub(crate) events: Vec<Emitted>,
     /// In each entity's own order only; appends in order of time.

@@ -7,6 +7,3 @@
 pub mod lane;
 mod partition;
 pub mod producer_states;
-
-// Public paths of modules that are defined elsewhere.
-pub use crate::sim::protocol::transaction as ask;

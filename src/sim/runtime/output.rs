@@ -8,7 +8,8 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::compact::Sort;
-use crate::sim::extension::{Occurrence, Operation};
+use crate::sim::command::operation::Operation;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::event_batch::{Emitted, EventBatch, Occurred, Precedence};
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;

@@ -2,9 +2,10 @@
 //! whether it was applied or refused.
 
 use crate::sim::command::deploy::Deploy;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
-use crate::sim::extension::{Occurrence, Operation};
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex};
 use crate::sim::runtime::context::Context;

@@ -3,8 +3,7 @@
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::rdkafka_version::RdkafkaVersion;
-use crate::kafka::settings::RecoveryStrategy;
-use crate::kafka::settings::{Acks, RdkafkaIdempotence, RequiredAcks};
+use crate::kafka::settings::{Acks, RdkafkaIdempotence, RecoveryStrategy, RequiredAcks};
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{
     AwaitAcks, Call, Config, HistoryDetail, LoadConfig, OnRefused, Peer, Polling, ValueConfig,

@@ -54,7 +54,7 @@ pub(crate) struct Cue {
 }
 
 /// Shows the dashboard until the user quits.
-pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
+pub fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
     browse(start, launch, None, None, None).map(|(outcome, _)| outcome)
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::command::screen::Moment;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::BINDINGS;
 use crate::tui::keys::key::Key;
@@ -22,7 +22,7 @@ pub(crate) struct InputLog {
     pub(crate) first: Run,
     pub(crate) entries: Vec<Entry>,
     /// The result of each time that a restart loaded the scenario.
-    pub(crate) loads: Vec<Result<Loaded, String>>,
+    pub(crate) loads: Vec<Result<Scenario, String>>,
     /// The last input, or the last frame in which simulated time passed.
     still_since: Instant,
     /// Whether the run has played since the last input.

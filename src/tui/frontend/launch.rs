@@ -6,11 +6,11 @@ use std::path::Path;
 use ratatui::buffer::Buffer;
 
 use crate::command::words;
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::os::home::State;
 use crate::report::serve::Exporter;
 use crate::scenario::secrets::redact_override;
-use crate::scenario::{self, Loaded, Overrides, Paint, Source};
+use crate::scenario::{self, Overrides, Paint, Scenario, Source};
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
 use crate::tui::frontend::input_log::InputLog;
@@ -29,7 +29,7 @@ pub(crate) type SaveDemo<'a> = dyn Fn(&InputLog, &Run, &Path) -> Result<String, 
 pub(crate) type SaveScreenshot = fn(&Run, &Path) -> Result<String, String>;
 
 /// The options that a front end starts with.
-pub(crate) struct Launch<'a> {
+pub struct Launch<'a> {
     pub(crate) settings: Settings,
     /// The initial playback speed.
     pub(crate) speed: Speed,
@@ -47,6 +47,24 @@ pub(crate) struct Launch<'a> {
     pub(crate) save_screenshot: Option<SaveScreenshot>,
 }
 
+impl<'a> Launch<'a> {
+    /// Plays in real time, and neither exports metrics nor saves settings, demos or images.
+    pub fn new(settings: Settings, load: &'a Loader<'a>, state: &'a State) -> Self {
+        Self {
+            settings,
+            speed: Speed::REAL,
+            paces_lessons: false,
+            load,
+            state,
+            config_file: None,
+            exporter: None,
+            observer: &|_| {},
+            save_demo: None,
+            save_screenshot: None,
+        }
+    }
+}
+
 /// The first screen to show.
 #[derive(Debug)]
 pub enum Start {
@@ -61,7 +79,7 @@ pub enum Start {
 impl Start {
     /// Returns a loader that reopens these scenarios with their overrides, and others from the
     /// library.
-    pub(crate) fn loader(&self) -> impl Fn(&str) -> Result<Loaded, String> + use<> {
+    pub(crate) fn loader(&self) -> impl Fn(&str) -> Result<Scenario, String> + use<> {
         let sessions = match self {
             Self::Picker => &[],
             Self::Run(one) => std::slice::from_ref(&**one),
@@ -125,7 +143,7 @@ impl Launch<'_> {
             .path
             .as_ref()
             .filter(|_| !scenario.is_blind() && self.settings.lesson.is_none())
-            .map_or(0, |_| session.loaded().run_notes().count());
+            .map_or(0, |_| session.scenario().run_notes().count());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
         run.send(FrontEndMsg::Prompt(Box::new(Prompt::after(
             self.state.history(),

@@ -9,9 +9,8 @@ use crossterm::event::KeyEvent;
 
 use crate::compact::Sort;
 use crate::explain;
-use crate::scenario::library::Reason;
-use crate::scenario::library::{self, Entry, Match, PATH};
-use crate::scenario::{Level, Loaded, Overrides, Source, open};
+use crate::scenario::library::{self, Entry, Match, PATH, Reason};
+use crate::scenario::{Level, Overrides, Scenario, Source, open};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::{LINE_CHARS_MAX, LineEdit};
 use crate::tui::state::input::InputMsg;
@@ -84,7 +83,7 @@ pub struct Picker {
     query: library::Query,
     selected: usize,
     /// The selected scenario in full, for the preview.
-    shown: Option<Loaded>,
+    shown: Option<Scenario>,
     /// The first visible line of the scenario's source, while that replaces its description.
     source_line: Option<usize>,
     /// Set if the caller can start an [`Activity`].
@@ -225,7 +224,7 @@ impl Picker {
     }
 
     /// The selected scenario, if it needs `--set` values to produce the typed error.
-    pub(crate) fn variant(&self) -> Option<&Loaded> {
+    pub(crate) fn variant(&self) -> Option<&Scenario> {
         let shown = self.shown.as_ref();
         shown.filter(|it| !it.origin.overrides.set.is_empty())
     }

@@ -4,7 +4,6 @@
 //! It drives the same [`Run`] as the dashboard, and typed lines go through the same prompt.
 
 mod changes;
-mod compat;
 mod lesson;
 
 use std::io::{self, Write};
@@ -38,8 +37,6 @@ use crate::tui::{frontend::busy, panel, render::draw, style::text};
 
 use changes::Changes;
 
-pub use compat::tell;
-
 /// The maximum simulated time between two polls of the keyboard.
 const STRIDE: SimSpan = SimSpan::from_seconds(10);
 /// The virtual screen on which sheets and panes are laid out.
@@ -55,7 +52,7 @@ const USAGE: &str = "Enter pauses or resumes. Type status, show PANE, why [PANE]
  flip, help [WORD], quit, or any command.";
 
 /// Prints a run to `out`: until the user quits, or without a `keyboard` until the run ends.
-pub(crate) fn print(
+pub fn print(
     session: Session,
     launch: &Launch<'_>,
     keyboard: Option<&Receiver<String>>,

@@ -40,7 +40,7 @@ impl Visit {
             Source::Embedded(name) if origin.overrides.until.is_none() => Some(name.clone()),
             _ => None,
         };
-        let can_reload = !run.session.loaded().snapshot.is_empty() && !run.session.is_live();
+        let can_reload = !run.session.scenario().snapshot.is_empty() && !run.session.is_live();
         Self {
             file_check: can_reload.then(Instant::now),
             unfinished,
@@ -55,7 +55,7 @@ impl Visit {
             return false;
         };
         *due = now + FILE_CHECK_INTERVAL;
-        let files = if run.session.loaded().snapshot.is_outdated() {
+        let files = if run.session.scenario().snapshot.is_outdated() {
             Files::Edited
         } else {
             Files::Current

@@ -8,7 +8,8 @@ use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::view::action::Action;
 
-pub(crate) use table::{BINDINGS, NAMED_INPUTS, default_bindings, named_inputs};
+pub use table::BINDINGS;
+pub(crate) use table::NAMED_INPUTS;
 
 /// The part of the UI that receives a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +103,7 @@ pub enum When {
 
 /// One row of the key table.
 #[derive(Clone, Debug)]
-pub(crate) struct KeyBinding {
+pub struct KeyBinding {
     /// The context in which the binding applies.
     pub(crate) context: Context,
     /// The condition under which the binding is active.
@@ -114,7 +115,7 @@ pub(crate) struct KeyBinding {
     /// The message that the keys send.
     pub(crate) input: InputMsg,
     /// The help text; empty if another row covers this one.
-    pub(crate) help: &'static str,
+    pub help: &'static str,
     /// The footer label; empty if the footer omits the binding.
     pub(crate) footer: &'static str,
     /// The keys shown in the footer, which may include those of a related row.

@@ -1,8 +1,6 @@
 //! Key dispatch of the dashboard: maps a key press to a message in the current UI state, and
 //! selects the key hints for the footer.
 
-mod compat;
-
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::session::live::TIME_IS_REAL;
@@ -18,7 +16,6 @@ use crate::tui::state::view::TimeSource;
 use crate::tui::state::view::action::Action;
 
 pub use crate::tui::keys::bindings::{Context, Keymap, When};
-pub use compat::{ACTIONS, Binding, KEYMAP, binding_of, lookup, offered};
 
 impl Context {
     /// The key context of the topmost layer.
@@ -248,15 +245,15 @@ mod tests {
 
     #[test]
     fn no_key_has_two_bindings_in_the_same_context_and_state() {
-        for (index, one) in KEYMAP.iter().enumerate() {
-            for other in &KEYMAP[index + 1..] {
+        for (index, one) in BINDINGS.iter().enumerate() {
+            for other in &BINDINGS[index + 1..] {
                 let shared = one.keys.iter().any(|key| other.keys.contains(key));
                 let same = one.context == other.context && one.when == other.when;
                 assert!(
                     !(shared && same),
                     "{} and {}: {}",
-                    one.shown,
-                    other.shown,
+                    one.label,
+                    other.label,
                     one.help
                 );
             }
@@ -266,21 +263,27 @@ mod tests {
     #[test]
     fn shift_is_ignored_when_looking_up_a_character_or_back_tab() {
         let question = KeyEvent::new(KeyCode::Char('?'), KeyModifiers::SHIFT);
-        assert_eq!(lookup(Context::Dashboard, None, &question), Some(Msg::Help));
+        assert_eq!(
+            input_of(Context::Dashboard, None, &question),
+            Some(Msg::Help.into())
+        );
         let back = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);
         assert_eq!(
-            lookup(Context::Dashboard, None, &back),
-            Some(Msg::FocusPrevious)
+            input_of(Context::Dashboard, None, &back),
+            Some(Msg::FocusPrevious.into())
         );
     }
 
     #[test]
     fn letters_are_typed_where_a_line_is_typed_and_control_keys_are_not() {
         let q = KeyEvent::new(KeyCode::Char('q'), KeyModifiers::NONE);
-        assert_eq!(lookup(Context::Dashboard, None, &q), Some(Msg::Quit));
         assert_eq!(
-            lookup(Context::Prompt, None, &q),
-            Some(Msg::Edit(Edit::Insert('q')))
+            input_of(Context::Dashboard, None, &q),
+            Some(Msg::Quit.into())
+        );
+        assert_eq!(
+            input_of(Context::Prompt, None, &q),
+            Some(Msg::Edit(Edit::Insert('q')).into())
         );
         let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
         for context in [
@@ -289,28 +292,28 @@ mod tests {
             Context::Text,
             Context::Leave,
         ] {
-            assert_eq!(lookup(context, None, &control_c), Some(Msg::Quit));
+            assert_eq!(input_of(context, None, &control_c), Some(Msg::Quit.into()));
         }
         let unbound = KeyEvent::new(KeyCode::Char('x'), KeyModifiers::CONTROL);
-        assert_eq!(lookup(Context::Prompt, None, &unbound), None);
+        assert_eq!(input_of(Context::Prompt, None, &unbound), None);
     }
 
     #[test]
     fn editing_keys_do_nothing_where_no_line_is_typed() {
         let home = KeyEvent::new(KeyCode::Home, KeyModifiers::NONE);
         assert_eq!(
-            lookup(Context::Dashboard, None, &home),
-            Some(Msg::Seek(Target::Moment(Moment::START)))
+            input_of(Context::Dashboard, None, &home),
+            Some(Msg::Seek(Target::Moment(Moment::START)).into())
         );
         let backspace = KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE);
-        assert_eq!(lookup(Context::Dashboard, None, &backspace), None);
+        assert_eq!(input_of(Context::Dashboard, None, &backspace), None);
     }
 
     #[test]
     fn escape_never_quits() {
-        for binding in KEYMAP {
+        for binding in BINDINGS.iter() {
             let is_escape = binding.keys.iter().any(|key| key.code == KeyCode::Esc);
-            assert!(!is_escape || binding.msg != Msg::Quit);
+            assert!(!is_escape || binding.input != Msg::Quit);
         }
     }
 }

@@ -16,7 +16,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::{Panel, highlight, list};
-use crate::insight::overview::board::{Board, BoardMetric, Table};
+use crate::insight::observation::overview::board::{Board, BoardMetric, Table};
 use crate::rehearsal::clock::Clock;
 use crate::text::number;
 use crate::tui::render::layout::{below, right_of};

@@ -7,7 +7,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::before_after;
-use crate::insight::events::log::Marker;
+use crate::insight::observation::events::log::Marker;
 use crate::rehearsal::clock::Clock;
 use crate::session::Session;
 use crate::session::effects::MeasuredChange;

@@ -10,9 +10,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metrics::latency::{Percentiles, Stage};
-use crate::insight::names;
-use crate::insight::why::notes::{self, Note, Replicas};
+use crate::insight::diagnosis::why::notes::{self, Note, Replicas};
+use crate::insight::observation::metrics::latency::{Percentiles, Stage};
+use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::BrokerRole;

@@ -8,8 +8,8 @@ use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
 use crate::insight::comparison::{Change, brief_changes};
-use crate::insight::expect::judge::Outcome;
-use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};

@@ -10,10 +10,10 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::events::kind::Severity;
-use crate::insight::events::log::Burst;
-use crate::insight::events::message;
-use crate::insight::events::row::{Event, Row};
+use crate::insight::observation::events::kind::Severity;
+use crate::insight::observation::events::log::Burst;
+use crate::insight::observation::events::message;
+use crate::insight::observation::events::row::{Event, Row};
 use crate::sim::config::Config;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::time::{SimSpan, SimTime};

@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
-use crate::insight::expect::judge::{Judgement, Outcome};
+use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;

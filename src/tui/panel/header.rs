@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::events::message::count;
-use crate::insight::expect::judge::Outcome;
+use crate::insight::observation::events::message::count;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::sim::time::SimTime;

@@ -20,8 +20,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::{Panel, Selectable, board, list, markers, overview, partitions, trend, whole};
-use crate::insight::history::{Impact, Track};
-use crate::insight::metrics::series::Bucket;
+use crate::insight::measurement::history::{Impact, Track};
+use crate::insight::observation::metrics::series::Bucket;
 use crate::sim::time::SimTime;
 use crate::tui::render::layout::lanes::split;
 use crate::tui::render::layout::{below, right_of};

@@ -10,9 +10,9 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::ledger::{Account, DuplicateCause};
-use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
-use crate::insight::names;
+use crate::insight::observation::ledger::{Account, DuplicateCause};
+use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
+use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};

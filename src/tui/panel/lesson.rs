@@ -5,7 +5,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::sheet::paragraphs;
-use crate::insight::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::scenario::challenge::limit::Limit;
 use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::session::challenge::Check;

@@ -13,8 +13,7 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::style::clock;
-use crate::tui::style::text;
+use crate::tui::style::{clock, text};
 
 /// A filter searches this many of the newest entries.
 const SEARCHED_MAX: usize = 2_000;

@@ -1,6 +1,5 @@
 //! The dashboard's transaction markers pane: the transactions and the title for its `timeline`.
 
-mod compat;
 pub(crate) mod timeline;
 
 use ratatui::text::{Line, Span};
@@ -11,7 +10,6 @@ use crate::sim::config::{ClientConfig, Config};
 use crate::sim::view::TransactionView;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::theme::Theme;
-pub use compat::Markers;
 
 /// The text shown if no producer is transactional.
 const NONE: &str = "no transactional producers";

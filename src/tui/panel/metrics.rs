@@ -4,10 +4,10 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::insight::metrics::registry::Scope;
-use crate::insight::metrics::sampler::reported;
-use crate::insight::metrics::subject::Subject;
-use crate::insight::names;
+use crate::insight::observation::metrics::registry::Scope;
+use crate::insight::observation::metrics::sampler::reported;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::observation::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
 use crate::tui::panel::{list, whole};

@@ -3,7 +3,7 @@
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{Lanes, Space};
 use super::trend::unit;
-use crate::insight::overview::{Overview, Signal};
+use crate::insight::observation::overview::{Overview, Signal};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 

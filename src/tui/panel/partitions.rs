@@ -19,8 +19,8 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metrics::reading::{Spread, of_topic};
-use crate::insight::placing::placers;
+use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::observation::placing::placers;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::number;

@@ -5,8 +5,8 @@ use ratatui::layout::Rect;
 use ratatui::text::Span;
 
 use super::rollup::{Rollup, cell, no_value};
-use crate::insight::metrics::sampler::pressure::Load;
-use crate::insight::names;
+use crate::insight::observation::metrics::sampler::pressure::Load;
+use crate::insight::observation::names;
 use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

@@ -9,7 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::ClientConfig;
 use crate::sim::view::{QueueView, RdkafkaFigure};

@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 
 use super::lanes::{Lane, Lanes, Plot, Space};
 use super::wait;
-use crate::insight::real_clients::{Gauge, RealClients};
+use crate::insight::observation::real_clients::{Gauge, RealClients};
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;

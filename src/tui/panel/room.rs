@@ -5,7 +5,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};

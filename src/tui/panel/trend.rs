@@ -9,10 +9,12 @@ use ratatui::layout::Rect;
 use super::board;
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{self, Space, mean};
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
-use crate::insight::metrics::series::Series;
-use crate::insight::names;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::metric::{
+    BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure,
+};
+use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::names;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::nice_top;

@@ -13,9 +13,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
-use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
-use crate::insight::names;
-use crate::insight::pipeline::restart_text;
+use crate::insight::measurement::pipeline::restart_text;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::observation::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::RATE_MAX;
 use crate::sim::fact::BlockedOn;

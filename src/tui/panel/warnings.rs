@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::warning::{History, Standing, Warning};
+use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
 use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::scene::Scene;

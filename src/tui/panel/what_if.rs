@@ -4,9 +4,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::before_after::{self, ROWS_MAX};
-use crate::insight::caveat::Caveat;
-use crate::insight::expect::judge::Outcome;
-use crate::insight::monitor::and_more;
+use crate::insight::observation::monitor::and_more;
+use crate::insight::verdict::caveat::Caveat;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::Session;
 use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::tui::render::scene::Scene;

@@ -3,7 +3,7 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::insight::why::{Chain, Link, moments};
+use crate::insight::diagnosis::why::{Chain, Link, moments};
 use crate::session::replay::offers::Offer;
 use crate::sim::time::SimTime;
 use crate::tui::style::text;

@@ -2,8 +2,8 @@
 //! presenter mode its pauses and captions, recordings their markers, and plain mode its lines.
 
 use crate::compact::{Sort, SortedSet};
-use crate::insight::events::message::sentence;
-use crate::insight::expect::judge::Outcome;
+use crate::insight::observation::events::message::sentence;
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{AlertRule, StepRule};
 use crate::sim::fact::Fact;

@@ -234,8 +234,8 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
 fn branch_caption(session: &Session, other: &Session) -> String {
     let name = session.shown_name();
     let beside = other.shown_name();
-    let mut typed = session.command_log().schedule().iter();
-    let unique = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
+    let mut typed = session.journal().iter();
+    let unique = typed.rfind(|entry| !other.journal().contains(entry));
     match unique {
         Some(entry) => format!("{} {}", entry.at, entry.line),
         None if name != beside => name.to_owned(),

@@ -12,13 +12,15 @@ use std::borrow::Cow;
 use std::fmt;
 
 use crate::command::screen::Branch;
-use crate::insight::events::row::{Event, Row};
-use crate::insight::expect::expectation::Bound;
-use crate::insight::history::History;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
-use crate::insight::metrics::series::Bucket;
-use crate::insight::names;
+use crate::insight::measurement::history::History;
+use crate::insight::observation::events::row::{Event, Row};
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::metric::{
+    Metric, PartitionFigure, ProducerFigure, TopicFigure,
+};
+use crate::insight::observation::metrics::series::Bucket;
+use crate::insight::observation::names;
+use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::session::Session;
 use crate::sim::config::Config;
@@ -28,15 +30,13 @@ use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::render::layout::Slot;
-use crate::tui::render::layout::overview;
+use crate::tui::render::layout::{Slot, overview};
 use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::{Detail, Model};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::seek::{self, Told};
-use crate::tui::state::view::Relation;
-use crate::tui::state::view::View;
+use crate::tui::state::view::{Relation, View};
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::Sample;
@@ -352,7 +352,7 @@ impl<'a> Scene<'a> {
                 _ if self.model.is_on_call() => true,
                 Fact::LinkChanged { .. } => true,
                 Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
-                    let mut typed = self.session.command_log().schedule().iter();
+                    let mut typed = self.session.journal().iter();
                     !typed.any(|it| it.at == at && it.operation.command() == Some(command))
                 }
                 _ => false,

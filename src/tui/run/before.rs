@@ -11,7 +11,7 @@ impl Run {
     /// Samples in a new run what the panes show of this one.
     pub(crate) fn equip(&self, session: &mut Session) {
         ask_for_series(session);
-        if session.loaded().has_hosts_of(self.session.loaded()) {
+        if session.scenario().has_hosts_of(self.session.scenario()) {
             for metric in &self.model.view().charted {
                 // This run samples them within the same limit.
                 let _tracked = session.track(*metric);
@@ -21,7 +21,7 @@ impl Run {
 
     /// Opens the run that a lesson is compared with.
     pub(super) fn open_before(&mut self) {
-        if let Some(loaded) = self.session.loaded().lesson_before() {
+        if let Some(loaded) = self.session.scenario().lesson_before() {
             let mut before = Session::open(loaded, Memory::Snapshots);
             self.equip(&mut before);
             self.session.set_before(Some(before));

@@ -6,9 +6,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{Patience, Run};
-use crate::insight::exposition::SIMULATOR_PREFIX;
-use crate::insight::metrics::subject::Subject;
-use crate::insight::metrics::{MetricId, inventory, pattern};
+use crate::insight::observation::exposition::SIMULATOR_PREFIX;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::observation::metrics::{MetricId, inventory, pattern};
 use crate::scenario::view::CHARTED_MAX;
 use crate::session::Session;
 use crate::sim::Progress;

@@ -5,7 +5,7 @@ use super::{Run, chart};
 use crate::command;
 use crate::command::prompt::{self, Arguments, Mode};
 use crate::compact::SortedSet;
-use crate::insight::metrics::inventory;
+use crate::insight::observation::metrics::inventory;
 use crate::rehearsal::operator::TEAMS;
 use crate::session::Session;
 use crate::shell;

@@ -2,11 +2,12 @@
 //! view, following the run, a pane's next view, and the details and causes of the selected row.
 
 use super::{Run, chart, what_if};
-use crate::insight::events::row::Event;
-use crate::insight::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
-use crate::insight::why::row::{About, explain};
-use crate::insight::why::{Chain, Link, Question};
-use crate::insight::{names, triage};
+use crate::insight::diagnosis::triage;
+use crate::insight::diagnosis::why::row::{About, explain};
+use crate::insight::diagnosis::why::{Chain, Link, Question};
+use crate::insight::observation::events::row::Event;
+use crate::insight::observation::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
+use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::partitions::key_map;
 use crate::tui::panel::{events, producers, wait};

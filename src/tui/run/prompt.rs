@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use super::runbook::Outcome;
 use super::{Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if};
-use crate::command::CommandProblem;
-use crate::command::Problem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
 use crate::command::prompt::{self, Mode, command_line};
 use crate::command::screen::Moment;
+use crate::command::{CommandProblem, Problem};
 use crate::logs;
 use crate::scenario::library;
 use crate::secrets::Syntax;

@@ -60,7 +60,7 @@ fn submit(run: &mut Run, line: &str) {
 }
 
 fn typed(run: &Run) -> Vec<String> {
-    let schedule = run.session.command_log().schedule().iter();
+    let schedule = run.session.journal().iter();
     schedule.map(|it| it.line.clone()).collect()
 }
 

@@ -4,8 +4,8 @@
 
 use super::{Run, fork, refused, seek_to};
 use crate::command::prompt::table::{Change, WhatIf};
-use crate::insight::why::Chain;
-use crate::scenario::Loaded;
+use crate::insight::diagnosis::why::Chain;
+use crate::scenario::Scenario;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
@@ -15,8 +15,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
-use crate::tui::state::model::Notice;
-use crate::tui::state::model::Sheet;
+use crate::tui::state::model::{Notice, Sheet};
 use crate::tui::state::msg::{Msg, Trouble};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::update::Message;
@@ -155,11 +154,11 @@ fn show(
 }
 
 /// Shows the edited scenario at the present time, compared with the previous file.
-pub(super) fn reload(run: &mut Run, loaded: Loaded) -> Msg {
+pub(super) fn reload(run: &mut Run, loaded: Scenario) -> Msg {
     let replay = present(run);
     // A reload drops the what-ifs, so the run to compare with has none either.
     if run.session.what_if_label(None).is_some()
-        && let Ok(previous) = run.session.loaded().reopen(&loaded.origin.overrides)
+        && let Ok(previous) = run.session.scenario().reopen(&loaded.origin.overrides)
     {
         let mut session = run.session.reloaded(previous);
         ask_for_series(&mut session);
@@ -186,7 +185,7 @@ fn show_edited(run: &mut Run, mut session: Session, mut replay: Replay) -> Msg {
 
 /// Fits the view to a session that has replaced `before`, keeping the user's panes if possible.
 pub(super) fn follow_edit(run: &mut Run, before: &Session) {
-    let [old, new] = [before, &run.session].map(Session::loaded);
+    let [old, new] = [before, &run.session].map(Session::scenario);
     let has_partitions = |topic| old.config.partitions_of(topic) == new.config.partitions_of(topic);
     let is_same = old.has_hosts_of(new)
         && old.config.topic_indices().all(has_partitions)
@@ -230,8 +229,8 @@ pub(super) fn settle(run: &mut Run) {
         let before = run
             .other
             .as_ref()
-            .filter(|it| it.is_edited_in(run.session.loaded()));
-        if let Some(text) = before.and_then(|it| it.overridden_edit(run.session.loaded())) {
+            .filter(|it| it.is_edited_in(run.session.scenario()));
+        if let Some(text) = before.and_then(|it| it.overridden_edit(run.session.scenario())) {
             run.notify(Notice::Failed(Trouble::new(text)));
         }
     }

@@ -42,7 +42,7 @@ pub(crate) struct Choice {
 
 impl Choice {
     pub(crate) fn suggested(suggestion: &Suggestion, session: &Session) -> Self {
-        let fix = Fix::suggested(suggestion, session.loaded());
+        let fix = Fix::suggested(suggestion, session.scenario());
         Self {
             title: suggestion.say.clone(),
             detail: fix.settings(),

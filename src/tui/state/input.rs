@@ -5,7 +5,7 @@ use crate::tui::state::view::action::Action;
 
 /// An input that has not yet been given to a part of the screen.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum InputMsg {
+pub enum InputMsg {
     Msg(Msg),
     Action(Action),
 }

@@ -6,7 +6,7 @@ mod progress;
 use std::sync::Arc;
 
 use crate::scenario::challenge::Challenge;
-use crate::scenario::{self, Loaded, Overrides, Paint, Source, select};
+use crate::scenario::{self, Overrides, Paint, Scenario, Source, select};
 use crate::session::challenge::{Assessment, Check};
 use crate::tui::state::pace::Speed;
 
@@ -62,7 +62,7 @@ pub(crate) enum Page {
 
 impl Entry {
     /// Loads the scenario and its challenge. The error is the text to show.
-    pub(crate) fn open(&self, paint: Paint) -> Result<(Loaded, Arc<Challenge>), String> {
+    pub(crate) fn open(&self, paint: Paint) -> Result<(Scenario, Arc<Challenge>), String> {
         let loaded = scenario::open(self.source.clone(), &Overrides::default());
         let loaded = loaded.map_err(|problems| problems.render(paint))?;
         let missing = || format!("error: {} has no [challenge]", select::shown(&self.source));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
-use crate::insight::why::Chain;
+use crate::insight::diagnosis::why::Chain;
 use crate::rehearsal::debrief::Debrief;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::LineEdit;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::command::CommandProblem;
 use crate::command::screen::Branch;
-use crate::insight::why::{Chain, Question};
+use crate::insight::diagnosis::why::{Chain, Question};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::pane::Pane;

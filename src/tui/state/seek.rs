@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::insight::events::kind::{Severity, severity};
+use crate::insight::observation::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::msg::Trouble;

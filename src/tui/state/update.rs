@@ -6,7 +6,6 @@
 
 mod action;
 pub(crate) mod checklist;
-mod compat;
 pub(crate) mod console;
 mod dashboard;
 pub(crate) mod dialog;
@@ -28,8 +27,6 @@ use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::steady::Steady;
 use crate::tui::state::view::action::Action;
 use crate::tui::state::view::selection::RowKey;
-
-pub use compat::update;
 
 /// Defines [`Message`], and its conversion from the message type of each part.
 macro_rules! messages {

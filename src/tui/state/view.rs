@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 
 use crate::command::pipe::Grep;
 use crate::command::prompt::Mode;
-use crate::insight::metrics::MetricId;
-use crate::insight::triage::Symptom;
+use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::observation::metrics::MetricId;
 use crate::os::output::has_extension;
 use crate::rehearsal::Review;
 use crate::session::replay::offers::Offer;

@@ -7,8 +7,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use crate::insight::history::{Impact, Period};
-use crate::insight::metrics::series::{Bucket, Series};
+use crate::insight::measurement::history::{Impact, Period};
+use crate::insight::observation::metrics::series::{Bucket, Series};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::{Charset, Theme};

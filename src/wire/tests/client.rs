@@ -18,7 +18,7 @@ use kafka_protocol::records::{
     Compression, Record, RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions, TimestampType,
 };
 
-use crate::insight::ledger::Tally;
+use crate::insight::observation::ledger::Tally;
 use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
 use crate::scenario::{self, Clients, Overrides, Source};
 use crate::session::replay::Budget;

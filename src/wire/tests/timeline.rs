@@ -5,7 +5,7 @@ use kafka_protocol::messages::{CreateTopicsRequest, EndTxnRequest, InitProducerI
 
 use super::client::{Cluster, PLAIN, produce_request, topic};
 use super::coordinator;
-use crate::insight::real_clients::TimelineStart;
+use crate::insight::observation::real_clients::TimelineStart;
 use crate::scenario::{self, Clients, Overrides, Paint, Source};
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;

@@ -8,7 +8,8 @@ use kafka_protocol::messages::{DeleteTopicsRequest, EndTxnRequest, InitProducerI
 use super::admin::delete_records;
 use super::client::{Cluster, PLAIN, frame, produce_request, records, request_of};
 use super::coordinator;
-use crate::insight::Outcome::{self, Failed, Held, Inconclusive};
+use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};
 use crate::session::live::faults::Miss;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::wire::context::text;

@@ -414,24 +414,6 @@ fn the_options_of_a_run_need_no_subcommand_and_are_documented_under_run() {
 }
 
 #[test]
-fn the_released_cli_type_parses_the_matches_of_the_full_command_tree() {
-    use clap::FromArgMatches;
-    use kdrill::cli::{Action, Cli, ConfigAction, command};
-
-    let action = |line: &str| {
-        let matches = command().get_matches_from(line.split(' '));
-        Cli::from_arg_matches(&matches).unwrap().action.unwrap()
-    };
-    assert!(matches!(action("kdrill check a b"), Action::Check { paths } if paths.len() == 2));
-    assert!(matches!(action("kdrill show a"), Action::Show { name } if name == "a"));
-    assert!(matches!(action("kdrill shot a --at key"), Action::Shot(it) if it.at.is_some()));
-    let Action::Config { action } = action("kdrill config check a") else {
-        panic!("another subcommand");
-    };
-    assert!(matches!(action, ConfigAction::Check { file: Some(_) }));
-}
-
-#[test]
 fn a_clean_swarm_prints_what_it_ran_and_exits_with_0() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let drawn = folder.kdrill(&["swarm", "--runs", "3", "--seed", "1"]);
@@ -590,22 +572,4 @@ fn metrics_lists_the_paths_of_a_scenario() {
     assert!(listed(&["metrics", "quiet.toml"]).contains("producer.trips"));
     let missing = folder.kdrill(&["metrics", "missing.toml"]);
     assert_eq!(missing.status.code(), Some(2));
-}
-
-#[test]
-fn the_released_lint_request_still_runs() {
-    use kdrill::headless::Exit;
-
-    let folder = Folder::new(&[("p.properties", "acks=all\n")]);
-    let lint = |client| {
-        kdrill::lint::run(&kdrill::lint::Request {
-            file: folder.path().join("p.properties"),
-            client,
-            version: None,
-            rate: 100,
-            value_bytes: 100,
-            partitions: 1,
-        })
-    };
-    assert_eq!((lint("java"), lint("cobol")), (Exit::Held, Exit::Usage));
 }

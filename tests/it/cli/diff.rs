@@ -28,7 +28,7 @@ fn finish(pair: &mut Pair) {
 }
 
 fn pair(a: &str, b: &str) -> Pair {
-    let session = |text| Session::new(written(text));
+    let session = |text| Session::open(written(text), Memory::Snapshots);
     Pair::new(session(a), session(b))
 }
 
@@ -72,7 +72,7 @@ fn paired_runs_match_their_solo_digests_and_diverge_at_the_reported_nanosecond()
     // The digests differ at that time, and not a nanosecond before.
     let at = pair.parting().expect("they part").at;
     let digest = |text: &str, nanos: u64| {
-        let mut session = Session::with_memory(written(text), Memory::ForwardsOnly);
+        let mut session = Session::open(written(text), Memory::ForwardsOnly);
         let _ = session.advance_to(SimTime::from_nanos(nanos), u64::MAX);
         session.digest()
     };
@@ -86,8 +86,8 @@ fn paired_runs_match_their_solo_digests_and_diverge_at_the_reported_nanosecond()
 #[test]
 fn two_identical_runs_never_diverge() {
     let mut pair = Pair::new(
-        Session::new(embedded("dead-leader")),
-        Session::new(embedded("dead-leader")),
+        Session::open(embedded("dead-leader"), Memory::Snapshots),
+        Session::open(embedded("dead-leader"), Memory::Snapshots),
     );
     finish(&mut pair);
     assert_eq!(pair.parting(), None);

@@ -2,11 +2,10 @@
 
 use std::process::Command;
 
-use kdrill::home::State;
-use kdrill::session::Session;
-use kdrill::tui::Options;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
+use kdrill::os::home::State;
+use kdrill::session::{Memory, Session};
+use kdrill::tui::frontend::launch::Launch;
+use kdrill::tui::state::settings::Settings;
 
 fn plain(words: &str) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
@@ -59,17 +58,11 @@ fn a_function_with_the_name_of_a_prompt_word_gets_its_arguments_and_shows_its_er
     input
         .lines()
         .for_each(|line| keys.send(line.to_owned()).unwrap());
-    let options = Options {
-        settings: Settings::default(),
-        speed: Speed::REAL,
-        load: Box::new(|_| Err(String::new())),
-        state: State::open(None),
-        config_file: None,
-        exporter: None,
-    };
-    let session = Session::new(crate::support::embedded("zombie"));
+    let state = State::open(None);
+    let options = Launch::new(Settings::default(), &|_| Err(String::new()), &state);
+    let session = Session::open(crate::support::embedded("zombie"), Memory::Snapshots);
     let mut screen = Vec::new();
-    kdrill::tui::plain::tell(session, &options, Some(&keyboard), &mut screen).unwrap();
+    kdrill::tui::frontend::plain::print(session, &options, Some(&keyboard), &mut screen).unwrap();
     let screen = String::from_utf8(screen).unwrap();
     assert!(screen.contains("status of kafka-2"), "{screen}");
     assert!(screen.contains("Topic 'nope' does not exist"), "{screen}");

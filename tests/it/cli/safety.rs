@@ -1,7 +1,7 @@
 //! Tests the safety of input and output: outputs never destroy data, untrusted text is escaped, and
 //! oversized input is refused.
 
-use kdrill::tui::prompt::Prompt;
+use kdrill::tui::state::prompt::Prompt;
 
 use crate::support::sandbox::Sandbox;
 use crate::support::stage::{ENTER, MEDIUM, Stage};

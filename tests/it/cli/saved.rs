@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
-use kdrill::session::Session;
+use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 
 use crate::support::{run_to_end, seconds};
@@ -140,7 +140,7 @@ fn finish(session: &mut Session) {
 }
 
 fn loaded(source: Source, overrides: &Overrides) -> Arc<Scenario> {
-    let loaded = scenario::load(source, overrides);
+    let loaded = scenario::open(source, overrides);
     Arc::new(loaded.unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain))))
 }
 
@@ -190,7 +190,7 @@ fn check_random_sessions(count: u64) {
         } else {
             given()
         };
-        let mut session = Session::new(loaded(source, &overrides));
+        let mut session = Session::open(loaded(source, &overrides), Memory::Snapshots);
         play(&mut session, &mut dice);
         typed += session.journal().len();
         let to = if dice.below(2) == 0 {
@@ -225,7 +225,10 @@ fn a_saved_run_extends_its_scenario_and_lists_typed_commands_with_their_times() 
         set: vec!["producer.trips.config.linger.ms=20".to_owned()],
         ..Overrides::default()
     };
-    let mut session = Session::new(loaded(lively_in(folder.path()), &overrides));
+    let mut session = Session::open(
+        loaded(lively_in(folder.path()), &overrides),
+        Memory::Snapshots,
+    );
     let _reached = session.advance_to(SimTime::from_nanos(2_000_000_001), u64::MAX);
     session.command("rate trips 700").expect("a command");
     session
@@ -239,7 +242,7 @@ fn a_saved_run_extends_its_scenario_and_lists_typed_commands_with_their_times() 
 fn a_saved_run_of_a_library_scenario_extends_it_by_name() {
     let folder = tempfile::tempdir().expect("a folder");
     let source = Source::Embedded("full-buffer".to_owned());
-    let mut session = Session::new(loaded(source, &Overrides::default()));
+    let mut session = Session::open(loaded(source, &Overrides::default()), Memory::Snapshots);
     let _reached = session.advance_to(seconds(1.0), u64::MAX);
     session.command("link cut trips 1").expect("a command");
     let path = save(&session, &folder.path().join("mine.toml"));
@@ -261,7 +264,10 @@ fn a_saved_run_of_a_library_scenario_extends_it_by_name() {
 #[test]
 fn saving_to_an_existing_path_adds_a_number_instead_of_overwriting() {
     let folder = tempfile::tempdir().expect("a folder");
-    let session = Session::new(loaded(lively_in(folder.path()), &Overrides::default()));
+    let session = Session::open(
+        loaded(lively_in(folder.path()), &Overrides::default()),
+        Memory::Snapshots,
+    );
     let wanted = folder.path().join("mine.toml");
     let names: Vec<_> = (0..3).map(|_| save(&session, &wanted)).collect();
     let named = ["mine.toml", "mine-2.toml", "mine-3.toml"];
@@ -274,7 +280,7 @@ fn saving_to_an_existing_path_adds_a_number_instead_of_overwriting() {
 fn a_run_whose_file_changed_meanwhile_is_saved_whole() {
     let folder = tempfile::tempdir().expect("a folder");
     let source = lively_in(folder.path());
-    let mut session = Session::new(loaded(source, &Overrides::default()));
+    let mut session = Session::open(loaded(source, &Overrides::default()), Memory::Snapshots);
     let changed = LIVELY.replace("rate = 300", "rate = 301");
     fs::write(folder.path().join("lively.toml"), changed).expect("a folder of the test");
     session.command("rate fares 1").expect("a command");
@@ -291,7 +297,7 @@ fn a_run_whose_file_changed_meanwhile_is_saved_whole() {
 #[test]
 fn saving_to_a_missing_directory_fails_and_leaves_no_file() {
     let folder = tempfile::tempdir().expect("a folder");
-    let session = Session::new(loaded(given(), &Overrides::default()));
+    let session = Session::open(loaded(given(), &Overrides::default()), Memory::Snapshots);
     let nowhere = folder.path().join("no/such/folder.toml");
     let error = session.save(Some(&nowhere)).expect_err("no such directory");
     assert!(error.to_string().starts_with("could not write "), "{error}");
@@ -300,7 +306,7 @@ fn saving_to_a_missing_directory_fails_and_leaves_no_file() {
 
 #[test]
 fn after_the_run_ends_only_read_only_commands_are_accepted() {
-    let mut session = Session::new(loaded(given(), &Overrides::default()));
+    let mut session = Session::open(loaded(given(), &Overrides::default()), Memory::Snapshots);
     finish(&mut session);
     let refused = session.command("rate trips 1").expect_err("it is over");
     assert_eq!(refused.message, "the run is over");
@@ -316,9 +322,10 @@ fn every_incident_with_randomized_parameters_can_be_saved() {
         ..Overrides::default()
     };
     for name in crate::support::plays::incidents() {
-        let scenario = scenario::load(Source::Embedded(name.clone()), &drawn).unwrap();
+        let scenario = scenario::open(Source::Embedded(name.clone()), &drawn).unwrap();
         // Saving succeeds only if the file loads back as the same run.
-        let saved = Session::new(Arc::new(scenario)).save(Some(&folder.path().join("saved")));
+        let saved =
+            Session::open(scenario, Memory::Snapshots).save(Some(&folder.path().join("saved")));
         assert!(saved.is_ok(), "{name}: {saved:?}");
     }
 }
@@ -330,8 +337,8 @@ fn a_rehearsal_that_ends_before_its_deadline_is_saved() {
         until: Some(SimSpan::from_seconds(60)),
         ..Overrides::default()
     };
-    let scenario = scenario::load(Source::Embedded("slow-acks".to_owned()), &short).unwrap();
-    Session::new(Arc::new(scenario))
+    let scenario = scenario::open(Source::Embedded("slow-acks".to_owned()), &short).unwrap();
+    Session::open(scenario, Memory::Snapshots)
         .save(Some(&folder.path().join("saved")))
         .unwrap();
 }

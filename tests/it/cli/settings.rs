@@ -4,11 +4,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use clap::CommandFactory;
 use crossterm::event::KeyCode;
-use kdrill::cli::Cli;
-use kdrill::tui::settings::{Setting, Settings, describe, file};
-use kdrill::tui::theme::ThemeName;
+use kdrill::tui::state::settings::{Setting, Settings, describe, file};
+use kdrill::tui::style::theme::ThemeName;
 use proptest::prelude::*;
 use ratatui::style::Style;
 
@@ -150,7 +148,7 @@ fn every_flag_is_in_the_help_the_manual_and_the_completions() {
     let home = tempfile::tempdir().unwrap();
     kdrill(home.path(), "man .");
     let completions = kdrill(home.path(), "completions fish").1;
-    for command in Cli::command().get_subcommands() {
+    for command in kdrill::cli::command().get_subcommands() {
         let name = command.get_name();
         let help = kdrill(home.path(), &format!("{name} --help")).1;
         let page = fs::read_to_string(home.path().join(format!("kdrill-{name}.1")))

@@ -2,12 +2,12 @@
 
 use clap::ValueEnum;
 use crossterm::event::KeyCode::{F, Tab};
-use kdrill::tui::pane::Pane;
-use kdrill::tui::picker::{self, Picker};
-use kdrill::tui::preset::Preset;
-use kdrill::tui::settings::{Settings, word};
-use kdrill::tui::text;
-use kdrill::tui::theme::Marker;
+use kdrill::tui::frontend::picker::{self, Picker};
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::preset::Preset;
+use kdrill::tui::state::settings::{Settings, word};
+use kdrill::tui::style::text;
+use kdrill::tui::style::theme::Marker;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

@@ -162,13 +162,15 @@ fn a_reload_compares_with_the_previous_file_and_not_with_a_dropped_what_if() {
     let mut stage = what_if(first, "acks=all");
     sandbox.write("own.toml", "extends = 'acks-1-loss'\nset = ['acks=all']");
     stage.load = Box::new(move |_| {
-        Ok(kdrill::scenario::load(
+        Ok(kdrill::scenario::open(
             kdrill::scenario::Source::Path(sandbox.path("own.toml")),
             &kdrill::scenario::Overrides::default(),
         )
         .unwrap())
     });
-    stage.run.apply(kdrill::tui::msg::Msg::Restart, &stage.load);
+    stage
+        .run
+        .handle(kdrill::tui::state::msg::Msg::Restart, &stage.load);
     assert_eq!(stage.run.other.as_ref().unwrap().digest(), digest);
     stage.lacks("no difference");
 }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use crossterm::event::KeyCode::{self, Char, Down, End, Enter, Esc, Home, Left, Right, Tab, Up};
-use kdrill::scenario::{Overrides, Source, load, open};
+use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::msg::Msg;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 
 use crate::support::stage::Stage;
 use crate::support::{seconds, written};
@@ -129,10 +129,9 @@ fn commands_reach_both_runs_and_survive_rewinding_saving_and_undoing() {
         .session
         .save(Some(&folder.path().join("saved")))
         .unwrap();
-    let mut saved = Session::new(
-        load(Source::Path(path), &Overrides::default())
-            .unwrap()
-            .into(),
+    let mut saved = Session::open(
+        open(Source::Path(path), &Overrides::default()).unwrap(),
+        Memory::Snapshots,
     );
     let _reached = saved.advance_to(seconds(9.0), u64::MAX);
     assert_eq!(saved.digest(), stage.run.session.digest());
@@ -153,7 +152,7 @@ fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
         stage = stage.shows("replaying to 59.000s");
         stage
             .run
-            .apply(Msg::Frame(Duration::from_millis(50)), &stage.load);
+            .handle(Msg::Frame(Duration::from_millis(50)), &stage.load);
     }
     let fourfold = "producer.trips.config.buffer.memory=134217728";
     assert_eq!(
@@ -328,7 +327,7 @@ fn an_edited_file_is_not_mistaken_for_the_effect_of_a_what_if() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("mine.toml");
     std::fs::write(&path, "extends = 'full-buffer'").unwrap();
-    let scenario = load(Source::Path(path.clone()), &Overrides::default()).unwrap();
+    let scenario = open(Source::Path(path.clone()), &Overrides::default()).unwrap();
     let stage = Stage::of(scenario.into(), (120, 36), Settings::default()).at(1.0);
     std::fs::write(&path, "extends = 'full-buffer'\nscenario.seed = 8").unwrap();
     stage

@@ -4,9 +4,9 @@
 use crossterm::event::KeyCode;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::model::Layer;
-use kdrill::tui::msg::Effect;
-use kdrill::tui::settings::Settings;
+use kdrill::tui::state::model::Layer;
+use kdrill::tui::state::msg::Effect;
+use kdrill::tui::state::settings::Settings;
 use regex::Regex;
 
 use crate::support::sandbox::Sandbox;

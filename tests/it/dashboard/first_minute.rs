@@ -2,9 +2,9 @@
 
 use crossterm::event::{KeyCode, KeyEvent};
 use kdrill::scenario::{self, Overrides, Source, library};
-use kdrill::tui::picker::{self, Picker};
-use kdrill::tui::settings::Settings;
-use kdrill::tui::text;
+use kdrill::tui::frontend::picker::{self, Picker};
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -56,7 +56,7 @@ fn the_tour_takes_the_place_of_the_caption() {
                 .run
                 .model
                 .tour
-                .and_then(|it| kdrill::tui::pane::Pane::ALL[..4].get(it));
+                .and_then(|it| kdrill::tui::state::pane::Pane::ALL[..4].get(it));
             assert_eq!(stage.run.model.focus, *pointed.unwrap_or(&focus));
             stage = stage.press(&[ENTER]);
         }

@@ -6,7 +6,7 @@ use std::sync::{LazyLock, Mutex};
 use std::time::Duration;
 
 use crossterm::event::KeyCode;
-use kdrill::tui::msg::Msg;
+use kdrill::tui::state::msg::Msg;
 use regex::Regex;
 
 use crate::support::sandbox::Sandbox;
@@ -139,13 +139,13 @@ fn assert_is_fixed(number: usize, size: (u16, u16)) {
     let text = scenario(number);
     let mut stage = open(&text, size);
     // The lanes appear with the first sample.
-    stage.run.apply(Msg::Frame(FRAME), &stage.load);
+    stage.run.handle(Msg::Frame(FRAME), &stage.load);
     let first = skeleton(&stage.text());
     let mut seen: BTreeMap<&str, Vec<Bar>> = BTreeMap::new();
     let mut first_mark = None;
 
     loop {
-        stage.run.apply(Msg::Frame(FRAME), &stage.load);
+        stage.run.handle(Msg::Frame(FRAME), &stage.load);
         if !stage.run.is_moving() {
             break;
         }

@@ -7,9 +7,9 @@ use crate::support::sandbox::Sandbox;
 use crossterm::event::KeyCode::{Down, PageDown, Right, Tab, Up};
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::pane::Pane;
-use kdrill::tui::preset::Preset;
-use kdrill::tui::settings::Settings;
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::preset::Preset;
+use kdrill::tui::state::settings::Settings;
 use ratatui::layout::Rect;
 
 use crate::support::seconds;
@@ -219,9 +219,18 @@ fn a_chart_completes_its_metric_and_includes_the_past() {
         .press(&[ENTER])
         .shows("2 Chart");
     let session = &stage.run.session;
-    let metric = kdrill::insight::path::parse(path, session.simulation().config()).unwrap();
+    let metric =
+        kdrill::insight::observation::metrics::path::resolve(path, session.simulation().config())
+            .unwrap();
     // One sample every 100 ms from 0 to 3 s.
-    assert_eq!(session.insight().series(metric).unwrap().len(), 31);
+    assert_eq!(
+        session
+            .insight()
+            .series(metric.released().unwrap())
+            .unwrap()
+            .len(),
+        31
+    );
     assert_eq!(session.digest(), digest);
     let stage = enter(stage, ":chart off").lacks("2 Chart");
     let stage = enter(stage, ":chart").shows("requires a metric");

@@ -1,8 +1,8 @@
 //! Tests the dashboard's flow view, the overview layout, and the scaling of charts.
 
 use crossterm::event::KeyCode::{Down, Enter, F};
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 
 use crate::support::stage::Stage;
 use crate::support::written;

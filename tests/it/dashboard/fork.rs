@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 use kdrill::command::screen::Branch;
-use kdrill::scenario::{Overrides, Scenario, Source, load};
+use kdrill::scenario::{Overrides, Scenario, Source, open};
 use kdrill::sim::time::SimTime;
-use kdrill::tui::Load;
-use kdrill::tui::model::Notice;
-use kdrill::tui::msg::Msg;
-use kdrill::tui::pace::Speed;
+use kdrill::tui::run::Loader;
+use kdrill::tui::state::model::Notice;
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::pace::Speed;
 
 use crate::dashboard::seek::EVENTFUL;
 use crate::support::stage::Stage;
@@ -62,9 +62,9 @@ fn both_branches_stay_at_the_same_time_when_seeking_stepping_and_running() {
     }
     stage.run.model.pace.speed = Speed::Max;
     stage = stage.press(&[KeyCode::Char(' ')]);
-    let load: Load = Box::new(|_| Err(String::new()));
+    let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
     let frame = Msg::Frame(Duration::from_millis(50));
-    let _left = stage.run.apply(frame, &load);
+    let _left = stage.run.handle(frame, &load);
     same(&stage);
 }
 
@@ -121,15 +121,15 @@ fn a_saved_branch_replays_to_the_same_digest() {
     let said = stage.run.model.notice.clone();
     assert!(matches!(said, Some(Notice::Done(words)) if words.starts_with("saved")));
     stage = stage.submit("goto end");
-    let read = load(Source::Path(path), &Overrides::default()).expect("a scenario");
+    let read = open(Source::Path(path), &Overrides::default()).expect("a scenario");
     assert_eq!(run_to_end(Arc::new(read)).digest(), digests(&stage).0);
 }
 
 #[test]
 fn restarting_the_run_discards_the_fork() {
     let mut stage = split();
-    let load: Load = Box::new(|_| Ok(Scenario::clone(&written(EVENTFUL))));
-    let _left = stage.run.apply(Msg::Restart, &load);
+    let load: Box<Loader<'static>> = Box::new(|_| Ok(Scenario::clone(&written(EVENTFUL))));
+    let _left = stage.run.handle(Msg::Restart, &load);
     assert!(stage.run.other.is_none() && stage.run.model.fork.is_none());
     assert_eq!(stage.now(), SimTime::ZERO);
 }

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use crossterm::event::MouseEventKind::{Down, Drag, ScrollDown};
 use crossterm::event::{KeyCode, KeyModifiers, MouseButton::Left, MouseEvent, MouseEventKind};
-use kdrill::tui::mouse::Grip;
-use kdrill::tui::msg::{Effect, Msg};
-use kdrill::tui::pace::Speed;
-use kdrill::tui::pane::Pane;
+use kdrill::tui::keys::mouse::Grip;
+use kdrill::tui::state::msg::{Effect, Msg};
+use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::pane::Pane;
 
 use crate::support::seconds;
 use crate::support::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
@@ -122,7 +122,7 @@ fn a_presenter_pauses_at_each_mark_at_any_speed() {
     for mark in [7.6, 60.0] {
         stage
             .run
-            .apply(Msg::Frame(Duration::from_millis(50)), &stage.load);
+            .handle(Msg::Frame(Duration::from_millis(50)), &stage.load);
         assert_eq!(stage.run.session.now(), seconds(mark));
         stage = stage.shows("Space resumes").type_in(" ");
     }
@@ -155,7 +155,7 @@ fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> St
             },
             &stage.run.scene(),
         ) {
-            stage.run.apply(msg, &stage.load);
+            stage.run.handle(msg, &stage.load);
             stage.run.measure(stage.area);
         }
     }

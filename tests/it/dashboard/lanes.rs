@@ -1,7 +1,7 @@
 //! Reads the overview's lanes from the drawn cells of generated runs, and compares them with the
 //! CSV export, with each other, and with the text beside them.
 
-use kdrill::tui::msg::Msg;
+use kdrill::tui::state::msg::Msg;
 
 use super::fixed_frame::{FAULT_SECONDS, FRAME, RUNS, open, regex, scenario};
 use crate::diagnosis::causes::generated::{self, healthy_scenario};
@@ -185,7 +185,7 @@ fn assert_history_is_the_same_however_reached(number: usize, size: (u16, u16)) {
     let mut rewound = open(&text, size);
 
     for frame in 1.. {
-        played.run.apply(Msg::Frame(FRAME), &played.load);
+        played.run.handle(Msg::Frame(FRAME), &played.load);
         if !played.run.is_moving() {
             break;
         }

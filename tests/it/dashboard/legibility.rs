@@ -2,15 +2,16 @@
 //! and a comparison of producers that leads with the faulty one.
 
 use crossterm::event::KeyCode::Up;
-use kdrill::insight::event_log::Entry;
+use kdrill::insight::observation::events::log::Entry;
 use kdrill::scenario::library;
 use kdrill::sim::fact::{Exception, Fact};
 use kdrill::sim::time::SimSpan;
-use kdrill::tui::model::Detail;
-use kdrill::tui::pane::Pane;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{panel, text};
+use kdrill::tui::panel;
+use kdrill::tui::state::model::Detail;
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::text;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use regex::Regex;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kdrill::scenario::library;
 use kdrill::sim::fact::Fact;
-use kdrill::tui::msg::Msg;
+use kdrill::tui::state::msg::Msg;
 use regex::Regex;
 
 use crate::diagnosis::causes::generated::{RUNS, healthy_scenario};
@@ -42,7 +42,7 @@ static ASPECTS: LazyLock<[(&str, Regex); 4]> = LazyLock::new(|| {
 impl Stage {
     /// Plays one frame, and returns its time in seconds.
     fn play(&mut self) -> f64 {
-        self.run.apply(Msg::Frame(FRAME), &self.load);
+        self.run.handle(Msg::Frame(FRAME), &self.load);
         self.run.session.now().as_seconds()
     }
 

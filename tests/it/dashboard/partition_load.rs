@@ -1,14 +1,14 @@
 //! The bars and the key map of pane 3, and the controls that change keys and partitions.
 
 use crossterm::event::KeyCode::{Down, Enter, Left, Right, Tab, Up};
-use kdrill::insight::why::{Question, why};
+use kdrill::insight::diagnosis::why::{Question, why};
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::scenario::library;
 use kdrill::session::Session;
 use kdrill::tui::panel::partitions::Partitions;
-use kdrill::tui::scene::Scene;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::render::scene::Scene;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::widgets::Widget;
@@ -43,12 +43,12 @@ fn command(stage: Stage, line: &str) -> Stage {
 fn bars(stage: &Stage) -> (String, String) {
     let scene = Scene::new(&stage.run.model, &stage.run.session);
     let area = Rect::new(0, 0, 140, 400);
-    let pane = Partitions::read(&scene, area);
+    let pane = Partitions::read_rows(&scene, area).0;
     let mut buffer = Buffer::empty(area);
     pane.render(area, &mut buffer);
     (
         pane.title_value().to_string(),
-        kdrill::tui::text::of_buffer(&buffer),
+        kdrill::tui::style::text::of_buffer(&buffer),
     )
 }
 
@@ -157,7 +157,7 @@ fn check_agreement(name: &str) -> usize {
             let link = format!("{partition} received");
             let is_explained = chains.iter().flatten().any(|it| it.text.starts_with(&link));
             assert!(
-                is_explained || chains.len() == kdrill::insight::why::CHAINS_MAX,
+                is_explained || chains.len() == kdrill::insight::diagnosis::why::CHAINS_MAX,
                 "{context}"
             );
         }
@@ -359,7 +359,9 @@ fn the_bars_fit_any_area() {
             .step_by(3)
             .flat_map(|x| (0..14).map(move |y| Rect::new(0, 0, x, y)))
         {
-            Partitions::read(&scene, area).render(area, &mut Buffer::empty(area));
+            Partitions::read_rows(&scene, area)
+                .0
+                .render(area, &mut Buffer::empty(area));
         }
     }
 }

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use crossterm::event::KeyCode;
-use kdrill::tui::number::count;
-use kdrill::tui::pane::Pane;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{draw, panel, text};
+use kdrill::text::number::count;
+use kdrill::tui::panel;
+use kdrill::tui::render::draw;
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::text;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use regex::Regex;

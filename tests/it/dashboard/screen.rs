@@ -8,12 +8,12 @@ use crossterm::event::KeyCode;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use kdrill::tui::Run;
-use kdrill::tui::model::{Detail, Layer, Origin};
-use kdrill::tui::msg::Msg;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::pane::Pane;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::state::model::{Detail, Layer, Origin};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -85,7 +85,7 @@ fn every_key_of_the_table_is_in_the_help() {
         .map(|line| line.chars().skip(9).take(82).collect::<String>())
         .collect::<String>();
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    for binding in kdrill::tui::keymap::KEYMAP
+    for binding in kdrill::tui::keys::bindings::BINDINGS
         .iter()
         .filter(|one| !one.help.is_empty())
     {
@@ -187,7 +187,7 @@ fn the_footer_offers_only_keys_that_do_something() {
 #[test]
 fn ctrl_r_starts_over() {
     let mut stage = Stage::new("full-buffer", MEDIUM).at(30.0);
-    let _left = stage.run.apply(Msg::Restart, &stage.load);
+    let _left = stage.run.handle(Msg::Restart, &stage.load);
     assert_eq!(stage.run.session.now(), seconds(0.0));
     assert!(stage.text().contains("restarted with the same scenario"));
 }
@@ -196,7 +196,7 @@ fn ctrl_r_starts_over() {
 fn restarting_with_an_invalid_file_shows_the_error_and_keeps_the_run() {
     let mut stage = Stage::new("full-buffer", MEDIUM).at(30.0);
     stage.load = Box::new(|_| Err("error: expected `=`\n  --> mine.toml:3:7".to_owned()));
-    let _left = stage.run.apply(Msg::Restart, &stage.load);
+    let _left = stage.run.handle(Msg::Restart, &stage.load);
     assert!(stage.text().contains("mine.toml:3:7"));
     assert_eq!(stage.press(&[ESC]).run.session.now(), seconds(30.0));
 }
@@ -214,10 +214,8 @@ fn rewinding_shows_the_same_panes_as_at_the_earlier_time() {
 
 #[test]
 fn names_full_of_terminal_escapes_are_shown_escaped() {
-    let scenario = Scenario {
-        title: "red \u{1b}[31m and \u{202e}reversed".to_owned(),
-        ..Scenario::clone(&embedded("full-buffer"))
-    };
+    let mut scenario = Scenario::clone(&embedded("full-buffer"));
+    scenario.title = "red \u{1b}[31m and \u{202e}reversed".to_owned();
     let settings = Settings::new(Colors::True, Charset::Unicode);
     let text = Stage::of(Arc::new(scenario), MEDIUM, settings).text();
     assert!(text.contains("\\x1b[31m and \\u{202e}"), "{text}");
@@ -247,7 +245,7 @@ fn frames_advance_simulated_time_at_the_selected_speed() {
     let mut stage = Stage::new("full-buffer", MEDIUM).type_in(">>");
     for _ in 0..20 {
         let frame = Msg::Frame(Duration::from_millis(50));
-        let _left = stage.run.apply(frame, &stage.load);
+        let _left = stage.run.handle(frame, &stage.load);
     }
     assert_eq!(stage.run.session.now(), seconds(4.0));
     assert!(
@@ -347,7 +345,7 @@ fn the_right_arrow_selects_the_next_producer_in_single_producer_panes() {
 
 #[test]
 fn a_session_without_snapshots_can_be_shown_too() {
-    let session = Session::with_memory(embedded("full-buffer"), Memory::ForwardsOnly);
+    let session = Session::open(embedded("full-buffer"), Memory::ForwardsOnly);
     let settings = ascii(Colors::Indexed);
     let run = Run::new(session, settings, Speed::Max, Origin::CommandLine);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 80, 24));

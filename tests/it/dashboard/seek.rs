@@ -3,12 +3,12 @@
 
 use crossterm::event::KeyCode;
 use kdrill::scenario::{self, Overrides, Paint, Source};
-use kdrill::session::{SNAPSHOT_BYTES_MAX, Session};
+use kdrill::session::{Memory, SNAPSHOT_BYTES_MAX, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::Patience;
-use kdrill::tui::model::Notice;
-use kdrill::tui::msg::{Life, Msg};
-use kdrill::tui::pace::Motion;
+use kdrill::tui::state::model::Notice;
+use kdrill::tui::state::msg::{Life, Msg};
+use kdrill::tui::state::pace::Motion;
 use proptest::prelude::*;
 
 use crate::support::stage::Stage;
@@ -54,7 +54,7 @@ do = "link heal trips *"
 "#;
 
 fn eventful() -> Session {
-    Session::new(written(EVENTFUL))
+    Session::open(written(EVENTFUL), Memory::Snapshots)
 }
 
 fn to(session: &mut Session, at: SimTime) {
@@ -239,7 +239,7 @@ fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     assert_eq!(stage.run.model.pace.motion, Motion::Seeking(to));
     let frame = Msg::Frame(std::time::Duration::from_millis(50));
     let first = stage.now();
-    let _left = stage.run.apply(frame, &stage.load);
+    let _left = stage.run.handle(frame, &stage.load);
     assert!(first < stage.now());
     let text = stage.text();
     assert!(text.contains("seeking to 86400.000s"), "{text}");
@@ -256,7 +256,7 @@ fn goto_is_rejected_in_a_scenario_timeline() {
         name: "test".to_owned(),
         text,
     };
-    let problems = scenario::load(source, &Overrides::default()).expect_err("refused");
+    let problems = scenario::open(source, &Overrides::default()).expect_err("refused");
     let said = problems.render(Paint::Plain);
     assert!(said.contains("`goto` is an interactive command"), "{said}");
 }
@@ -284,7 +284,7 @@ mod slow {
                 .replace("\"12s\"", "\"10m\"")
                 .replace("rate = 900", &format!("rate = {rate}"))
                 .replace("append-rate = \"512KiB/s\"", "append-rate = \"512MiB/s\"");
-            let mut session = Session::new(written(&text));
+            let mut session = Session::open(written(&text), Memory::Snapshots);
             to(&mut session, seconds(600.0));
             assert!(session.snapshots_bytes() <= SNAPSHOT_BYTES_MAX);
             session.snapshots_kept()

@@ -11,13 +11,13 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-use kdrill::home::State;
-use kdrill::scenario::{Overrides, Source, load};
-use kdrill::session::Session;
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{self, Options, Start};
+use kdrill::os::home::State;
+use kdrill::scenario::{Overrides, Source, open};
+use kdrill::session::{Memory, Session};
+use kdrill::tui::frontend::launch::Launch;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
+use kdrill::tui::{self, Start};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use serde_json::json;
 use tempfile::TempDir;
@@ -381,20 +381,20 @@ fn a_panic_restores_the_terminal_before_printing_its_message() {
 /// Runs the dashboard with a loader that panics on restart. kdrill itself has no way to panic on
 /// demand, and should have none.
 fn start_over_with_a_panic() {
-    let scenario = load(
+    let scenario = open(
         Source::Embedded("full-buffer".to_owned()),
         &Overrides::default(),
     );
-    let session = Session::new(Arc::new(scenario.expect("the library loads")));
-    let options = Options {
-        settings: Settings::new(Colors::Sixteen, Charset::Unicode),
-        speed: Speed::REAL,
-        state: State::default(),
-        config_file: None,
-        exporter: None,
-        load: Box::new(|_| panic!("nobody reads this scenario twice")),
-    };
-    let _exit = tui::show(Start::Run(Box::new(session)), options).expect("there is a terminal");
+    let session = Session::open(scenario.expect("the library loads"), Memory::Snapshots);
+    let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
+    let state = State::default();
+    let options = Launch::new(
+        settings,
+        &|_| panic!("nobody reads this scenario twice"),
+        &state,
+    );
+    let _exit = tui::frontend::event_loop::dashboard(Start::Run(Box::new(session)), options)
+        .expect("there is a terminal");
 }
 
 #[test]

@@ -6,12 +6,14 @@ mod lessons;
 mod numbers;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use kdrill::insight::warning::Subject;
-use kdrill::insight::why::{CHAINS_MAX, Chain};
+use kdrill::insight::diagnosis::warning::Subject;
+use kdrill::insight::diagnosis::why::{CHAINS_MAX, Chain};
 use kdrill::sim::ids::ProducerIndex;
-use kdrill::tui::model::{Detail, Layer, Sheet};
-use kdrill::tui::pane::Pane;
-use kdrill::tui::{Load, Run, text};
+use kdrill::tui::Run;
+use kdrill::tui::run::Loader;
+use kdrill::tui::state::model::{Detail, Layer, Sheet};
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::style::text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use regex::Regex;
@@ -103,9 +105,9 @@ pub fn inspect(run: &mut Run, pane: Pane) -> Option<(Vec<String>, Vec<Chain>)> {
     let screen = text::of_buffer(&buffer);
     let inside = screen.lines().filter_map(|line| line.strip_prefix('│'));
     let lines = inside.map(|line| line.trim_matches([' ', '│']).to_owned());
-    let load: Load = Box::new(|_| unreachable!("`w` loads nothing"));
+    let load: Box<Loader<'static>> = Box::new(|_| unreachable!("`w` loads nothing"));
     let key = KeyEvent::new(KeyCode::Char('w'), KeyModifiers::NONE);
-    let _effects = run.meaning(&key).map(|msg| run.apply(msg, &load));
+    let _effects = run.input_of(&key).map(|msg| run.handle(msg, &load));
     match std::mem::replace(&mut run.model, before).layer {
         Layer::Sheet(Sheet::Why(chains)) => Some((lines.collect(), chains)),
         _ => None,

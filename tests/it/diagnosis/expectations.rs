@@ -1,8 +1,8 @@
 //! Tests a scenario's expectations: final values, log diffs, wildcards and message matching.
 
-use kdrill::insight::Outcome::{Failed, Held, Inconclusive};
+use kdrill::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};
 use kdrill::report::{self, Format, Report};
-use kdrill::scenario::{self, Loaded, Overrides, Paint, Source};
+use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::{Memory, Session};
 
 use crate::support::{assert_kept, report_of, seconds};
@@ -20,7 +20,7 @@ producer = [
 "#;
 pub const ZOMBIE: &str = "scenario = { extends = 'zombie' }";
 
-fn open(base: &str, more: &str) -> Result<Loaded, String> {
+fn open(base: &str, more: &str) -> Result<Scenario, String> {
     let name = "test".to_owned();
     let text = format!("{base}\n{more}");
     scenario::open(Source::Text { name, text }, &Overrides::default())

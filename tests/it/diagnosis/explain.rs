@@ -12,9 +12,9 @@ use std::fs;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-use kdrill::tui::msg::Msg;
-use kdrill::tui::picker::{self, Picker};
-use kdrill::tui::settings::Settings;
+use kdrill::tui::frontend::picker::{self, Picker};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::settings::Settings;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use serde_json::Value;

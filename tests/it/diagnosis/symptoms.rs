@@ -1,9 +1,9 @@
 //! Tests the search for symptoms that `kdrill explain`, `kdrill list` and the picker share. The
 //! tests of the error catalogue play the symptoms' scenarios.
 
-use kdrill::tui::msg::Msg;
-use kdrill::tui::picker::{self, Picker};
-use kdrill::tui::settings::Settings;
+use kdrill::tui::frontend::picker::{self, Picker};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::settings::Settings;
 use serde_json::Value;
 
 use crate::diagnosis::explain::{causes, column, errors, explained, kdrill, with_file};

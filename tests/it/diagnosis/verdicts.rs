@@ -7,7 +7,8 @@ mod limits;
 mod oracle;
 mod proof;
 
-use kdrill::insight::Outcome::{self, Failed, Held, Inconclusive};
+use kdrill::insight::verdict::expect::judge::Outcome;
+use kdrill::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};
 use kdrill::session::Memory;
 
 use crate::support::sandbox::Sandbox;

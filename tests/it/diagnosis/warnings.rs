@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kdrill::insight::warning::Warning;
+use kdrill::insight::diagnosis::warning::Warning;
 use kdrill::report::Report;
 use kdrill::session::{Memory, Session};
 use serde::Deserialize;

@@ -4,12 +4,11 @@ mod obstacles;
 mod root_causes;
 
 use std::fmt::Write as _;
-use std::sync::Arc;
 
 use crossterm::event::KeyCode;
-use kdrill::insight::why::{Question, why};
-use kdrill::scenario::{Overrides, Source, load};
-use kdrill::session::Session;
+use kdrill::insight::diagnosis::why::{Question, why};
+use kdrill::scenario::{Overrides, Source, open};
+use kdrill::session::{Memory, Session};
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::sim::time::{SimSpan, SimTime};
 
@@ -20,8 +19,8 @@ const FIRST: Question = Question::Producer(ProducerIndex(0));
 
 /// The answer to a question at a time of a scenario, one link per line.
 fn asked(scenario: &str, second: u64, question: Question) -> String {
-    let loaded = load(Source::Embedded(scenario.to_owned()), &Overrides::default());
-    let mut session = Session::new(Arc::new(loaded.expect("the library loads")));
+    let loaded = open(Source::Embedded(scenario.to_owned()), &Overrides::default());
+    let mut session = Session::open(loaded.expect("the library loads"), Memory::Snapshots);
     let _reached = session.advance_to(SimTime::from_seconds(second), u64::MAX);
     let mut text = String::new();
     for chain in why(question, session.simulation(), session.insight()) {

@@ -30,7 +30,7 @@ fn the_same_seed_twice_gives_the_same_digest() {
 
 fn check_small_steps(tier: Tier) {
     for name in tier.select(NAMES, NAMES.len()) {
-        let mut sliced = Session::with_memory(embedded(name), Memory::Snapshots);
+        let mut sliced = Session::open(embedded(name), Memory::Snapshots);
         let mut target = SimTime::ZERO;
         while target < sliced.end() {
             target += SimSpan::from_nanos(1_234_567_891);
@@ -50,7 +50,10 @@ fn running_in_small_steps_with_snapshots_gives_the_same_digest() {
 
 #[test]
 fn a_typed_command_gives_the_same_digest_as_a_timeline_command_at_that_time() {
-    let mut typed = Session::new(crate::support::written(&without_timeline()));
+    let mut typed = Session::open(
+        crate::support::written(&without_timeline()),
+        Memory::Snapshots,
+    );
     let _ = typed.advance_to(SimTime::from_seconds(60), u64::MAX);
     typed
         .command("link cut trips *")
@@ -71,7 +74,7 @@ fn without_timeline() -> String {
 
 #[test]
 fn rewinding_and_running_to_the_end_gives_the_same_digest() {
-    let mut session = Session::new(embedded("dead-leader"));
+    let mut session = Session::open(embedded("dead-leader"), Memory::Snapshots);
     let _ = session.advance_to(SimTime::from_seconds(100), u64::MAX);
     session.rewind_to(SimTime::from_seconds(33));
     while !session.is_over() {

@@ -1,6 +1,6 @@
 //! Tests generated producer loads that use transactions, and what their threads wait for.
 
-use kdrill::insight::sentence::sentence;
+use kdrill::insight::observation::events::message::sentence;
 use kdrill::session::Session;
 use kdrill::sim::ids::{ProducerIndex, TopicIndex, TopicPartition};
 

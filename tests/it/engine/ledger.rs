@@ -1,6 +1,6 @@
 //! Tests the record ledger: each record's outcome, the causes of duplicates, and record traces.
 
-use kdrill::insight::ledger::{Audit, DuplicateCause};
+use kdrill::insight::observation::ledger::{Audit, DuplicateCause};
 use kdrill::report::{Format, Outcome, Report, render};
 use kdrill::session::Session;
 use kdrill::sim::ids::ProducerIndex;

@@ -1,7 +1,7 @@
 //! Tests broker limits (retention, size limits and batch errors), and how clients react to them.
 
 use crate::support::{assert_kept, run_to_end, written};
-use kdrill::insight::sentence::sentence;
+use kdrill::insight::observation::events::message::sentence;
 use kdrill::session::Session;
 
 /// Runs one broker with a topic `events`; `rest` adds clients, faults and expectations.

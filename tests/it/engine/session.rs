@@ -3,13 +3,11 @@
 
 use crate::support::{run_to_end, written};
 
-use std::sync::Arc;
-
-use kdrill::insight::metric::{Metric, OwnFigure, PartitionFigure};
-use kdrill::insight::path;
-use kdrill::insight::warning::Standing;
+use kdrill::insight::diagnosis::warning::Standing;
+use kdrill::insight::observation::metrics::metric::{Metric, OwnFigure, PartitionFigure};
+use kdrill::insight::observation::metrics::path;
 use kdrill::report::{Format, Outcome, Report, render};
-use kdrill::scenario::{Overrides, Paint, Source, load};
+use kdrill::scenario::{Overrides, Paint, Source, open};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::Progress;
 use kdrill::sim::ids::ProducerIndex;
@@ -85,9 +83,9 @@ fn session_of(text: &str, memory: Memory) -> Session {
         name: "busy.toml".to_owned(),
         text: text.to_owned(),
     };
-    let scenario = load(source, &Overrides::default())
+    let scenario = open(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    Session::with_memory(Arc::new(scenario), memory)
+    Session::open(scenario, memory)
 }
 
 fn busy() -> Session {
@@ -227,9 +225,9 @@ fn stepping_back_at_time_zero_stays_at_zero() {
 fn reading_views_and_sampling_metrics_do_not_change_the_digest() {
     let mut plain = busy();
     let mut watched = busy();
-    let metric = path::parse("topic.events.kdrill-cv", watched.simulation().config()).unwrap();
+    let metric = path::resolve("topic.events.kdrill-cv", watched.simulation().config()).unwrap();
     to(&mut watched, seconds(4));
-    watched.ask(metric).unwrap();
+    watched.track(metric).unwrap();
     while !watched.is_over() {
         let _advance = watched.advance_to(watched.now() + SimSpan::from_millis(50), 1_000);
         let _views = (
@@ -239,14 +237,22 @@ fn reading_views_and_sampling_metrics_do_not_change_the_digest() {
     }
     to(&mut plain, seconds(20));
     assert_eq!(plain.digest(), watched.digest());
-    assert_eq!(watched.insight().series(metric).unwrap().total().count, 160);
+    assert_eq!(
+        watched
+            .insight()
+            .series(metric.released().unwrap())
+            .unwrap()
+            .total()
+            .count,
+        160
+    );
 }
 
 #[test]
 fn a_requested_metric_is_still_sampled_after_a_rewind() {
     let mut session = busy();
     let metric = Metric::own(TRIPS, OwnFigure::Batches);
-    session.ask(metric).unwrap();
+    session.track(metric.into()).unwrap();
     to(&mut session, seconds(6));
     session.rewind_to(seconds(2));
     to(&mut session, seconds(4));
@@ -353,7 +359,7 @@ key = { cycle = 60, format = "key-{n}" }
 
 #[test]
 fn kafkas_tool_describes_what_a_topic_grew_to_and_refuses_to_shrink_it() {
-    let mut session = Session::new(crate::support::written(GROWING));
+    let mut session = Session::open(crate::support::written(GROWING), Memory::Snapshots);
     let _ = session.advance_to(SimTime::from_seconds(3), u64::MAX);
     session
         .command("kafka-topics.sh --bootstrap-server b:9092 --alter --topic events --partitions 6")
@@ -392,7 +398,7 @@ fn kafkas_tool_describes_what_a_topic_grew_to_and_refuses_to_shrink_it() {
 #[test]
 fn rewinding_past_added_partitions_and_replaying_gives_the_same_digest() {
     let whole = |stop: &[u64]| {
-        let mut session = Session::new(crate::support::written(GROWING));
+        let mut session = Session::open(crate::support::written(GROWING), Memory::Snapshots);
         let _ = session.advance_to(SimTime::from_seconds(3), u64::MAX);
         session
             .command("kafka-topics.sh --alter --topic events --partitions 5")
@@ -421,7 +427,10 @@ fn series_of_new_partitions_begin_when_they_appear() {
     let timeline = "[[timeline]]\nat = \"3s\"\ndo = \"kafka-topics.sh --alter --topic events \
                     --partitions 6\"\n[[expect]]\nmetric = \"topic.events.5.LogEndOffset\"\n\
                     at = \"20s\"\nabove = 500\n";
-    let mut session = Session::new(crate::support::written(&format!("{GROWING}{timeline}")));
+    let mut session = Session::open(
+        crate::support::written(&format!("{GROWING}{timeline}")),
+        Memory::Snapshots,
+    );
     while !session.is_over() {
         let _ = session.advance_to(session.end(), u64::MAX);
     }
@@ -462,7 +471,7 @@ mod slow {
         assert!(sampler.bytes() < 16 << 20, "{} bytes", sampler.bytes());
         assert!(
             sampler
-                .all()
+                .tracked()
                 .all(|(_, series)| series.total().count <= 36_001)
         );
     }

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-use kdrill::swarm::{self, Verdict};
+use kdrill::app::swarm::{self, Verdict};
 
 use crate::support::written;
 
@@ -28,7 +28,7 @@ fn judged() -> Vec<(u64, Verdict)> {
                     if seed > RUNS {
                         return;
                     }
-                    let verdict = swarm::judge(seed);
+                    let verdict = swarm::judge_plan(&swarm::draw(seed));
                     if let Ok(mut verdicts) = verdicts.lock() {
                         verdicts.push((seed, verdict));
                     }
@@ -49,7 +49,7 @@ fn regression_scenarios_satisfy_the_invariants() {
     assert!(names.len() >= 5);
     for path in names {
         let text = fs::read_to_string(&path).unwrap();
-        let verdict = swarm::judge_scenario(&written(&text));
+        let (verdict, _) = swarm::judge_run(&written(&text).setup, swarm::Ending::Open);
         assert_eq!(verdict.broken, [], "{}", path.display());
     }
 }

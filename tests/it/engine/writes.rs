@@ -27,7 +27,7 @@ fn unfinished_writes_keep_the_ledger_and_do_not_depend_on_the_steps_of_a_run() {
         let whole = run_to_end(written(&text));
         assert_kept(&whole);
 
-        let mut sliced = Session::with_memory(written(&text), Memory::ForwardsOnly);
+        let mut sliced = Session::open(written(&text), Memory::ForwardsOnly);
         let mut target = SimTime::ZERO;
         while !sliced.is_over() {
             target += SimSpan::from_nanos(3_456_789);

@@ -1,6 +1,6 @@
 //! Tests importing clusters from the output of Kafka's tools and from deployment manifests.
 
-use kdrill::scenario::{Loaded, Overrides, Source, load};
+use kdrill::scenario::{Overrides, Scenario, Source, open};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::config::ExistingTopic;
 use serde_json::json;
@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::support::sandbox::{SECRET, Sandbox};
 use crate::support::seconds;
 
-fn imported(arguments: &str) -> (Sandbox, Loaded) {
+fn imported(arguments: &str) -> (Sandbox, Scenario) {
     let sandbox = Sandbox::of("import");
     sandbox.run(&format!("new {arguments} -o new.toml"), 0);
     assert!(!sandbox.read("new.toml").contains(SECRET));
@@ -16,7 +16,7 @@ fn imported(arguments: &str) -> (Sandbox, Loaded) {
     (sandbox, loaded)
 }
 
-fn orders(loaded: &Loaded) -> &ExistingTopic {
+fn orders(loaded: &Scenario) -> &ExistingTopic {
     loaded
         .config
         .topics
@@ -26,7 +26,7 @@ fn orders(loaded: &Loaded) -> &ExistingTopic {
         .expect("the topic")
 }
 
-fn replicas(loaded: &Loaded) -> Vec<Vec<u32>> {
+fn replicas(loaded: &Scenario) -> Vec<Vec<u32>> {
     orders(loaded)
         .replicas
         .iter()
@@ -57,7 +57,7 @@ fn killing_two_brokers_of_an_imported_cluster_takes_the_right_partitions_offline
 #[test]
 fn the_released_loader_says_when_it_cannot_return_everything() {
     let (sandbox, _) = imported("--describe topics.txt");
-    let scenario = load(
+    let scenario = open(
         Source::Path(sandbox.path("new.toml")),
         &Overrides::default(),
     )

@@ -1,14 +1,14 @@
 //! Tests that `kdrill new --describe` understands a deployment's files, or refuses them.
 
 use kdrill::kafka::version::KafkaVersion;
-use kdrill::scenario::Loaded;
+use kdrill::scenario::Scenario;
 
 use crate::support::sandbox::{Printed, SECRET, Sandbox};
 
 const STRIMZI: &str = "apiVersion: kafka.strimzi.io/v1beta2";
 
 /// Imports files that are given as names and texts.
-fn import(files: &[(&str, &str)]) -> (Printed, String, Loaded) {
+fn import(files: &[(&str, &str)]) -> (Printed, String, Scenario) {
     let sandbox = Sandbox::empty();
     for (name, text) in files {
         sandbox.write(name, text);
@@ -23,11 +23,11 @@ fn import(files: &[(&str, &str)]) -> (Printed, String, Loaded) {
     (printed, text, sandbox.open("new.toml", &[]))
 }
 
-fn ids(loaded: &Loaded) -> Vec<u32> {
+fn ids(loaded: &Scenario) -> Vec<u32> {
     loaded.config.brokers.iter().map(|it| it.id).collect()
 }
 
-fn min_isr(loaded: &Loaded) -> Vec<u64> {
+fn min_isr(loaded: &Scenario) -> Vec<u64> {
     let brokers = loaded.config.brokers.iter();
     brokers
         .map(|it| it.settings.topic_defaults.min_insync_replicas.into())

@@ -3,7 +3,7 @@
 
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
-use kdrill::tui::msg::Msg;
+use kdrill::tui::state::msg::Msg;
 
 use crate::dashboard::end_card::{lessons, stage_of};
 use crate::support::sandbox::Sandbox;
@@ -15,7 +15,7 @@ fn stage(sandbox: &Sandbox, file: &str, set: &[&str]) -> Stage {
     let source = Source::Path(sandbox.path(file));
     let mut stage = stage_of(source.clone(), set, MEDIUM);
     stage.load = Box::new(move |_| {
-        scenario::load(source.clone(), &Overrides::default()).map_err(|it| it.to_string())
+        scenario::open(source.clone(), &Overrides::default()).map_err(|it| it.to_string())
     });
     stage
 }
@@ -25,7 +25,7 @@ fn enter(stage: Stage, line: &str) -> Stage {
 }
 
 fn reload(mut stage: Stage) -> Stage {
-    stage.run.apply(Msg::Restart, &stage.load);
+    stage.run.handle(Msg::Restart, &stage.load);
     stage.run.measure(stage.area);
     stage
 }

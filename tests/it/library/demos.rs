@@ -9,9 +9,9 @@ use std::process::{Command, Output};
 
 use kdrill::scenario::{self, Overrides, Paint, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::msg::Msg;
-use kdrill::tui::picker::{self, Choice, Picker};
-use kdrill::tui::settings::Settings;
+use kdrill::tui::frontend::picker::{self, Choice, Picker};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::settings::Settings;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -215,7 +215,7 @@ fn narration_changes_neither_reports_nor_notes() {
     assert_eq!(report("demo"), report("silent"));
     let source = Source::Path(folder.0.path().join("demo.toml"));
     assert_eq!(
-        scenario::load(source, &Overrides::default()).unwrap().notes,
+        scenario::open(source, &Overrides::default()).unwrap().notes,
         []
     );
 }

@@ -1,10 +1,10 @@
 //! Tests the captions of the library's teaching scenarios. `scenarios.rs` checks that they fire.
 
 use crossterm::event::KeyCode;
-use kdrill::command::{self, screen};
+use kdrill::command;
 use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::Session;
-use kdrill::tui::model::Layer;
+use kdrill::tui::state::model::Layer;
 
 use crate::library::scenarios::open;
 use crate::support::stage::Stage;
@@ -61,14 +61,12 @@ fn teaching_scenarios_suggest_valid_commands() {
         let captions = session.narration().iter();
         for code in captions.flat_map(|it| it.say.split('`').skip(1).step_by(2)) {
             if let Some(line) = code.strip_prefix(':') {
-                if screen::verb(line).is_some() {
+                if command::parse_action(line, session.names()).is_err() {
                     let stage = Stage::new(&name, (120, 36))
                         .type_in(code)
                         .press(&[KeyCode::Enter]);
                     let is_rejected = stage.run.model.layer == Layer::Prompt;
                     assert!(!is_rejected, "{name}: {code}\n{}", stage.text());
-                } else if let Err(problem) = command::parse(line, session.names()) {
-                    panic!("{name}: {code}: {problem:?}");
                 }
             } else if let Some(setting) = code.strip_prefix("--set ") {
                 let overrides = Overrides {
@@ -78,7 +76,7 @@ fn teaching_scenarios_suggest_valid_commands() {
                 let load = |overrides| {
                     scenario::open(Source::Embedded(name.clone()), overrides).expect(code)
                 };
-                let has_effect = load(&overrides).setup() != load(&Overrides::default()).setup();
+                let has_effect = load(&overrides).setup != load(&Overrides::default()).setup;
                 assert!(has_effect, "{name}: {code} changes nothing");
             } else if let Some(arguments) = code.strip_prefix("kdrill ") {
                 for other in arguments.trim_start_matches("diff ").split(' ') {

@@ -10,7 +10,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use kdrill::report::serve::Exporter;
-use kdrill::session::Session;
+use kdrill::session::{Memory, Session};
 
 use crate::support::{complaint, embedded, kdrill_run, printed, run_to, seconds};
 
@@ -112,7 +112,7 @@ fn librdkafkas_statistics_are_served_each_once() {
 #[test]
 fn publishing_a_new_run_replaces_the_old_metrics_before_its_first_sample() {
     let exporter = exporter_of("full-buffer");
-    exporter.publish(&Session::new(embedded("slow-consumer")));
+    exporter.publish(&Session::open(embedded("slow-consumer"), Memory::Snapshots));
     let page = scrape(exporter.address());
     assert!(page.contains("slow-consumer") && !page.contains("full-buffer"));
 }

@@ -2,11 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use kdrill::headless::rehearse::{begin, play};
+use kdrill::app::rehearse::{begin, play};
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
-use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::scenario::{self, Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 
 use crate::support::sandbox::Sandbox;
@@ -68,7 +68,7 @@ for = "5s"
 const START: &str = "at page+2s broker start 2\n";
 const DIAGNOSE: &str = "at page+3s diagnose broker-down\n";
 
-fn loaded(text: &str) -> Loaded {
+fn loaded(text: &str) -> Scenario {
     let name = "night".to_owned();
     let text = text.to_owned();
     scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap()
@@ -78,7 +78,7 @@ fn on_call() -> Session {
     begin(&loaded(NIGHT), None).unwrap()
 }
 
-fn graded(scenario: &Loaded, lines: &[ScriptLine]) -> Debrief {
+fn graded(scenario: &Scenario, lines: &[ScriptLine]) -> Debrief {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
     play(&mut session, lines).unwrap();

@@ -1,11 +1,11 @@
 //! Tests `--twist`. Each game is replayed in full from its text, as a player would meet it.
 
-use kdrill::headless::rehearse::play;
+use kdrill::app::rehearse::play;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::plan::Plan;
 use kdrill::rehearsal::script::ScriptLine;
-use kdrill::scenario::Loaded;
+use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 
 use crate::support::sandbox::Sandbox;
@@ -24,24 +24,24 @@ const TWISTS: [(&str, &str, bool, &str, &str); 8] = [
     ("already-fixed", "failed-invoices", false, "kubectl get events", "--add --allow"),
 ];
 
-fn game(incident: &str, twist: &str) -> Loaded {
+fn game(incident: &str, twist: &str) -> Scenario {
     let sandbox = Sandbox::empty();
     let shown = sandbox.run(&format!("show {incident} --variant 1 --twist {twist}"), 0);
     sandbox.write("game.toml", shown.out);
     sandbox.open("game.toml", &[])
 }
 
-fn plan(game: &Loaded) -> &Plan {
+fn plan(game: &Scenario) -> &Plan {
     game.plan.as_ref().expect("a rehearsal")
 }
 
-fn at_page(game: &Loaded) -> Session {
+fn at_page(game: &Scenario) -> Session {
     let mut session = Session::open(game.clone(), Memory::ForwardsOnly);
     assert!(session.go_on_call());
     session
 }
 
-fn played(game: &Loaded, lines: &[ScriptLine]) -> Debrief {
+fn played(game: &Scenario, lines: &[ScriptLine]) -> Debrief {
     let mut session = Session::open(game.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
     play(&mut session, lines).expect("valid commands");

@@ -1,7 +1,7 @@
 //! Tests that library incidents with the same first alert can be told apart by logs, metrics and
 //! tools, and that they accept safe fixes other than their solution.
 
-use kdrill::headless::rehearse::open_rehearsal;
+use kdrill::app::rehearse::open_rehearsal;
 use kdrill::scenario::Source;
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;
@@ -55,13 +55,16 @@ const SLOW: &str = "ProducerSlow";
 
 /// An incident within a second after its first page, and that alert's name.
 fn paged(name: &str) -> (Session, String) {
-    let loaded = open_rehearsal(&Source::Embedded(name.to_owned()), None).expect("an incident");
+    let loaded =
+        open_rehearsal(&Source::Embedded(name.to_owned()), None, &[]).expect("an incident");
     let mut session = Session::open(loaded, Memory::ForwardsOnly);
     while !session.is_over() {
         let _ = session.advance_to(session.now() + SimSpan::from_seconds(1), u64::MAX);
         let rehearsal = session.rehearsal().expect("a rehearsal");
         if let Some(page) = rehearsal.pages().first() {
-            let alert = rehearsal.plan().alerts[page.alert].name.clone();
+            let alert = session.scenario().plan.as_ref().expect("a plan").alerts[page.alert]
+                .name
+                .clone();
             return (session, alert);
         }
     }

@@ -7,11 +7,11 @@ mod goals;
 mod grading;
 mod playbooks;
 
-use kdrill::headless::rehearse::{begin, load_rehearsal};
+use kdrill::app::rehearse::{begin, open_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::plan::Secrecy;
 use kdrill::rehearsal::{Mode, script};
-use kdrill::scenario::{Loaded, Source};
+use kdrill::scenario::{Scenario, Source};
 
 use crate::support::plays::{Play, Way, incidents, open};
 use crate::support::tier::Tier;
@@ -39,7 +39,7 @@ struct Row {
     way: Way,
     response: Response,
     more_seeds: MoreSeeds,
-    holds: fn(&Debrief, &Loaded) -> bool,
+    holds: fn(&Debrief, &Scenario) -> bool,
 }
 
 /// What must hold for every incident.
@@ -75,7 +75,7 @@ const TABLE: [Row; 7] = [
         },
     },
     Row {
-        way: Way::ReleasedLoader,
+        way: Way::Practice,
         response: Response::Solution,
         more_seeds: MoreSeeds::These(&[1, 2, 3]),
         holds: |debrief, _| {
@@ -83,13 +83,13 @@ const TABLE: [Row; 7] = [
         },
     },
     Row {
-        way: Way::ReleasedLoader,
+        way: Way::Practice,
         response: Response::Trap,
         more_seeds: MoreSeeds::These(&[]),
         holds: |debrief, _| debrief.verdict != "won" && !debrief.trap.is_empty(),
     },
     Row {
-        way: Way::ReleasedLoader,
+        way: Way::Practice,
         response: Response::Nothing,
         more_seeds: MoreSeeds::OwnAndFirst,
         holds: |debrief, _| debrief.verdict != "won" && debrief.score == 0,
@@ -157,13 +157,13 @@ fn only_the_solution_wins_sampled_incidents_in_operator_mode() {
 
 #[test]
 fn only_the_solution_wins_sampled_incidents_in_practice_mode() {
-    check_table(Way::ReleasedLoader, Tier::Sample, own_seed);
+    check_table(Way::Practice, Tier::Sample, own_seed);
 }
 
 #[test]
 fn every_incident_is_blind_and_has_briefing_alerts_hints_and_a_cause() {
     for name in incidents() {
-        let scenario = load_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
+        let scenario = open_rehearsal(&Source::Embedded(name.clone()), None, &[]).unwrap();
         let plan = scenario.plan.as_ref().unwrap();
         let is_blind = plan.secrecy == Secrecy::Blind;
         let hints: usize = plan.steps.iter().map(|step| step.hints.len()).sum();
@@ -190,7 +190,7 @@ fn after_page(commands: &[&str]) -> String {
 #[test]
 fn an_incident_pages_through_the_released_loader() {
     let script = "at page+10s broker start 1";
-    assert!(Play::of("rejected-writes", Way::ReleasedLoader, script).is_won());
+    assert!(Play::of("rejected-writes", Way::Practice, script).is_won());
 }
 
 fn check_early_fixes(tier: Tier) {
@@ -323,14 +323,14 @@ mod slow {
     #[test]
     #[ignore = "22 incidents"]
     fn only_the_solution_wins_the_other_incidents_in_practice_mode() {
-        check_table(Way::ReleasedLoader, Tier::Rest, own_seed);
+        check_table(Way::Practice, Tier::Rest, own_seed);
     }
 
     #[test]
     #[ignore = "more seeds"]
     fn only_the_solution_wins_in_practice_mode_with_more_seeds() {
-        check_table(Way::ReleasedLoader, Tier::Sample, more_seeds);
-        check_table(Way::ReleasedLoader, Tier::Rest, more_seeds);
+        check_table(Way::Practice, Tier::Sample, more_seeds);
+        check_table(Way::Practice, Tier::Rest, more_seeds);
     }
 
     #[test]

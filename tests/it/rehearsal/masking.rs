@@ -3,11 +3,11 @@
 
 use std::sync::mpsc::channel;
 
-use kdrill::home::State;
+use kdrill::os::home::State;
 use kdrill::session::{Memory, Session};
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::{Options, plain};
+use kdrill::tui::frontend::launch::Launch;
+use kdrill::tui::frontend::plain;
+use kdrill::tui::state::settings::Settings;
 use proptest::prelude::*;
 
 use crate::support::sandbox::Sandbox;
@@ -122,17 +122,11 @@ fn type_at_prompt(sandbox: &Sandbox, scenario: &str, commands: &[String]) -> (Se
     for line in typed.chain(["echo harmless", "quit"]) {
         keys.send(line.to_owned()).expect("it is open");
     }
-    let options = Options {
-        settings: Settings::default(),
-        speed: Speed::REAL,
-        load: Box::new(|_| Err(String::new())),
-        state: State::open(Some(sandbox.path("state"))),
-        config_file: None,
-        exporter: None,
-    };
+    let state = State::open(Some(sandbox.path("state")));
+    let options = Launch::new(Settings::default(), &|_| Err(String::new()), &state);
     let session = Session::open(sandbox.open(scenario, &[]), Memory::Snapshots);
     let mut screen = Vec::new();
-    let outcome = plain::tell(session, &options, Some(&keyboard), &mut screen);
+    let outcome = plain::print(session, &options, Some(&keyboard), &mut screen);
     assert_eq!(sandbox.read("state/history"), "echo harmless\n");
     assert_clean("kdrill.log", &sandbox.read("state/kdrill.log"));
     let run = outcome.expect("it writes").run.expect("a run");
@@ -300,7 +294,8 @@ fn a_parse_error_quotes_no_part_of_a_password() {
         "broker kill 1 'password=a`zq7'",
         "broker kill 1 ssl.key.password=a zq7",
     ] {
-        let problem = kdrill::command::parse(line, session.names()).expect_err("it is invalid");
+        let problem =
+            kdrill::command::parse_action(line, session.names()).expect_err("it is invalid");
         assert_clean(line, &problem.to_string());
     }
 }

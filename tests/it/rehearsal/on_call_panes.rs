@@ -6,14 +6,14 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use crossterm::event::KeyCode;
-use kdrill::headless::rehearse::begin;
+use kdrill::app::rehearse::begin;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
-use kdrill::tui::model::Detail;
-use kdrill::tui::number;
-use kdrill::tui::pane::Pane;
+use kdrill::text::number;
 use kdrill::tui::panel;
+use kdrill::tui::state::model::Detail;
+use kdrill::tui::state::pane::Pane;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

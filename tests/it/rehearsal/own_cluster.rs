@@ -6,10 +6,10 @@ mod mapping;
 
 use std::collections::BTreeSet;
 
-use kdrill::headless::rehearse::{own_cluster, play};
+use kdrill::app::rehearse::{own_cluster, play};
 use kdrill::rehearsal::Verdict;
 use kdrill::rehearsal::script::ScriptLine;
-use kdrill::scenario::{Loaded, Source};
+use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};
 
 use crate::library::guides::example_file;
@@ -34,12 +34,12 @@ fn imported(inputs: &str, change: impl FnOnce(String) -> String) -> Sandbox {
     sandbox
 }
 
-fn on(sandbox: &Sandbox, incident: &str, seed: u64) -> Result<Loaded, String> {
+fn on(sandbox: &Sandbox, incident: &str, seed: u64) -> Result<Scenario, String> {
     let incident = Source::Embedded(incident.to_owned());
     own_cluster::open(&incident, &sandbox.path("ours.toml"), Some(seed), &[])
 }
 
-fn wins(scenario: &Loaded, lines: &[ScriptLine]) -> bool {
+fn wins(scenario: &Scenario, lines: &[ScriptLine]) -> bool {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     play(&mut session, lines).expect("valid commands");
     matches!(session.verdict(), Verdict::Won { .. })

@@ -6,19 +6,19 @@
 use crate::support::stage::run_of;
 use crate::support::{messages, run_to, seconds, written};
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use kdrill::headless::rehearse::{load_rehearsal, play};
+use kdrill::app::rehearse::{open_rehearsal, play};
 use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
-use kdrill::scenario::{Overrides, Paint, Source, load};
-use kdrill::session::Session;
+use kdrill::scenario::{Overrides, Paint, Source, open};
+use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::tui::model::{Layer, Sheet};
-use kdrill::tui::msg::Msg;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{Load, Run};
+use kdrill::tui::Run;
+use kdrill::tui::run::Loader;
+use kdrill::tui::state::model::{Layer, Sheet};
+use kdrill::tui::state::msg::Msg;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -87,9 +87,9 @@ fn session(text: &str) -> Session {
         name: "small.toml".into(),
         text: text.into(),
     };
-    let loaded = load(source, &Overrides::default());
+    let loaded = open(source, &Overrides::default());
     let scenario = loaded.unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    Session::new(Arc::new(scenario))
+    Session::open(scenario, Memory::Snapshots)
 }
 
 fn played(text: &str, lines: &str) -> Session {
@@ -210,7 +210,7 @@ fn advancing_in_slices_and_rewinding_do_not_change_the_debrief() {
 fn an_incidents_randomized_timeline_depends_only_on_the_seed() {
     let numbers = |seed| {
         let source = Source::Embedded("slow-acks".to_owned());
-        let scenario = load_rehearsal(&source, Some(seed)).unwrap();
+        let scenario = open_rehearsal(&source, Some(seed), &[]).unwrap();
         scenario.config.timeline.clone()
     };
     assert_eq!(numbers(5), numbers(5));
@@ -225,7 +225,7 @@ fn unknown_names_in_conditions_are_found_with_carets() {
             name: "small.toml".into(),
             text: SMALL.replacen(from, to, 1),
         };
-        messages(&load(source, &Overrides::default()).unwrap_err().to_string())
+        messages(&open(source, &Overrides::default()).unwrap_err().to_string())
     };
     let text = problems("alert = \"Old\"", "alert = \"Odl\"");
     assert!(text.contains("alert `Odl`") && text.contains("did you mean `Old`?"));
@@ -250,21 +250,21 @@ fn screen(run: &Run) -> String {
     lines.collect::<Vec<String>>().join("\n")
 }
 
-fn frames(run: &mut Run, load: &Load, count: usize) {
+fn frames(run: &mut Run, load: &Loader<'_>, count: usize) {
     for _ in 0..count {
-        run.apply(Msg::Frame(Duration::from_millis(50)), load);
+        run.handle(Msg::Frame(Duration::from_millis(50)), load);
     }
 }
 
 #[test]
 fn the_dashboard_pauses_for_the_briefing_hides_the_cause_and_opens_the_debrief() {
     let settings = Settings::new(Colors::None, Charset::Unicode);
-    let load: Load = Box::new(|_| Err(String::new()));
+    let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
     let run = run_of(session(SMALL), settings);
     let mut run = run.briefed();
     assert!(!run.is_moving());
     assert!(screen(&run).contains("Trips are sent."));
-    run.apply(Msg::Close, &load);
+    run.handle(Msg::Close, &load);
     assert!(run.is_moving());
     frames(&mut run, &load, 12 * 20);
     let seen = screen(&run);
@@ -276,37 +276,37 @@ fn the_dashboard_pauses_for_the_briefing_hides_the_cause_and_opens_the_debrief()
         !seen.contains("Small") && !seen.contains("killed"),
         "{seen}"
     );
-    run.apply(Msg::Hint, &load);
+    run.handle(Msg::Hint, &load);
     assert!(screen(&run).contains("It is a broker."));
-    run.apply(Msg::Close, &load);
+    run.handle(Msg::Close, &load);
     frames(&mut run, &load, 40 * 20);
     assert_eq!(run.model.layer, Layer::Sheet(Sheet::Debrief));
     assert!(screen(&run).contains("Lost: the deadline passed"));
     assert!(!run.is_moving());
-    run.apply(Msg::Close, &load);
+    run.handle(Msg::Close, &load);
     assert!(!screen(&run).contains("hidden until the debrief"));
 }
 
 #[test]
 fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let source = Source::Embedded("stalled-fleet".to_owned());
-    let scenario = load_rehearsal(&source, None).unwrap();
+    let scenario = open_rehearsal(&source, None, &[]).unwrap();
     let settings = Settings::new(Colors::None, Charset::Unicode);
-    let session = Session::new(Arc::new(scenario));
+    let session = Session::open(scenario, Memory::Snapshots);
     let mut run = run_of(session, settings);
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("faults   hidden") && !screen(&run).contains("cut"));
-    run.model.detail = kdrill::tui::model::Detail::Expanded;
+    run.model.detail = kdrill::tui::state::model::Detail::Expanded;
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
-    run.model.focus = kdrill::tui::pane::Pane::Cluster;
+    run.model.focus = kdrill::tui::state::pane::Pane::Cluster;
     assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
     assert!(!screen(&run).contains("links down"));
     run.session.give_up();
-    let load: Load = Box::new(|_| Err(String::new()));
-    run.apply(Msg::Frame(Duration::from_millis(50)), &load);
-    run.apply(Msg::Close, &load);
-    run.model.detail = kdrill::tui::model::Detail::Expanded;
+    let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
+    run.handle(Msg::Frame(Duration::from_millis(50)), &load);
+    run.handle(Msg::Close, &load);
+    run.model.detail = kdrill::tui::state::model::Detail::Expanded;
     let revealed = screen(&run);
     assert_eq!(revealed.matches("2: link cut").count(), 4, "{revealed}");
 }

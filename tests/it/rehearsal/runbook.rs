@@ -6,8 +6,8 @@
 use clap::FromArgMatches;
 use crossterm::event::KeyCode;
 use kdrill::cli::ChecklistOptions;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
 use serde_json::Value;
 
 use crate::support::sandbox::{SECRET, Sandbox, fixtures};

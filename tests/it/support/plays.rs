@@ -1,13 +1,13 @@
 //! Test helper that plays the library's incident rehearsals by script. Tests that request the same
 //! play share its debrief.
 
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Mutex, OnceLock};
 
-use kdrill::headless::rehearse::{load_rehearsal, open_rehearsal, play};
+use kdrill::app::rehearse::{open_rehearsal, play};
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
-use kdrill::scenario::{Loaded, Source, library};
+use kdrill::scenario::{Scenario, Source, library};
 use kdrill::session::{Memory, Session};
 
 /// How an incident is loaded and played.
@@ -15,8 +15,6 @@ use kdrill::session::{Memory, Session};
 pub enum Way {
     Operator,
     Practice,
-    /// Practice mode through `load_rehearsal`, the loader of the first release.
-    ReleasedLoader,
 }
 
 /// Everything that decides a debrief.
@@ -35,8 +33,8 @@ pub fn incidents() -> Vec<String> {
     incidents.map(|entry| entry.name).collect()
 }
 
-pub fn open(incident: &str, seed: Option<u64>) -> Loaded {
-    open_rehearsal(&Source::Embedded(incident.to_owned()), seed).expect("an incident")
+pub fn open(incident: &str, seed: Option<u64>) -> Scenario {
+    open_rehearsal(&Source::Embedded(incident.to_owned()), seed, &[]).expect("an incident")
 }
 
 impl Play {
@@ -67,13 +65,7 @@ impl Play {
     }
 
     fn run(&self) -> Debrief {
-        let mut session = if self.way == Way::ReleasedLoader {
-            let source = Source::Embedded(self.incident.clone());
-            let scenario = load_rehearsal(&source, self.seed).expect("an incident");
-            Session::with_memory(Arc::new(scenario), Memory::ForwardsOnly)
-        } else {
-            Session::open(open(&self.incident, self.seed), Memory::ForwardsOnly)
-        };
+        let mut session = Session::open(open(&self.incident, self.seed), Memory::ForwardsOnly);
         if self.way == Way::Operator {
             session.set_mode(Mode::Operator);
         }

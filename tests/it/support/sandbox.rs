@@ -5,7 +5,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::scenario::{self, Overrides, Scenario, Source};
 
 /// The password in every fixture. No command may print it.
 pub const SECRET: &str = "S3CRET";
@@ -86,7 +86,7 @@ impl Sandbox {
         fs::read_to_string(self.path(name)).expect("readable")
     }
 
-    pub fn open(&self, name: &str, set: &[&str]) -> Loaded {
+    pub fn open(&self, name: &str, set: &[&str]) -> Scenario {
         let overrides = Overrides {
             set: set.iter().map(ToString::to_string).collect(),
             ..Overrides::default()

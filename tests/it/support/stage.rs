@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use kdrill::scenario::{Overrides, Scenario, Source};
-use kdrill::session::Session;
+use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
-use kdrill::tui::model::Origin;
-use kdrill::tui::msg::{Effect, Life};
-use kdrill::tui::pace::Speed;
-use kdrill::tui::settings::Settings;
-use kdrill::tui::theme::{Charset, Colors};
-use kdrill::tui::{Load, Patience, Run};
+use kdrill::tui::run::Loader;
+use kdrill::tui::state::model::Origin;
+use kdrill::tui::state::msg::{Effect, Life};
+use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::settings::Settings;
+use kdrill::tui::style::theme::{Charset, Colors};
+use kdrill::tui::{Patience, Run};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
@@ -23,7 +24,7 @@ use crate::support::{embedded, seconds};
 pub struct Stage {
     pub run: Run,
     pub area: Rect,
-    pub load: Load,
+    pub load: Box<Loader<'static>>,
     pub left: Vec<Effect>,
 }
 
@@ -37,8 +38,8 @@ pub fn run_of(session: Session, settings: Settings) -> Run {
 
 impl Stage {
     pub fn of(scenario: Arc<Scenario>, size: (u16, u16), settings: Settings) -> Self {
-        let run = run_of(Session::new(scenario), settings);
-        let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
+        let run = run_of(Session::open(scenario, Memory::Snapshots), settings);
+        let load: Box<Loader<'static>> = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
         let mut stage = Self {
             run,
             area: Rect::new(0, 0, size.0, size.1),
@@ -73,7 +74,7 @@ impl Stage {
         Self::opened(scenario, size)
     }
 
-    pub fn opened(scenario: kdrill::scenario::Loaded, size: (u16, u16)) -> Self {
+    pub fn opened(scenario: kdrill::scenario::Scenario, size: (u16, u16)) -> Self {
         let mut stage = Self::new("zombie", size);
         let session = Session::open(scenario, kdrill::session::Memory::Snapshots);
         stage.run = run_of(session, stage.run.model.settings);
@@ -86,7 +87,7 @@ impl Stage {
         let file = Source::Path(crate::support::sandbox::fixtures(
             "incidents/slow-acks.toml",
         ));
-        let scenario = kdrill::scenario::load(file, &Overrides::default()).expect("valid");
+        let scenario = kdrill::scenario::open(file, &Overrides::default()).expect("valid");
         let settings = Settings::new(Colors::True, Charset::Unicode);
         Self::of(Arc::new(scenario), size, settings)
     }
@@ -104,8 +105,8 @@ impl Stage {
     pub fn press(mut self, keys: &[KeyCode]) -> Self {
         for &code in keys {
             let key = KeyEvent::new(code, KeyModifiers::NONE);
-            if let Some(msg) = self.run.meaning(&key) {
-                self.left.extend(self.run.apply(msg, &self.load));
+            if let Some(msg) = self.run.input_of(&key) {
+                self.left.extend(self.run.handle(msg, &self.load));
             }
             self.run.measure(self.area);
         }

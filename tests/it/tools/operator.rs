@@ -11,7 +11,7 @@ mod rollbacks;
 mod scaling;
 mod topics;
 
-use kdrill::insight::ledger::Tally;
+use kdrill::insight::observation::ledger::Tally;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
 use kdrill::sim::time::SimSpan;
@@ -92,7 +92,7 @@ impl Desk {
         let folder = tempfile::tempdir().expect("there is room");
         let path = self.0.save(Some(&folder.path().join("kept")));
         let source = Source::Path(path.expect("it can be saved"));
-        let read = scenario::load(source, &Overrides::default()).expect("it can be read");
+        let read = scenario::open(source, &Overrides::default()).expect("it can be read");
         Self(run_to(read.into(), self.0.now()))
     }
 }

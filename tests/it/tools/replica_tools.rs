@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use crate::support::{seconds, written};
-use kdrill::session::Session;
+use kdrill::session::{Memory, Session};
 use serde_json::Value;
 
 static RECORDED: LazyLock<Value> = LazyLock::new(|| {
@@ -43,7 +43,7 @@ fn cluster() -> Session {
         [[producer]]
         name = "idle"
         "#;
-    Session::new(written(text))
+    Session::open(written(text), Memory::Snapshots)
 }
 
 /// What the real tool printed, without a stack trace.

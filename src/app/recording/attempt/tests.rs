@@ -54,7 +54,7 @@ impl Operator {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("incident.toml");
         std::fs::write(&file, INCIDENT).unwrap();
-        let scenario = open_rehearsal_with(&Source::Path(file), None, &[]).unwrap();
+        let scenario = open_rehearsal(&Source::Path(file), None, &[]).unwrap();
         let session = begin(&scenario, Some(Mode::Operator)).unwrap();
         let mut run = Run::new(
             session,

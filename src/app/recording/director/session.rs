@@ -8,7 +8,7 @@ use super::{Director, Style};
 use crate::app::recording::journal::Journal;
 use crate::app::recording::request::{FPS, Request};
 use crate::app::recording::script::Action;
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::{Patience, Run};
 use crate::tui::state::msg::Msg;
@@ -25,7 +25,7 @@ impl Director {
     /// `loads` are the scenarios that the session's restarts loaded, if they are known.
     pub(in crate::app::recording) fn of_session(
         mut run: Run,
-        loads: Vec<Result<Loaded, String>>,
+        loads: Vec<Result<Scenario, String>>,
         request: &Request,
     ) -> Self {
         run.patience = Patience::Whole;

@@ -1,10 +1,10 @@
 //! The captions of a demo that say why: the links of a problem's chain, each once it is true.
 
 use super::outcome::sentence;
-use crate::insight::names;
-use crate::insight::triage::Symptom;
-use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::why::{Explanation, Link, Mechanism};
+use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::why::{Explanation, Link, Mechanism};
+use crate::insight::observation::names;
 use crate::session::replay::problem::TestedProblem;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};

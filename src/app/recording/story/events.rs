@@ -2,9 +2,9 @@
 
 use super::{GAP, SETTLED, goes_on_after};
 use crate::compact::Sort;
-use crate::insight::history::Period;
-use crate::insight::names;
-use crate::insight::triage::ProblemHarm;
+use crate::insight::diagnosis::triage::ProblemHarm;
+use crate::insight::measurement::history::Period;
+use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{Fact, MemberLoss};

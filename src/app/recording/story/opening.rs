@@ -2,9 +2,9 @@
 
 use super::{GAP, SERVICES_MAX};
 use crate::compact::push_new;
-use crate::insight::events::message::count;
-use crate::insight::load_scale::scheduled_rate;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::load_scale::scheduled_rate;
+use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;

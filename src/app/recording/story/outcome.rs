@@ -3,12 +3,12 @@
 use super::{SERVICES_MAX, Story, is_start_up};
 use crate::compact::push_new;
 use crate::insight::comparison::Measure;
-use crate::insight::events::message::count;
-use crate::insight::hazard::Hazard;
-use crate::insight::history::{History, Impact, Point, Track};
-use crate::insight::names;
-use crate::insight::triage::{Amounts, Symptom, Triage};
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::triage::{Amounts, Symptom, Triage};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::measurement::history::{History, Impact, Point, Track};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::session::Session;
 use crate::session::replay::fixes::FixVerdict;

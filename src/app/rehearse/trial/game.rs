@@ -12,7 +12,7 @@ use crate::os::task::Task;
 use crate::rehearsal::log::{Kind, Request};
 use crate::rehearsal::script::ScriptLine;
 use crate::rehearsal::{Mode, Page, Rehearsal};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::scenario::transplant::twist::{Effect, Evidence, Twist};
 use crate::scenario::transplant::{Game, Incident, Victims};
 use crate::session::Session;
@@ -141,7 +141,7 @@ impl Runs {
     /// Plays from the first page, and checks each verdict but that of the usual solution.
     fn play(
         paged: &Session,
-        scenario: &Loaded,
+        scenario: &Scenario,
         game: &Game,
         twist: &Twist,
     ) -> Result<Self, String> {

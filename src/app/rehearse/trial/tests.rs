@@ -35,12 +35,12 @@ fn source(name: &str, variant: u64) -> Source {
     arranged(name, variant).source
 }
 
-fn open(name: &str, variant: u64) -> Loaded {
-    open_rehearsal_with(&source(name, variant), None, &[]).expect("a rehearsal")
+fn open(name: &str, variant: u64) -> Scenario {
+    open_rehearsal(&source(name, variant), None, &[]).expect("a rehearsal")
 }
 
 /// A full run, as a player's is.
-fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session, String> {
+fn played(scenario: Scenario, lines: &[ScriptLine], mode: Mode) -> Result<Session, String> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode);
     session.play(lines).map_err(|it| it.to_string())?;
@@ -48,7 +48,7 @@ fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session,
 }
 
 /// Types all commands five seconds after the page.
-fn debrief_of(scenario: &Loaded, commands: impl Iterator<Item = String>) -> Debrief {
+fn debrief_of(scenario: &Scenario, commands: impl Iterator<Item = String>) -> Debrief {
     let lines: Vec<_> = commands.map(|it| format!("at page+5s {it}")).collect();
     let lines = script::parse(&lines.join("\n")).expect("a script");
     let session = played(scenario.clone(), &lines, Mode::Operator).expect("valid commands");
@@ -187,7 +187,7 @@ fn a_variant_repeats_exactly_and_its_briefing_fits_another_incident() {
 
 fn check_cached_review(name: &str) {
     let arranged = arranged(name, 1);
-    let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
+    let scenario = open_rehearsal(&arranged.source, None, &[]).unwrap();
     let mut session = played(scenario, &[], Mode::Operator).unwrap();
     let replayed = session.review().unwrap().comparison;
     session.set_trials(arranged.trials);
@@ -241,7 +241,7 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
             ..setting(1)
         };
         let arranged = arrange(&Source::Embedded(name.to_owned()), setting).unwrap();
-        let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
+        let scenario = open_rehearsal(&arranged.source, None, &[]).unwrap();
         assert!(name != "slow-acks" || scenario.playbook.unavoidable > 0);
         assert!(arranged.opening.is_some(), "{name}");
         let begin = |opening| {

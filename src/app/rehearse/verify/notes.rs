@@ -2,10 +2,13 @@
 
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::{Mode, Verdict};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::Session;
 
-pub(super) fn of_solution(scenario: &Loaded, solved: &Session) -> Result<Vec<String>, Interrupted> {
+pub(super) fn of_solution(
+    scenario: &Scenario,
+    solved: &Session,
+) -> Result<Vec<String>, Interrupted> {
     let mut notes = scenario.playbook.undeclared_causes();
     if matches!(solved.verdict(), Verdict::Won { .. }) {
         let handover = solved.handover_at_verdict();

@@ -2,7 +2,7 @@
 
 use shell_words::quote;
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::rehearsal::script::{Moment, ScriptLine};
 use crate::session::Session;
 use crate::sim::time::SimSpan;

@@ -8,7 +8,7 @@ use crate::rehearsal::log::Kind;
 use crate::rehearsal::playbook::Predicate;
 use crate::rehearsal::script::{Moment, ScriptLine};
 use crate::rehearsal::{AlertState, Mode, Verdict, grade};
-use crate::scenario::Loaded;
+use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::time::SimSpan;
 use crate::text::number::moment;
@@ -167,7 +167,7 @@ impl Row {
 
 /// The rows of a scenario. If it `is_fitted`, the trials have checked doing nothing already.
 pub(super) fn of(
-    scenario: &Loaded,
+    scenario: &Scenario,
     mode: Mode,
     is_fitted: bool,
     job: &Job<'_>,

@@ -5,7 +5,7 @@ use super::aim::is_streams_internal;
 use super::output::Statements;
 use super::trial::Observed;
 use crate::compact::SortedMap;
-use crate::insight::real_clients::{ContentId, repeats};
+use crate::insight::observation::real_clients::{ContentId, repeats};
 
 /// Among fewer records, keys can differ by chance.
 const UNIQUE_KEYS_MIN: usize = 5;

@@ -4,8 +4,9 @@ use serde::Serialize;
 
 use super::trial::Observed;
 use crate::explain;
-use crate::insight::outcome::RecordOutcome::{
-    self, Aborted, AcknowledgedLoss, Duplicate, OpenTransaction, Reorder, Repeat, Unwritten,
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::observation::outcome::RecordOutcome::{
+    Aborted, AcknowledgedLoss, Duplicate, OpenTransaction, Reorder, Repeat, Unwritten,
 };
 use crate::remedy::Remedy;
 use crate::text::number::{count, plural};

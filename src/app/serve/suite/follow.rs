@@ -6,8 +6,9 @@ use super::defect::{Basis, Defect, Kind};
 use super::letters::Letters;
 use super::trial::{Observed, in_topic};
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::outcome::RecordOutcome::{self, Aborted, OpenTransaction, Unwritten};
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::observation::outcome::RecordOutcome::{Aborted, OpenTransaction, Unwritten};
+use crate::insight::observation::real_clients::ContentId;
 
 #[derive(Debug, Default)]
 pub(super) struct Absence<'a> {

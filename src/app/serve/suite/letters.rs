@@ -4,7 +4,7 @@ use super::aim::is_streams_internal;
 use super::baseline::{Baseline, Identity};
 use super::trial::{Observed, in_topic};
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::real_clients::ContentId;
 use crate::text::number::count;
 use crate::text::strings::escaped;
 

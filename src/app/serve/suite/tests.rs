@@ -12,11 +12,11 @@ use super::trial::{Ending, Observed, Topic};
 use super::verdict::{Allowed, Judgement, Rules, Verdict, judge};
 use super::{aim, fault, healthy};
 use crate::compact::Sort;
-use crate::insight::ledger::Tally;
-use crate::insight::outcome::RecordOutcome::{
+use crate::insight::observation::ledger::Tally;
+use crate::insight::observation::outcome::RecordOutcome::{
     AcknowledgedLoss, Duplicate, Reorder, Repeat, Unwritten,
 };
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::real_clients::ContentId;
 use crate::kafka::error::ErrorCode;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::{SimSpan, SimTime};

@@ -14,8 +14,10 @@ use super::defect::{Defect, Kind, Stop, cause_of};
 use super::trial::{Ending, Observed, ending, in_topic};
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
-use crate::insight::ledger::Tally;
-use crate::insight::outcome::RecordOutcome::{AcknowledgedLoss, Duplicate, Reorder, Repeat};
+use crate::insight::observation::ledger::Tally;
+use crate::insight::observation::outcome::RecordOutcome::{
+    AcknowledgedLoss, Duplicate, Reorder, Repeat,
+};
 use crate::os::Exit;
 use crate::sim::time::SimSpan;
 use crate::text::number;

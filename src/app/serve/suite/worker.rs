@@ -6,7 +6,7 @@ use super::follow::lost;
 use super::letters::Letters;
 use super::trial::Observed;
 use crate::compact::SortedMap;
-use crate::insight::real_clients::ContentId;
+use crate::insight::observation::real_clients::ContentId;
 use crate::text::strings::abridged;
 
 /// With more output topics, only each one and all together are tried as a link.

@@ -3,9 +3,8 @@
 //! Simplification: the synonyms of a topic's keys come from the first broker, where the real tool
 //! queries any broker.
 
-use crate::kafka::config::DefaultValue;
-use crate::kafka::config::MASK;
 use crate::kafka::config::broker::{self, dynamic};
+use crate::kafka::config::{DefaultValue, MASK};
 use crate::kafka::quota::QuotaName;
 use crate::sim::Simulation;
 use crate::sim::command::Command;

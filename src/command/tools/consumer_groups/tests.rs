@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 
+use crate::command::tests::parse;
 use crate::command::*;
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, OffsetTime, OffsetsInquiry,

@@ -16,9 +16,8 @@ use crate::command::tools::common::{
 };
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Address;
-use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Address, Verb};
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, TopicPartition};
 use crate::sim::view::PartitionView;

@@ -2,16 +2,16 @@
 
 use super::size::Size;
 use super::{Class, Symptom, SymptomPart};
+use crate::insight::Insight;
 use crate::insight::comparison::Measure;
-use crate::insight::judge::breach::{Breach, Concern};
-use crate::insight::metrics::subject::Subject as Measured;
-use crate::insight::outcome::RecordOutcome;
-use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::why::{self, Explanation, Link, Mechanism};
-use crate::insight::{Insight, names};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::why::{self, Explanation, Link, Mechanism};
+use crate::insight::observation::metrics::subject::Subject as Measured;
+use crate::insight::observation::names;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::verdict::expect::judge::breach::{Breach, Concern};
 use crate::sim::Simulation;
-use crate::sim::config::Arrival;
-use crate::sim::config::{Config, Peer, Polling};
+use crate::sim::config::{Arrival, Config, Peer, Polling};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 

@@ -1,7 +1,7 @@
 //! The findings about one partition, as the log pane heads it.
 
-use crate::insight::accounts::Health;
-use crate::insight::ledger::Ledger;
+use crate::insight::measurement::accounts::Health;
+use crate::insight::observation::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::view::PartitionView;
 

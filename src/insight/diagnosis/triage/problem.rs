@@ -8,8 +8,8 @@ mod tests;
 use std::mem::discriminant;
 
 use super::{Class, Finding, Role, Symptom, SymptomPart};
-use crate::insight::warning::Subject;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::why::Mechanism;
 use crate::remedy::Remedy;
 use crate::remedy::repair::repair_of;
 use crate::sim::time::SimTime;

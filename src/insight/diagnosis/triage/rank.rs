@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::why::Mechanism;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;
 
@@ -116,9 +116,9 @@ pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::triage::size::Size;
-    use crate::insight::warning::WarningKind;
-    use crate::insight::why::{Explanation, Link};
+    use crate::insight::diagnosis::triage::size::Size;
+    use crate::insight::diagnosis::warning::WarningKind;
+    use crate::insight::diagnosis::why::{Explanation, Link};
 
     const LOST: Symptom = Symptom::Records(Measure::Lost);
     const FAILED: Symptom = Symptom::Records(Measure::Failed);

@@ -1,8 +1,8 @@
 //! The rule for what is too small to be a problem. A harmed record never is, and neither is the
 //! harm behind a failed expectation. `docs/reference/rules.md` states the rule for users.
 
-use crate::insight::accounts::thresholds::STALL;
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::measurement::accounts::thresholds::STALL;
 use crate::sim::time::SimSpan;
 
 /// At a utilization of 80%, a queue practically never reaches this length by chance.

@@ -1,13 +1,14 @@
 //! The measurable problems of a run, their amounts, and how serious each kind is.
 
-use crate::insight::accounts::unfinished::STUCK;
+use crate::insight::Insight;
 use crate::insight::comparison::{Measure, Summary};
-use crate::insight::ending::Ending;
-use crate::insight::events::message::count;
-use crate::insight::hazard::Hazard;
-use crate::insight::metrics::reading::{Spread, of_topic};
-use crate::insight::warning::{History, Subject, Warning, WarningKind};
-use crate::insight::{Insight, Outcome};
+use crate::insight::diagnosis::warning::{History, Subject, Warning, WarningKind};
+use crate::insight::measurement::accounts::unfinished::STUCK;
+use crate::insight::measurement::ending::Ending;
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::verdict::expect::judge::Outcome;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

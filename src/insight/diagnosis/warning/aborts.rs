@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Checked, Checkup};
 use crate::compact::SortedMap;
-use crate::insight::message::Message;
+use crate::insight::observation::message::Message;
 use crate::kafka::transaction::TransactionState;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, Stamped};

@@ -2,8 +2,8 @@
 
 use super::evidence::{Counts, SECONDS};
 use super::{Checked, Checkup, quota};
-use crate::insight::message::Message;
-use crate::insight::names::linger_setting;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names::linger_setting;
 use crate::sim::config::ClientConfig;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

@@ -2,8 +2,8 @@
 //! disk or a quota. The causes are ranked in `insight::obstacle`.
 
 use super::Checked;
-use crate::insight::message::Message;
-use crate::insight::obstacle;
+use crate::insight::measurement::obstacle;
+use crate::insight::observation::message::Message;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 

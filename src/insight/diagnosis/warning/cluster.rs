@@ -2,10 +2,10 @@
 //! leader, and disk-bound brokers.
 
 use super::{Checked, Checkup};
-use crate::insight::events::message::count;
-use crate::insight::message::Message;
-use crate::insight::names;
-use crate::insight::obstacle::DISK_BOUND;
+use crate::insight::measurement::obstacle::DISK_BOUND;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::text::number::plural;

@@ -1,8 +1,8 @@
 //! Warning checks for compression that saves nothing, and for recompression by brokers.
 
 use super::{Checked, Checkup};
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::sim::ids::{ProducerIndex, TopicIndex};

@@ -3,11 +3,11 @@
 use super::group_evidence::GroupEvidence;
 use super::{Checked, Checkup, records_per_second};
 use crate::compact::SortedMap;
-use crate::insight::accounts::{GroupAccount, READING_INTERVAL};
-use crate::insight::condition::Observed;
-use crate::insight::events::message::count;
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::measurement::accounts::{GroupAccount, READING_INTERVAL};
+use crate::insight::measurement::condition::Observed;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, MemberLoss, Stamped};

@@ -2,12 +2,15 @@
 //! out of order, or sent twice.
 
 use super::{Checked, Checkup};
-use crate::insight::events::message::count;
-use crate::insight::message::Message;
-use crate::insight::placing::Placer;
-use crate::insight::placing::family::deserialized;
-use crate::insight::placing::key_map::{KeyScope, KeyStatus, Placements, join, keyed_loads};
-use crate::insight::{names, repeats, skew};
+use crate::insight::measurement::skew;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::placing::Placer;
+use crate::insight::observation::placing::family::deserialized;
+use crate::insight::observation::placing::key_map::{
+    KeyScope, KeyStatus, Placements, join, keyed_loads,
+};
+use crate::insight::observation::{names, repeats};
 use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::text::number;
 

@@ -5,7 +5,7 @@ use strum::VariantArray;
 
 use super::table::{DEFINITIONS, WarningKind};
 use super::{Checked, Checkup, Scope, Subject};
-use crate::insight::condition::Observed;
+use crate::insight::measurement::condition::Observed;
 use crate::remedy::Remedy;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};

@@ -4,9 +4,9 @@
 use super::evidence::SECONDS;
 use super::progress::is_exit_due;
 use super::{Checked, Checkup};
-use crate::insight::events::message::{count, sentence};
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::events::message::{count, sentence};
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::kafka::settings::Acks;
 use crate::sim::config::{AwaitAcks, ClientConfig};
 use crate::sim::ids::ProducerIndex;

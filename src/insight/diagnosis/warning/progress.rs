@@ -1,8 +1,8 @@
 //! The `no-progress` warning: a producer has records to deliver, but delivers none for seconds.
 
 use super::{Checked, Checkup, bottleneck};
-use crate::insight::events::message::sentence;
-use crate::insight::message::Message;
+use crate::insight::observation::events::message::sentence;
+use crate::insight::observation::message::Message;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, Call, ProducerConfig};

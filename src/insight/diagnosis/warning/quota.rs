@@ -1,8 +1,8 @@
 //! The warning for a producer that brokers throttle for exceeding its `producer_byte_rate` quota.
 
 use super::{Checked, Checkup};
-use crate::insight::message::Message;
-use crate::insight::obstacle;
+use crate::insight::measurement::obstacle;
+use crate::insight::observation::message::Message;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::sim::ids::ProducerIndex;

@@ -1,9 +1,9 @@
 //! Warning checks for librdkafka's producer queue: unpolled delivery reports and a full queue.
 
 use super::{Checked, Checkup, bottleneck};
-use crate::insight::events::message::count;
-use crate::insight::message::Message;
-use crate::insight::obstacle::poll_qualifier;
+use crate::insight::measurement::obstacle::poll_qualifier;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::message::Message;
 use crate::sim::ids::ProducerIndex;
 
 /// The share of the queue in unpolled delivery reports that raises a warning.

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 
 use super::{Checked, Checkup};
 use crate::compact::SortedSet;
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::{ConsumerIndex, GroupIndex};

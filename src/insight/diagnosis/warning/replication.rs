@@ -2,10 +2,10 @@
 
 use super::{Checked, Checkup};
 use crate::compact::SortedMap;
-use crate::insight::accounts::Health;
-use crate::insight::events::message::count;
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::measurement::accounts::Health;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};

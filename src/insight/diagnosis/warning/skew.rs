@@ -5,12 +5,12 @@ use std::cell::LazyCell;
 
 use super::{Checked, Checkup};
 use crate::compact::SortedSet;
-use crate::insight::message::Message;
-use crate::insight::metrics::reading::{Spread, of_topic};
-use crate::insight::names;
-use crate::insight::placing::{Placing, placers};
-use crate::insight::skew::load::{Reason, SUSTAINED_FACTOR, TopicLoad};
-use crate::insight::skew::{self, sticky};
+use crate::insight::measurement::skew::load::{Reason, SUSTAINED_FACTOR, TopicLoad};
+use crate::insight::measurement::skew::{self, sticky};
+use crate::insight::observation::message::Message;
+use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::observation::names;
+use crate::insight::observation::placing::{Placing, placers};
 use crate::sim::config::Call;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::view::ProcessState;

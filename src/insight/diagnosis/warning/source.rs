@@ -1,8 +1,8 @@
 //! The warning for records that a consume-transform-produce (`source`) load sent twice.
 
 use super::{Checked, Checkup};
-use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::sim::ids::GroupIndex;
 
 pub(super) fn source_duplicates(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {

@@ -10,7 +10,7 @@ use super::{
     aborts, batching, cluster, compression, consumer, keys, producer, progress, quota, rdkafka,
     rebalances, replication, skew, source, transactions, waiting,
 };
-use crate::insight::condition;
+use crate::insight::measurement::condition;
 use crate::remedy::Remedy;
 
 /// Declares [`WarningKind`] and the [`Definition`] of each variant.

@@ -2,12 +2,12 @@
 //! markers that a coordinator skipped.
 
 use super::{Checked, Checkup};
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimSpan;
-use crate::sim::transactions::producer_states::Fate;
 use crate::sim::view::{PartitionView, ProcessState, TransactionView};
 use crate::text::number::moment;
 

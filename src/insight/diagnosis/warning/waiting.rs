@@ -2,8 +2,8 @@
 
 use super::evidence::SECONDS;
 use super::{Checked, Checkup, bottleneck, records_per_second};
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};

@@ -2,9 +2,9 @@
 
 use super::evidence::Evidence;
 use super::{Cause, Context, Explanation, Link, Mechanism};
-use crate::insight::names::{self, transactional_id};
-use crate::insight::transaction_history::Activity;
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::observation::names::{self, transactional_id};
+use crate::insight::observation::transaction_history::Activity;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;

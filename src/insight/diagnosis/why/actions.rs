@@ -3,7 +3,7 @@
 
 use super::history::Applied;
 use super::{Cause, Context, Link, Mechanism};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::command::effects::Aspect;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, RATE};

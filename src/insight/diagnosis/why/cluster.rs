@@ -4,11 +4,12 @@
 use super::actions::{attribute_to, ended};
 use super::{CHAINS_MAX, Cause, Context, Effect, Link};
 use crate::compact::{Sort, SortedMap};
-use crate::insight::accounts::Health;
-use crate::insight::events::message::{count, state_words};
-use crate::insight::warning::Subject;
-use crate::insight::warning::replication::leader_candidates;
-use crate::insight::{names, obstacle};
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::warning::replication::leader_candidates;
+use crate::insight::measurement::accounts::Health;
+use crate::insight::measurement::obstacle;
+use crate::insight::observation::events::message::{count, state_words};
+use crate::insight::observation::names;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};

@@ -3,8 +3,8 @@
 
 use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link};
-use crate::insight::condition::Observed;
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::condition::Observed;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::{CALLBACK_TIME, RECORDS_PER_CLIENT};
 use crate::sim::command::{BrokerFault, Command};

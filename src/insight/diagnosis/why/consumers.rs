@@ -2,11 +2,11 @@
 
 use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link, Mechanism};
-use crate::insight::events::message::count;
-use crate::insight::names::{self, transactional_id};
-use crate::insight::obstacle;
-use crate::insight::skew::load::SUSTAINED_FACTOR;
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::obstacle;
+use crate::insight::measurement::skew::load::SUSTAINED_FACTOR;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names::{self, transactional_id};
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{Command, LinkFault};

@@ -3,7 +3,7 @@
 use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Explanation, Link, Mechanism, own_waiting};
 use crate::compact::Sort;
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};

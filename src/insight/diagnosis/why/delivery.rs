@@ -2,10 +2,10 @@
 //! a quota, to the next effect or command in the causal chain.
 
 use super::{Cause, Context, Effect, Link, Mechanism};
-use crate::insight::events::message::count;
-use crate::insight::names;
-use crate::insight::obstacle::{self, Awaited, Bottleneck, Obstacle, connection};
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::measurement::obstacle::{self, Awaited, Bottleneck, Obstacle, connection};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BlockedOn, Fact, Node};

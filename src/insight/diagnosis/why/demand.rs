@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::placing::placers;
+use crate::insight::observation::placing::placers;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Step;

@@ -7,7 +7,7 @@ use super::actions::attribute_to;
 use super::history::Applied;
 use super::{Cause, Context, Effect, Explanation};
 use crate::compact::SortedMap;
-use crate::insight::ledger::DuplicateCause;
+use crate::insight::observation::ledger::DuplicateCause;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::history::Applied;
 use super::{Link, Mechanism};
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::remedy::repair::repair_of;
 use crate::sim::command::operation::Step;
 use crate::sim::time::SimTime;

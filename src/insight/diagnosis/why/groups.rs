@@ -3,9 +3,9 @@
 
 use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link, Mechanism};
-use crate::insight::events::message::count;
-use crate::insight::names;
-use crate::insight::warning::{Subject, WarningKind, rebalances};
+use crate::insight::diagnosis::warning::{Subject, WarningKind, rebalances};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::config::{ConsumerConfig, Peer};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::insight::events::message::count;
-use crate::insight::ledger::DuplicateCause;
-use crate::insight::measure::Measure;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::ledger::DuplicateCause;
+use crate::insight::observation::measure::Measure;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::{ErrorClass, Exception};

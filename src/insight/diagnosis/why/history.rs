@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::Link;
 use crate::compact::SortedMap;
 use crate::insight::Insight;
-use crate::insight::events::action;
+use crate::insight::observation::events::action;
 use crate::sim::command::effects::{Aspect, Assignment};
 use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::property::{Property, Value};

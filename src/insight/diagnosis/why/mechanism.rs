@@ -3,8 +3,8 @@
 use std::mem::discriminant;
 
 use super::{Context, Effect};
-use crate::insight::obstacle::Obstacle;
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::obstacle::Obstacle;
 use crate::remedy::Remedy;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{BrokerState, LinkState};

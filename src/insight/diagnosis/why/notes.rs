@@ -2,10 +2,11 @@
 //! cannot show, such as a dead broker that is still in the ISR. A healthy run has none.
 
 use super::Context;
-use crate::insight::events::message::count;
-use crate::insight::statement::Statement;
-use crate::insight::warning::{Subject, WarningKind as Kind, consumer};
-use crate::insight::{Insight, names};
+use crate::insight::Insight;
+use crate::insight::diagnosis::statement::Statement;
+use crate::insight::diagnosis::warning::{Subject, WarningKind as Kind, consumer};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;

@@ -1,12 +1,14 @@
 //! Root-cause analysis of hot partitions, and of keys that are split over several partitions.
 
 use super::{Cause, Context, Effect, Link, Mechanism};
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::placing::placers;
-use crate::insight::skew::load::{Reason, TopicLoad};
-use crate::insight::skew::{self, sticky};
-use crate::insight::warning::{Subject, WarningKind};
-use crate::insight::{Insight, names, obstacle};
+use crate::insight::Insight;
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::obstacle;
+use crate::insight::measurement::skew::load::{Reason, TopicLoad};
+use crate::insight::measurement::skew::{self, sticky};
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::names;
+use crate::insight::observation::placing::placers;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::command::Command;

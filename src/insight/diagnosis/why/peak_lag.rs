@@ -2,7 +2,7 @@
 
 use super::{Cause, Context, Effect, Explanation, Link, Mechanism};
 use crate::compact::SortedMap;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::ids::GroupIndex;
 
 /// A lag is explained again once it has grown by 1/N.

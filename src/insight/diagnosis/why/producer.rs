@@ -2,11 +2,11 @@
 
 use super::history::Applied;
 use super::{Cause, Context, Effect, Link, Mechanism};
-use crate::insight::events::message::{count, sentence};
-use crate::insight::names;
-use crate::insight::obstacle::{self};
-use crate::insight::pipeline::restart_text;
-use crate::insight::warning::Subject;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::measurement::obstacle;
+use crate::insight::measurement::pipeline::restart_text;
+use crate::insight::observation::events::message::{count, sentence};
+use crate::insight::observation::names;
 use crate::sim::command::Command;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::{ProducerIndex, TopicIndex};

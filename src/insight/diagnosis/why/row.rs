@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use super::{CHAINS_MAX, Chain, Context, Effect, add_diagnoses};
 use crate::insight::Insight;
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::warning::{Subject, Warning};
+use crate::insight::diagnosis::warning::{Subject, Warning};
+use crate::insight::observation::metrics::reading::of_topic;
 use crate::sim::Simulation;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};

@@ -3,9 +3,9 @@
 
 use super::actions::{Change, attribute_to, ended};
 use super::{Cause, Context, Explanation, Link, Mechanism};
-use crate::insight::condition::RECENT;
-use crate::insight::obstacle;
-use crate::insight::warning::WarningKind;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::measurement::condition::RECENT;
+use crate::insight::measurement::obstacle;
 use crate::kafka::acl::{AclOperation, Authorizer};
 use crate::sim::command::operation::{Credential, Step, Validity};
 use crate::sim::command::property::joins;

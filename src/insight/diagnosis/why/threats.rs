@@ -1,9 +1,10 @@
 //! Root-cause analysis of the hazards with which a run ends.
 
 use super::{Cause, Context, Effect, Explanation, Link, Mechanism};
-use crate::insight::hazard::{Hazard, Threat};
-use crate::insight::warning::{Standing, Subject, WarningKind};
-use crate::insight::{Insight, names};
+use crate::insight::Insight;
+use crate::insight::diagnosis::warning::{Standing, Subject, WarningKind};
+use crate::insight::measurement::hazard::{Hazard, Threat};
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 

@@ -2,8 +2,8 @@
 
 use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Link};
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::warning::{Subject, Warning, WarningKind as Kind};
+use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind as Kind};
+use crate::insight::observation::metrics::reading::of_topic;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::SimSpan;

@@ -2,8 +2,8 @@
 
 use super::waits::{Readable, Waits};
 use crate::compact::SortedMap;
-use crate::insight::curve::Curve;
-use crate::insight::metrics::reading::GroupLags;
+use crate::insight::measurement::curve::Curve;
+use crate::insight::observation::metrics::reading::GroupLags;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, OffsetReset};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex};

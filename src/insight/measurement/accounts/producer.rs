@@ -4,8 +4,8 @@
 use super::thresholds::{self, OWN_WAITS_PARTS, STALL, Traffic};
 use super::{Accounts, simulated};
 use crate::compact::SortedMap;
-use crate::insight::metrics::latency::windowed::Period;
-use crate::insight::names;
+use crate::insight::observation::metrics::latency::windowed::Period;
+use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::unsent::Unsent;

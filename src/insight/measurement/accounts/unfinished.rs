@@ -4,18 +4,17 @@
 
 use std::sync::Arc;
 
-use crate::insight::ledger::{Ledger, Tally};
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::ledger::{Ledger, Tally};
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::transaction::TransactionState;
 use crate::os::interrupt::{self, Status};
-use crate::sim::Progress;
-use crate::sim::Simulation;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::{BlockedOn, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ThreadState;
+use crate::sim::{Progress, Simulation};
 
 /// A record that has waited this long beyond `linger.ms` counts as stuck.
 pub(crate) const STUCK: SimSpan = SimSpan::from_seconds(5);

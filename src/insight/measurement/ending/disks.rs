@@ -2,12 +2,12 @@
 
 use super::{Hazard, Threat};
 use crate::compact::{Sort, SortedMap};
-use crate::insight::curve::{Bucket, parts};
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::names;
-use crate::insight::placing::placers;
-use crate::insight::subject::Subject;
-use crate::insight::trend::recorder::Curves;
+use crate::insight::measurement::curve::{Bucket, parts};
+use crate::insight::measurement::trend::recorder::Curves;
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::names;
+use crate::insight::observation::placing::placers;
+use crate::insight::observation::subject::Subject;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimSpan;

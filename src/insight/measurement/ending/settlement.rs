@@ -1,9 +1,9 @@
 //! Settles the records whose outcome is open at the end of a run.
 
 use super::Ending;
-use crate::insight::accounts::{Accounts, Settlement, simulated, unfinished};
-use crate::insight::subject::Subject;
-use crate::insight::trend::Trend;
+use crate::insight::measurement::accounts::{Accounts, Settlement, simulated, unfinished};
+use crate::insight::measurement::trend::Trend;
+use crate::insight::observation::subject::Subject;
 use crate::sim::config::Polling;
 use crate::sim::ids::ProducerIndex;
 

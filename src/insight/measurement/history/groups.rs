@@ -3,9 +3,9 @@
 
 use super::impact::{Impact, Point};
 use super::{RECENT, Sources};
-use crate::insight::accounts::GroupAccount;
-use crate::insight::accounts::thresholds::{STALL, WAIT_COST, WAIT_PROBLEM};
-use crate::insight::transaction_history::{Activity, routine_wait};
+use crate::insight::measurement::accounts::GroupAccount;
+use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST, WAIT_PROBLEM};
+use crate::insight::observation::transaction_history::{Activity, routine_wait};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::{GroupView, PartitionView};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::insight::metrics::series::Series;
+use crate::insight::observation::metrics::series::Series;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Beyond this many periods, the two that together are shortest become one.

@@ -3,12 +3,12 @@
 
 use super::impact::{Impact, Periods, Tick};
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::accounts::{Accounts, PartitionAccount};
-use crate::insight::ledger::Tally;
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::metrics::sampler::traffic::Traffic;
-use crate::insight::placing::placers;
-use crate::insight::skew::load::TopicLoad;
+use crate::insight::measurement::accounts::{Accounts, PartitionAccount};
+use crate::insight::measurement::skew::load::TopicLoad;
+use crate::insight::observation::ledger::Tally;
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::metrics::sampler::traffic::Traffic;
+use crate::insight::observation::placing::placers;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimSpan;

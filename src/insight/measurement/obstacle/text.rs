@@ -2,8 +2,9 @@
 
 use super::{Awaited, Bottleneck, Obstacle};
 use crate::compact::Sort;
-use crate::insight::events::message::{count, state_words};
-use crate::insight::{condition, names};
+use crate::insight::measurement::condition;
+use crate::insight::observation::events::message::{count, state_words};
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::Polling;
 use crate::sim::fact::LinkState;

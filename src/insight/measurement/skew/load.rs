@@ -8,11 +8,11 @@
 
 use super::{Cause, FLAG_FACTOR, HOTTEST_MAX, cause, shown, sticky, volume_min};
 use crate::compact::Sort;
-use crate::insight::metrics::reading::Spread;
-use crate::insight::metrics::sampler::traffic::{Interval, Traffic};
-use crate::insight::names;
-use crate::insight::placing::family::{Form, families};
-use crate::insight::placing::{Placer, placers};
+use crate::insight::observation::metrics::reading::Spread;
+use crate::insight::observation::metrics::sampler::traffic::{Interval, Traffic};
+use crate::insight::observation::names;
+use crate::insight::observation::placing::family::{Form, families};
+use crate::insight::observation::placing::{Placer, placers};
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};

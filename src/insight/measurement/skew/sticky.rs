@@ -1,10 +1,10 @@
 //! Detects partition skew from a sticky partitioner, when keyless records are small or rare.
 
 use super::FLAG_FACTOR;
-use crate::insight::message::Message;
-use crate::insight::metrics::reading::Spread;
-use crate::insight::names;
-use crate::insight::placing::placers;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::metrics::reading::Spread;
+use crate::insight::observation::names;
+use crate::insight::observation::placing::placers;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::Simulation;
 use crate::sim::config::ClientConfig;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
-use crate::insight::placing::{Placer, Placing};
+use crate::insight::observation::placing::{Placer, Placing};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;

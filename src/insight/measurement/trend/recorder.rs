@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::keys::KeyMoves;
 use crate::compact::SortedMap;
-use crate::insight::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
-use crate::insight::curve::Curve;
-use crate::insight::ledger::Ledger;
-use crate::insight::metrics::latency::by_record::RecordLatencies;
-use crate::insight::names;
+use crate::insight::measurement::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
+use crate::insight::measurement::curve::Curve;
+use crate::insight::observation::ledger::Ledger;
+use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};

@@ -1,7 +1,7 @@
 //! The event messages for injected faults and operator commands, such as `broker 1 killed`.
 
 use super::message;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::config::shown;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::command::{

@@ -2,7 +2,7 @@
 //! starts with the exception or state change, so that a narrow pane does not cut it off.
 
 use super::action;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::{ClientConfig, Config};

@@ -1,9 +1,9 @@
 //! Describes a release that changes how an application uses its producer. Its command has keys of
 //! the scenario format, which an operator does not know.
 
-use crate::insight::events::message::count;
-use crate::insight::monitor::and_more;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::monitor::and_more;
+use crate::insight::observation::names;
 use crate::sim::command::deploy::{ApplicationChanges, Target};
 use crate::sim::command::operation::Step;
 use crate::sim::config::Config;

@@ -1,7 +1,7 @@
 //! A common view of the engine's two event types, `Fact` and `Occurrence`, for code that lists
 //! events. Also holds the table of occurrence kinds, and their messages.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::extension::{Occurrence, SkippedMarker};

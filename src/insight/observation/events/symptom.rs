@@ -4,8 +4,8 @@
 use std::fmt;
 
 use super::kind::Severity;
-use crate::insight::message::Message;
-use crate::insight::names;
+use crate::insight::observation::message::Message;
+use crate::insight::observation::names;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;

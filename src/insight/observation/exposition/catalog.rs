@@ -7,9 +7,9 @@ use strum::VariantArray;
 
 use super::Profile;
 use crate::compact::Sort;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::registry::{Attribute, Definition, Origin, Scope};
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::registry::{Attribute, Definition, Origin, Scope};
+use crate::insight::observation::metrics::subject::Subject;
 use crate::sim::config::Config;
 
 /// Registry metrics that other exporters have too: role, scope, registry name and series name.

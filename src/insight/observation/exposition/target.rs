@@ -2,11 +2,11 @@
 //! whether each is up, its target labels, and the subjects that it reports.
 
 use super::{Family, Profile, Role};
-use crate::insight::metrics::inventory;
-use crate::insight::metrics::reading::Reading;
-use crate::insight::metrics::registry::Scope;
-use crate::insight::metrics::subject::{Statistics, Subject};
-use crate::insight::names;
+use crate::insight::observation::metrics::inventory;
+use crate::insight::observation::metrics::reading::Reading;
+use crate::insight::observation::metrics::registry::Scope;
+use crate::insight::observation::metrics::subject::{Statistics, Subject};
+use crate::insight::observation::names;
 use crate::kafka::metric_name::ProducerTopicMetric;
 use crate::kafka::rdkafka_metric::RdkafkaTopicMetric;
 use crate::sim::Simulation;

@@ -5,8 +5,8 @@
 use std::collections::VecDeque;
 
 use crate::compact::SortedMap;
-use crate::insight::interval::IntervalSet;
-use crate::insight::names::transactional_id;
+use crate::insight::observation::interval::IntervalSet;
+use crate::insight::observation::names::transactional_id;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::EventBatch;

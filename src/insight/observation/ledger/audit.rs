@@ -2,7 +2,7 @@
 
 use super::{Ledger, Records};
 use crate::compact::SortedMap;
-use crate::insight::interval::CountMap;
+use crate::insight::observation::interval::CountMap;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::cause::{DuplicateCause, Identity, Retries};
 use super::sites::SiteKind;
 use super::tally::Tally;
-use crate::insight::interval::{CountMap, IntervalSet};
+use crate::insight::observation::interval::{CountMap, IntervalSet};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 

@@ -3,7 +3,7 @@
 
 use super::entry::Entry;
 use super::{Ledger, Records};
-use crate::insight::interval::IntervalSet;
+use crate::insight::observation::interval::IntervalSet;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;

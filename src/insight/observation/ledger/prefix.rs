@@ -5,7 +5,7 @@ use super::cause::Identity;
 use super::entry::{Confirmation, Entry};
 use super::pending::Pending;
 use super::tally::Tally;
-use crate::insight::interval::CountMap;
+use crate::insight::observation::interval::CountMap;
 use crate::sim::time::SimTime;
 
 /// The ordinals below which every record is in the log, and is acknowledged.

@@ -115,11 +115,14 @@ fn retried(batch: u64, millis: u64, error: ErrorCode) -> Trace {
 fn doubled() -> Ledger {
     let mut ledger = Ledger::new(&config());
     ledger.identities[0].is_idempotent = false;
-    ledger.observe(&Output {
-        flows: vec![appended(0, 0, 0, 5), appended(0, 0, 10, 2_000)],
-        traces: vec![retried(0, 1_000, ErrorCode::RequestTimedOut)],
-        ..Output::default()
-    });
+    ledger.observe_batch(
+        &Output {
+            flows: vec![appended(0, 0, 0, 5), appended(0, 0, 10, 2_000)],
+            traces: vec![retried(0, 1_000, ErrorCode::RequestTimedOut)],
+            ..Output::default()
+        }
+        .to_batch(),
+    );
     ledger
 }
 
@@ -156,11 +159,14 @@ fn an_application_resend_is_a_duplicate_only_if_both_copies_are_appended() {
         step: again,
         ..retried(0, 500, ErrorCode::RequestTimedOut)
     };
-    ledger.observe(&Output {
-        flows: vec![failed(0, 0), appended(0, 1, 0, 900)],
-        traces: vec![again],
-        ..Output::default()
-    });
+    ledger.observe_batch(
+        &Output {
+            flows: vec![failed(0, 0), appended(0, 1, 0, 900)],
+            traces: vec![again],
+            ..Output::default()
+        }
+        .to_batch(),
+    );
     assert_eq!(ledger.total().duplicated, 0);
     // The first attempt comes late, and is appended after all.
     ledger.fold(&[appended(0, 0, 10, 5_000)]);

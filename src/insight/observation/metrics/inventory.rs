@@ -1,19 +1,15 @@
 //! Lists the metrics of a run. The lists are lazy: producers times partitions can be millions.
 
-mod compat;
-
 use strum::VariantArray;
 
 use super::registry::{Definition, MetricId, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::SortedSet;
-use crate::insight::names::transactional_id;
+use crate::insight::observation::names::transactional_id;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::monitoring::Voter;
-
-pub use compat::{all, matching};
 
 /// The partitions that exist at the start or that the timeline adds.
 pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
@@ -118,7 +114,7 @@ fn subscriptions(config: &Config) -> impl Iterator<Item = (GroupIndex, TopicInde
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::metrics::path;
+    use crate::insight::observation::metrics::path;
     use crate::sim::tests::support::{rdkafka, world};
 
     #[test]

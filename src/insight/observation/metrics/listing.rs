@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn the_reference_has_a_row_for_every_metric() {
-        let page = crate::insight::metrics::reference();
+        let page = crate::insight::observation::metrics::reference();
         for it in Scope::VARIANTS.iter().flat_map(|it| it.definitions()) {
             assert!(page.contains(&format!("| `{}` |", it.name)), "{}", it.name);
         }

@@ -11,7 +11,7 @@ use crate::sim::ids::{
 };
 use crate::sim::view::RdkafkaFigure;
 
-use crate::insight::ledger::LedgerField;
+use crate::insight::observation::ledger::LedgerField;
 
 use super::registry::{MetricId, Scope};
 use super::subject::{Statistics, Subject};
@@ -156,7 +156,7 @@ impl From<Metric> for MetricId {
 
 impl MetricId {
     /// The same metric in the released enums, if they have it.
-    pub(crate) fn released(self) -> Option<Metric> {
+    pub fn released(self) -> Option<Metric> {
         let index = self.index;
         Some(match self.subject {
             Subject::Producer(it) if self.scope == Scope::Java => {

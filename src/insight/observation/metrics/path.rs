@@ -2,16 +2,14 @@
 //!
 //! Names may contain dots. If a path is ambiguous, the longest name wins.
 
-mod compat;
-
 use std::fmt;
 
 use super::inventory;
 use super::registry::{Definition, MetricId, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::Sort;
-use crate::insight::names;
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::names;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
@@ -19,8 +17,6 @@ use crate::sim::ids::{
 };
 use crate::sim::simulation::monitoring::Voter;
 use crate::text::strings;
-
-pub use compat::{parse, show};
 
 const ROOTS: [&str; 8] = [
     "producer",
@@ -91,7 +87,7 @@ pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> O
     exact.or_else(|| strings::nearest(written, known))
 }
 
-pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
+pub fn resolve(path: &str, config: &Config) -> Resolved {
     let (root, rest) = split(path);
     let producers = config.producers.iter().map(|it| Some(it.name.as_str()));
     match root {
@@ -379,13 +375,13 @@ fn numbered(path: &str) -> Option<(u32, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::metrics::metric::Metric;
-    use crate::insight::metrics::metric::PartitionFigure;
+    use crate::insight::observation::metrics::metric::Metric;
+    use crate::insight::observation::metrics::metric::PartitionFigure;
     use crate::insight::testing::config;
     use crate::sim::tests::support::{rdkafka, world};
 
     fn problem(path: &str) -> String {
-        parse(path, &config()).unwrap_err().to_string()
+        resolve(path, &config()).unwrap_err().to_string()
     }
 
     #[test]
@@ -404,20 +400,30 @@ mod tests {
             "ledger.trips.eu.records-duplicated-by-epoch-bump",
         ];
         for path in paths {
-            let metric = parse(path, &config).unwrap_or_else(|problem| panic!("{path}: {problem}"));
-            assert_eq!(show(metric, &config), path);
+            let metric =
+                resolve(path, &config).unwrap_or_else(|problem| panic!("{path}: {problem}"));
+            assert_eq!(metric.path(&config), path);
         }
     }
 
     #[test]
     fn a_path_with_dotted_names_resolves_to_the_longest_valid_name() {
         let config = config();
-        let longest = parse("producer.trips.eu.buffer-available-bytes", &config).unwrap();
+        let longest = resolve("producer.trips.eu.buffer-available-bytes", &config)
+            .unwrap()
+            .released()
+            .unwrap();
         assert!(matches!(longest, Metric::Producer(ProducerIndex(1), _)));
         // `events` has no partition 3, but the topic `events.3` has the metric.
-        let topic = parse("topic.events.3.kdrill-records-in", &config).unwrap();
+        let topic = resolve("topic.events.3.kdrill-records-in", &config)
+            .unwrap()
+            .released()
+            .unwrap();
         assert!(matches!(topic, Metric::Topic(TopicIndex(1), _)));
-        let partition = parse("topic.events.3.1.kdrill-records-in", &config).unwrap();
+        let partition = resolve("topic.events.3.1.kdrill-records-in", &config)
+            .unwrap()
+            .released()
+            .unwrap();
         assert_eq!(
             partition,
             Metric::Partition(
@@ -464,7 +470,7 @@ mod tests {
     fn a_librdkafka_producer_has_its_own_metric_names() {
         let mut config = world();
         config.producers[0] = rdkafka("trips", |_| {});
-        let problem = |path| parse(path, &config).unwrap_err().to_string();
+        let problem = |path| resolve(path, &config).unwrap_err().to_string();
         assert!(problem("producer.trips.msg_count").ends_with("did you mean `msg_cnt`?"));
         assert!(problem("producer.trips.buffer-available-bytes").starts_with("unknown librdkafka"));
         assert!(problem("producer.trips.topic.events.99.msgs").contains("no partition 99"));

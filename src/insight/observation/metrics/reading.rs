@@ -1,18 +1,14 @@
 //! The state of a run from which metric readers compute their values, and helpers that summarise
 //! partition views: consumer lag and skew.
 
-mod compat;
-
 use super::latency::Latency;
 use super::transactions::Transactions;
-use crate::insight::ledger::Ledger;
+use crate::insight::observation::ledger::Ledger;
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::view::{
     ConsumerView, GroupPartitionView, GroupView, PartitionView, ProducerView, RdkafkaFigure,
 };
-
-pub use compat::lags;
 
 /// The source of lag for metrics: the groups' accounts, which belong to a later stage.
 pub(crate) trait GroupLags {
@@ -44,7 +40,7 @@ pub(crate) struct Reading<'a> {
 /// The [`Reading`] of an `Insight`. Unlike a method, this leaves its other fields free to change.
 macro_rules! reading_of {
     ($insight:expr, $simulation:expr) => {
-        $crate::insight::metrics::reading::Reading {
+        $crate::insight::observation::metrics::reading::Reading {
             simulation: $simulation,
             producers: &$insight.views.producers,
             partitions: &$insight.views.partitions,

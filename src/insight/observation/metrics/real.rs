@@ -4,7 +4,7 @@
 use super::MetricId;
 use super::metric::{GroupFigure, Metric, TopicFigure};
 use super::subject::Subject;
-use crate::insight::ledger::LedgerField;
+use crate::insight::observation::ledger::LedgerField;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::ProducerIndex;

@@ -82,7 +82,7 @@ static REGISTRY: LazyLock<Vec<Vec<Definition>>> =
 
 /// One metric of one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct MetricId {
+pub struct MetricId {
     pub(crate) subject: Subject,
     pub(crate) scope: Scope,
     /// Position among the definitions of the scope.

@@ -12,7 +12,6 @@
 //! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
 
 mod acks;
-mod compat;
 mod defaults;
 pub(crate) mod pressure;
 pub(crate) mod traffic;
@@ -36,7 +35,6 @@ use defaults::{shown, shown_of};
 use pressure::Pressure;
 use traffic::Traffic;
 
-pub use compat::client_metrics;
 pub(crate) use defaults::{reported, shown_of_producer};
 
 /// The maximum number of producers whose shown metrics are always sampled.
@@ -297,7 +295,7 @@ impl Sampler {
     }
 
     /// All sampled metrics, ordered by subject.
-    pub(crate) fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
+    pub fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
         self.by_metric
             .iter()
             .map(|(&metric, &id)| (metric, self.series(id)))

@@ -1,7 +1,7 @@
 //! The subject of a metric, such as a producer, broker or partition, and its representation in
 //! metric paths and Prometheus labels.
 
-use crate::insight::names::{self, transactional_id};
+use crate::insight::observation::names::{self, transactional_id};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Node;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use strum::VariantArray;
 
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::exposition::{Naming, Profile};
+use crate::insight::observation::exposition::{Naming, Profile};
 use crate::promql::rules::{Group, Kind, Rule};
 use crate::promql::{Query, Selector};
 use crate::sim::time::SimSpan;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use strum::VariantArray;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::monitor::{Monitor, RETENTION_MS};
+use crate::insight::observation::monitor::{Monitor, RETENTION_MS};
 use crate::promql::{Labels, Query, Value};
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -8,9 +8,9 @@
 use std::borrow::Cow;
 
 use crate::compact::Sort;
-use crate::insight::names;
-use crate::insight::placing::family::{Family, Form, deserialized, families};
-use crate::insight::placing::{Placer, Placing, placers};
+use crate::insight::observation::names;
+use crate::insight::observation::placing::family::{Family, Form, deserialized, families};
+use crate::insight::observation::placing::{Placer, Placing, placers};
 use crate::kafka::serializer::KeySerializer;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, KeyChoice, KeyConfig};

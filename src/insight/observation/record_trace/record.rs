@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use super::batch_history::{Diary, Happened, Step};
 use super::transaction::outcome;
 use crate::compact::Sort;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Consumed;

@@ -1,7 +1,7 @@
 //! The transaction part of a record trace: whether the record's transaction committed, aborted or
 //! is still open, and so whether `read_committed` consumers see it.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::Simulation;
 use crate::sim::ids::PartitionIndex;

@@ -8,7 +8,6 @@
 
 pub(crate) mod blind_spots;
 pub(crate) mod breach;
-mod compat;
 mod event;
 mod forbidden;
 pub(crate) mod gauge;
@@ -27,12 +26,12 @@ use super::expectation::Check;
 use super::limit::LimitKind;
 use super::spec::Spec;
 use crate::compact::SortedMap;
-use crate::insight::caveat::Caveat;
-use crate::insight::events::kind::FactKind;
-use crate::insight::events::message::limit_name;
-use crate::insight::metrics::latency::by_record::RecordLatencies;
-use crate::insight::metrics::sampler::Sampler;
-use crate::insight::monitor::Monitor;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::message::limit_name;
+use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
+use crate::insight::observation::metrics::sampler::Sampler;
+use crate::insight::observation::monitor::Monitor;
+use crate::insight::verdict::caveat::Caveat;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;
@@ -42,7 +41,6 @@ use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 use blind_spots::Circumstances;
-pub use compat::is_event;
 use event::EventState;
 pub(crate) use event::matches;
 pub(crate) use forbidden::Records;

@@ -1,6 +1,6 @@
 //! The four plain limits of an `[[expect]]`, each on one figure of the run's summary.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;

@@ -1,16 +1,14 @@
 //! The internal form of a scenario's `[[expect]]` table. It wraps the released [`Expectation`],
 //! which cannot gain a field, and adds the newer keys.
 
-use std::sync::Arc;
-
 use strum::VariantArray;
 
 use super::expectation::{Bound, Check, Expectation, Harm};
 use super::limit::Limit;
-use crate::insight::events::kind::FactKind;
-use crate::insight::events::row::OccurrenceKind;
-use crate::insight::metrics::series::Bucket;
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::row::OccurrenceKind;
+use crate::insight::observation::metrics::series::Bucket;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -18,7 +16,7 @@ use crate::sim::time::SimTime;
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-pub(crate) struct Spec {
+pub struct Spec {
     pub(crate) expectation: Expectation,
     pub(crate) options: Options,
     /// The items of a `no` list. [`Check::No`] has only the released ones.
@@ -136,17 +134,6 @@ impl Spec {
             limit: Some(limit),
             ..Self::new(Expectation { name, check })
         }
-    }
-
-    pub(crate) fn all(expectations: &[Expectation]) -> Arc<[Self]> {
-        expectations.iter().cloned().map(Self::new).collect()
-    }
-
-    /// The released form, if that means the same.
-    pub(crate) fn released(&self) -> Option<Expectation> {
-        let plain = Self::new(self.expectation.clone());
-        (self.options == plain.options && self.forbidden == plain.forbidden && self.limit.is_none())
-            .then_some(plain.expectation)
     }
 }
 

@@ -15,9 +15,8 @@ use super::super::super::settings::{
 };
 use super::super::super::version::KafkaVersion;
 use super::super::class_names::{self, Role};
-use super::super::grammar;
 use super::super::values::Values;
-use super::super::{ConfigError, ConfigProblem, Note, NoteKind, RaisedIn};
+use super::super::{ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, grammar};
 use super::{PARTITIONER_CLASS, bootstrap, custom_partitioner};
 
 const ACKS: &str = "acks";

@@ -1,7 +1,7 @@
 //! Decides which stops and restarts of a command were needed.
 
 use super::Builder;
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::rehearsal::handover::state::whole;
 use crate::rehearsal::log::Entry;
 use crate::sim::command::operation::Verb;

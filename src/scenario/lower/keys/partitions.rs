@@ -1,6 +1,6 @@
 //! `partition-weights`: generated keys that give each partition its share of a load.
 
-use crate::insight::placing::Placing;
+use crate::insight::observation::placing::Placing;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::number;

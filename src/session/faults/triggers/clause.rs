@@ -3,8 +3,8 @@
 use super::rate;
 use crate::command::roles::{Role, any_in_command};
 use crate::compact::push_new;
-use crate::insight::events::message::count;
-use crate::insight::names;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
 use crate::kafka::config::shown;
 use crate::kafka::quota::QuotaName;
 use crate::remedy::Remedy;

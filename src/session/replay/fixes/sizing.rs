@@ -2,9 +2,9 @@
 //! does not need.
 
 use super::{FixVerdict, Score, Trial};
-use crate::insight::names;
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
-use crate::insight::why::Mechanism;
+use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::diagnosis::why::Mechanism;
+use crate::insight::observation::names;
 use crate::session::fix::Fix;
 use crate::session::fix::limits::relaxation;
 use crate::session::fix::size::{FIRST_STEP, Rate};
@@ -214,7 +214,7 @@ impl Search<'_, '_> {
             return;
         }
 
-        let subjects = self.trial.fix.subjects(&run.loaded().document);
+        let subjects = self.trial.fix.subjects(&run.scenario().document);
         for table in subjects
             .iter()
             .filter(|it| !victims.contains(it))

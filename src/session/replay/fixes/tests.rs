@@ -1,7 +1,7 @@
 //! Tests the verdicts on fixes, and their order.
 
 use super::*;
-use crate::insight::triage::Class;
+use crate::insight::diagnosis::triage::Class;
 use crate::remedy::Remedy;
 use crate::scenario::{Overrides, Source, open};
 use crate::session::replay::Budget;
@@ -69,7 +69,7 @@ fn trial(overrides: &[&str], settings: &[&str]) -> Trial {
     let changes = settings.iter().filter_map(|it| it.split_once('='));
     let changes =
         changes.map(|(key, value)| (format!("producer.shop.config.{key}"), value.to_owned()));
-    let fix = Fix::of_changes(changes.collect(), run.loaded());
+    let fix = Fix::of_changes(changes.collect(), run.scenario());
     let summary = run.run_summary();
     let problem = &summary.triage.problems[0];
     let mut replayer = Replayer::new(&run, &summary, Budget::Automatic);

@@ -2,13 +2,13 @@
 
 use super::{FixVerdict, Score, Trial};
 use crate::compact::SortedSet;
-use crate::insight::Outcome as Judged;
 use crate::insight::comparison::{Change, Measure, changes};
-use crate::insight::hazard::Hazard;
-use crate::insight::names;
-use crate::insight::trend::Trend;
-use crate::insight::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
-use crate::insight::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::measurement::trend::Trend;
+use crate::insight::observation::names;
+use crate::insight::verdict::expect::judge::Outcome as Judged;
 use crate::remedy::Approach;
 use crate::scenario::Source;
 use crate::session::effects;
@@ -91,7 +91,7 @@ impl Replayer<'_> {
         };
 
         // The expectations of a lesson or a library incident describe its fault.
-        let scenario = self.run.loaded();
+        let scenario = self.run.scenario();
         let mut breaks_limit = false;
         if !scenario.has_lesson_expectations()
             && !matches!(scenario.origin.source, Source::Embedded(_))
@@ -100,7 +100,7 @@ impl Replayer<'_> {
             let broken = self.broken_goal(&after, symptom);
             breaks_limit = broken.is_some_and(|it| before.judgements[it].outcome == Judged::Held);
             trial.failed_expectations = [failed, failing];
-            trial.broken = broken.map(|it| scenario.specs[it].expectation.name.clone());
+            trial.broken = broken.map(|it| scenario.expectations[it].expectation.name.clone());
             trial.misses_limit =
                 broken.is_some() || (harm.main().fails_expectation() && failed <= failing);
             trial.score.unmet = after.unmet();
@@ -215,7 +215,7 @@ impl Replayer<'_> {
                 .get(index)
                 .is_some_and(|it| it.outcome == Judged::Failed)
         };
-        let specs = self.run.loaded().specs.iter().enumerate();
+        let specs = self.run.scenario().expectations.iter().enumerate();
         let broken = specs.filter(|&(index, spec)| {
             let mut unfixed = self
                 .outcomes

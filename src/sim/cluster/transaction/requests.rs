@@ -10,10 +10,9 @@ use crate::kafka::transaction::{
     ProducerIdAndEpoch, TransactionResult, TransactionState, TransactionVersion,
 };
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::transaction::client_errors;
 use crate::sim::cluster::transaction::metadata::{Decision, Participant, TransactionMetadata};
 use crate::sim::cluster::transaction::state_log::{AddRequester, Continuation};
-use crate::sim::cluster::transaction::{IdIndex, Loaded};
+use crate::sim::cluster::transaction::{IdIndex, Loaded, client_errors};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, TxnAnswer, TxnAsk};

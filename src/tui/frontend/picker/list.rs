@@ -7,8 +7,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
 use super::{Activity, Item, PATH, Picker, Section, preview};
-use crate::scenario::library::Reason;
-use crate::scenario::library::heading;
+use crate::scenario::library::{Reason, heading};
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::keys::keymap::Context;

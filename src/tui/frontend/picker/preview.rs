@@ -9,7 +9,7 @@ use ratatui::widgets::Widget;
 
 use super::{Activity, Picker};
 use crate::command;
-use crate::insight::events::message::count;
+use crate::insight::observation::events::message::count;
 use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 use crate::text::number;

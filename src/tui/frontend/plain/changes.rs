@@ -1,9 +1,9 @@
 //! Change detection for plain mode: formats the events, warnings, alerts, playbook steps,
 //! expectations and captions that are new since the last poll, one line each.
 
-use crate::insight::events::kind::{Severity, severity};
-use crate::insight::events::message::sentence;
-use crate::insight::warning::Standing;
+use crate::insight::diagnosis::warning::Standing;
+use crate::insight::observation::events::kind::{Severity, severity};
+use crate::insight::observation::events::message::sentence;
 use crate::sim::time::SimTime;
 use crate::tui::render::cue::{News, What};
 use crate::tui::render::scene::Scene;

@@ -79,7 +79,7 @@ macro_rules! names {
 }
 
 /// The default bindings. The footer lists them in this order until it is full.
-pub(crate) static BINDINGS: &[KeyBinding] = &default_bindings();
+pub static BINDINGS: &[KeyBinding] = &default_bindings();
 
 /// The actions that `[keys]` in the configuration file can rebind.
 pub(crate) static NAMED_INPUTS: &[(&str, InputMsg)] = &named_inputs();

@@ -2,7 +2,7 @@
 //! transactions), and formats their cells.
 
 use super::BoardPane;
-use crate::insight::overview::board::{BoardMetric, Table};
+use crate::insight::observation::overview::board::{BoardMetric, Table};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimSpan;
 use crate::text::number;

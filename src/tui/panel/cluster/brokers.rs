@@ -8,11 +8,11 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::condition::SATURATED;
-use crate::insight::metrics::metric::{BrokerFigure, Metric};
-use crate::insight::names;
-use crate::insight::obstacle::DISK_BOUND;
-use crate::insight::why::notes::Replicas;
+use crate::insight::diagnosis::why::notes::Replicas;
+use crate::insight::measurement::condition::SATURATED;
+use crate::insight::measurement::obstacle::DISK_BOUND;
+use crate::insight::observation::metrics::metric::{BrokerFigure, Metric};
+use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;

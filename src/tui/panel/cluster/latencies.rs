@@ -7,8 +7,8 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
-use crate::insight::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
-use crate::insight::names;
+use crate::insight::observation::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
+use crate::insight::observation::names;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::text;

@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::Cluster;
-use crate::insight::condition::RECENT;
-use crate::insight::metrics::sampler::pressure::Load;
+use crate::insight::measurement::condition::RECENT;
+use crate::insight::observation::metrics::sampler::pressure::Load;
 use crate::sim::command::operation::Address;
 use crate::sim::config::Peer;
 use crate::sim::config::environment::ClientIndex;

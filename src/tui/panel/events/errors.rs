@@ -6,9 +6,9 @@ use ratatui::text::{Line, Span};
 
 use super::{Item, wrapped};
 use crate::compact::SortedMap;
-use crate::insight::events::kind::{FactKind, Severity};
-use crate::insight::events::log::{Burst, exception_of, producer_of};
-use crate::insight::events::row::Event;
+use crate::insight::observation::events::kind::{FactKind, Severity};
+use crate::insight::observation::events::log::{Burst, exception_of, producer_of};
+use crate::insight::observation::events::row::Event;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;

@@ -4,14 +4,13 @@
 use ratatui::layout::Rect;
 
 use super::{Fill, LABEL_CELLS, Outlook};
-use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
-use crate::insight::metrics::series::Series;
-use crate::insight::obstacle::BACKED_UP;
+use crate::insight::measurement::obstacle::BACKED_UP;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::observation::metrics::series::Series;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimSpan;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::render::scene::Scene;

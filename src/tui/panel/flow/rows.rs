@@ -5,10 +5,10 @@ use std::cmp::Reverse;
 
 use super::status;
 use crate::compact::{Sort, SortedMap};
-use crate::insight::names;
-use crate::insight::obstacle::Route;
-use crate::insight::pipeline::Pipeline;
-use crate::insight::skew::FLAG_FACTOR;
+use crate::insight::measurement::obstacle::Route;
+use crate::insight::measurement::pipeline::Pipeline;
+use crate::insight::measurement::skew::FLAG_FACTOR;
+use crate::insight::observation::names;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::queues::PartitionQueue;
 use crate::tui::render::scene::Scene;

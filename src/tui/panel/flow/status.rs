@@ -3,12 +3,12 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::insight::accounts::thresholds::FILL_COST;
-use crate::insight::events::message::count;
-use crate::insight::metrics::metric::{Metric, OwnFigure};
-use crate::insight::names;
-use crate::insight::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
-use crate::insight::pipeline::{Pipeline, restart_text};
+use crate::insight::measurement::accounts::thresholds::FILL_COST;
+use crate::insight::measurement::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
+use crate::insight::measurement::pipeline::{Pipeline, restart_text};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::names;
 use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};

@@ -7,12 +7,12 @@ use super::pairs::fits_result;
 use super::{
     LABEL_CELLS, Lane, Lanes, Plot, Space, equal_height, equalize, gauge, marked, mean, queues,
 };
-use crate::insight::accounts::thresholds::FILL_COST;
-use crate::insight::events::message;
-use crate::insight::history::{History, Impact, Periods, Track};
-use crate::insight::metrics::metric::{Metric, OwnFigure};
-use crate::insight::metrics::series::{Bucket, Series};
-use crate::insight::pipeline::Pipeline;
+use crate::insight::measurement::accounts::thresholds::FILL_COST;
+use crate::insight::measurement::history::{History, Impact, Periods, Track};
+use crate::insight::measurement::pipeline::Pipeline;
+use crate::insight::observation::events::message;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::series::{Bucket, Series};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

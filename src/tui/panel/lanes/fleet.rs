@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use super::buffer::{bar_style, percent};
 use super::{Lane, Lanes, Plot, Space, equal_height, equalize, gauge};
 use crate::compact::Sort;
-use crate::insight::history::{History, Impact, Periods, ProducerHistory};
+use crate::insight::measurement::history::{History, Impact, Periods, ProducerHistory};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::{list, producers};
 use crate::tui::render::scene::Scene;

@@ -4,7 +4,7 @@
 use ratatui::text::{Line, Span};
 
 use super::{Lane, Lanes, Plot, Space};
-use crate::insight::metrics::latency::by_record::Distribution;
+use crate::insight::observation::metrics::latency::by_record::Distribution;
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::style::theme::Theme;

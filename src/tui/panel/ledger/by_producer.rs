@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 
 use super::Ledger;
 use crate::compact::Sort;
-use crate::insight::ledger::Account;
+use crate::insight::observation::ledger::Account;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;

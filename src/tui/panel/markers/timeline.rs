@@ -25,7 +25,7 @@ use ratatui::text::Line;
 
 use super::NONE;
 use crate::compact::SortedSet;
-use crate::insight::transaction_history::LANES_MAX;
+use crate::insight::observation::transaction_history::LANES_MAX;
 use crate::sim::view::TransactionView;
 use crate::tui::panel::partition_log::LogPane;
 use crate::tui::panel::{Panel, events, list};

@@ -6,8 +6,8 @@ use std::ops::Range;
 
 use super::entry::{Content, Entry, Grain};
 use super::log::{Log, SHORT_LOG, length};
-use crate::insight::ledger::sites::SiteKind;
-use crate::insight::names;
+use crate::insight::observation::ledger::sites::SiteKind;
+use crate::insight::observation::names;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::view::log::ReplicaView;
 use crate::text::number;

@@ -6,13 +6,13 @@ use std::ops::Range;
 use ratatui::style::{Modifier, Style};
 
 use super::log::{Log, length, overlap};
-use crate::insight::events::message;
-use crate::insight::ledger::sites::SiteKind;
+use crate::insight::observation::events::message;
+use crate::insight::observation::ledger::sites::SiteKind;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
-use crate::sim::files::StoredRecord;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::log::transactions::producer_states::Fate;
+use crate::sim::simulation::files::StoredRecord;
 use crate::text::number;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

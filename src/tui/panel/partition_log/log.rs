@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use crate::compact::{SortedMap, SortedSet};
-use crate::insight::accounts::Health;
-use crate::insight::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
-use crate::insight::ledger::{Ledger, Tally};
+use crate::insight::measurement::accounts::Health;
+use crate::insight::observation::ledger::sites::{Cut, PartitionSites, Site, SiteKind};
+use crate::insight::observation::ledger::{Ledger, Tally};
 use crate::sim::Simulation;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::simulation::blocker::Blocker;

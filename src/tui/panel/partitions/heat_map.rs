@@ -6,9 +6,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::severity::{self, Lags};
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::metrics::sampler::traffic::Rates;
-use crate::insight::names;
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::metrics::sampler::traffic::Rates;
+use crate::insight::observation::names;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;

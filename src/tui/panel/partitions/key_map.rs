@@ -12,9 +12,11 @@ use super::notes::Tone;
 use super::read::Role;
 use super::segments::key_text;
 use crate::compact::Sort;
-use crate::insight::placing::family::{Form, deserialized, families};
-use crate::insight::placing::key_map::{self, Cell, KeyScope, Placements, Row, keyed_loads};
-use crate::insight::placing::{Placer, Placing};
+use crate::insight::observation::placing::family::{Form, deserialized, families};
+use crate::insight::observation::placing::key_map::{
+    self, Cell, KeyScope, Placements, Row, keyed_loads,
+};
+use crate::insight::observation::placing::{Placer, Placing};
 use crate::sim::ids::TopicIndex;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, Selectable, list, without_rows};

@@ -11,11 +11,11 @@ use super::severity::{self, Lags};
 use super::table::{self, Visible};
 use super::{BarTable, Partitions, Row, SORT_KEYS, scale, topic_rate};
 use crate::compact::{Sort, SortedSet};
-use crate::insight::metrics::metric::{Metric, PartitionFigure};
-use crate::insight::metrics::reading::of_topic;
-use crate::insight::metrics::sampler::traffic::Rates;
-use crate::insight::names;
-use crate::insight::skew::load::TopicLoad;
+use crate::insight::measurement::skew::load::TopicLoad;
+use crate::insight::observation::metrics::metric::{Metric, PartitionFigure};
+use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::metrics::sampler::traffic::Rates;
+use crate::insight::observation::names;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::panel::list;
@@ -41,7 +41,7 @@ pub(super) enum Role {
 }
 
 impl<'a> Partitions<'a> {
-    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+    pub fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         Self::read_as(scene, area, Role::Main)
     }
 

@@ -1,8 +1,8 @@
 //! The scale of the load pane's bars. It follows the offered load, and never shrinks.
 
 use super::table::record_size;
-use crate::insight::history::History;
-use crate::insight::load_scale::{LoadScale, Peak};
+use crate::insight::measurement::history::History;
+use crate::insight::observation::load_scale::{LoadScale, Peak};
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
 use crate::tui::widget::chart::nice_top;
@@ -12,7 +12,7 @@ const HEADROOM: f64 = 1.25;
 
 fn planned<'a>(scene: &Scene<'a>) -> &'a LoadScale {
     let session = scene.session;
-    let compute = || LoadScale::of(&session.loaded().setup, session.rehearsal().is_some());
+    let compute = || LoadScale::of(&session.scenario().setup, session.rehearsal().is_some());
     session.insight().load_scale.get_or_init(compute)
 }
 

@@ -9,10 +9,10 @@ use ratatui::text::{Line, Span};
 
 use super::bars::{Fill, SEGMENTS_MAX};
 use crate::compact::Sort;
-use crate::insight::metrics::metric::{Metric, OwnFigure};
-use crate::insight::names;
-use crate::insight::placing::{Placer, Placing, placers};
-use crate::insight::skew::FLAG_FACTOR;
+use crate::insight::measurement::skew::FLAG_FACTOR;
+use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::names;
+use crate::insight::observation::placing::{Placer, Placing, placers};
 use crate::sim::config::KeyChoice;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::PartitionView;

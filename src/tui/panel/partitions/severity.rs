@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::notes::has_lost_records;
-use crate::insight::accounts::Health;
-use crate::insight::skew::FLAG_FACTOR;
+use crate::insight::measurement::accounts::Health;
+use crate::insight::measurement::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::steady::Part;

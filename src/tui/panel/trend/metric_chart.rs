@@ -4,8 +4,8 @@ use ratatui::text::Line;
 
 use super::{Trend, plotted};
 use crate::compact::Sort;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::metric::{Metric, ProducerFigure};
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::metric::{Metric, ProducerFigure};
 use crate::kafka::metric_name::MetricKind;
 use crate::sim::time::SimSpan;
 use crate::text::number;

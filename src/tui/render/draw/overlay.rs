@@ -10,9 +10,8 @@ use crate::tui::panel::{self, board, card, help, lesson, settings, sheet, why};
 use crate::tui::render::layout::centered;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::{Extent, Layer, Sheet};
-use crate::tui::style::output;
-use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
+use crate::tui::style::{output, text};
 use crate::tui::widget::frame::{Grid, Title, inside};
 use crate::tui::widget::wide_lines;
 

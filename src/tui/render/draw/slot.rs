@@ -7,7 +7,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::tui::panel::lanes::summary;
 use crate::tui::panel::{self, Panel, difference, trend};
 use crate::tui::render::layout::{Slot, below, right_of};

@@ -2,8 +2,8 @@
 //! no pane moves during a run.
 
 use crate::compact::SortedSet;
-use crate::insight::metrics::sampler::pressure::COMPARED_MAX;
-use crate::insight::overview::board::Table;
+use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
+use crate::insight::observation::overview::board::Table;
 use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
 use crate::tui::render::layout::Wants;
 use crate::tui::render::layout::lanes::Content;

@@ -2,7 +2,7 @@
 //! the producer selected on it.
 
 use super::Scene;
-use crate::insight::overview::board::{Board, Table};
+use crate::insight::observation::overview::board::{Board, Table};
 use crate::sim::time::SimSpan;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;

@@ -9,8 +9,8 @@ use ratatui::layout::Rect;
 
 use super::Scene;
 use crate::compact::{Sort, SortedMap};
-use crate::insight::pipeline::Backlogs;
-use crate::insight::statement::Statement;
+use crate::insight::diagnosis::statement::Statement;
+use crate::insight::measurement::pipeline::Backlogs;
 use crate::session::faults::changes::Change;
 use crate::sim::time::SimSpan;
 use crate::tui::state::listing::Order;

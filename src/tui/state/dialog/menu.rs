@@ -1,7 +1,7 @@
 //! Builds the dashboard's action menu: the fault and repair commands available for a broker, link,
 //! partition, topic, producer or consumer group.
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{BrokerState, LinkState};

@@ -14,9 +14,8 @@ use crate::tui::state::msg::{Scroll, Trouble};
 use crate::tui::state::pacing::Pacing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Switch;
-use crate::tui::state::view::Relation;
 use crate::tui::state::view::selection::RowKey;
-use crate::tui::state::view::{ControlSet, TimeSource, View, ViewState};
+use crate::tui::state::view::{ControlSet, Relation, TimeSource, View, ViewState};
 
 impl Model {
     pub(crate) const fn view(&self) -> &ViewState {

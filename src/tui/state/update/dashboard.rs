@@ -7,7 +7,7 @@ mod view;
 use std::time::Duration;
 
 use crate::command::screen::Moment;
-use crate::insight::why::{self, Question};
+use crate::insight::diagnosis::why::{self, Question};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::state::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek, Sheet};
 use crate::tui::state::msg::{Advanced, Branched, Effect, Life, Msg, Sought};

@@ -172,7 +172,7 @@ fn leave(model: &mut Model, session: &Session) -> Option<Task> {
         let text = "this run was not started from the picker";
         return forward(model, Msg::Refused(Trouble::new(text)));
     }
-    if model.is_plain_run() && session.command_log().schedule().is_empty() {
+    if model.is_plain_run() && session.journal().is_empty() {
         return Some(Task::Effect(Effect::ToPicker));
     }
     dashboard::pause(model);

@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
-use super::update;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::Edit;
-use crate::tui::state::model::{Detail, Layer, Model, Notice, Origin, Sheet};
-use crate::tui::state::model::{Extent, RunFacts};
-use crate::tui::state::msg::{Advanced, Effect, Life, Msg};
-use crate::tui::state::msg::{Completion, Scroll, Trouble};
+use crate::tui::state::model::{Detail, Extent, Layer, Model, Notice, Origin, RunFacts, Sheet};
+use crate::tui::state::msg::{Advanced, Completion, Effect, Life, Msg, Scroll, Trouble};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
 use crate::tui::style::theme::{Charset, Colors};
+
+fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    Vec::from_iter(super::dashboard::update(model, msg))
+}
 
 fn model() -> Model {
     let facts = RunFacts {

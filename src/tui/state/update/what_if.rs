@@ -2,7 +2,7 @@
 //! catching up.
 
 use crate::command::screen::Branch;
-use crate::insight::triage::Symptom;
+use crate::insight::diagnosis::triage::Symptom;
 use crate::session::Session;
 use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;

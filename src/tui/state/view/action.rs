@@ -4,7 +4,7 @@ use strum::VariantArray;
 
 /// The released key table numbers these in order, so a new variant goes last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
-pub(crate) enum Action {
+pub enum Action {
     Open,
     NextView,
     Pin,

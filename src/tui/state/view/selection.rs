@@ -8,7 +8,7 @@ use crate::tui::state::pane::Pane;
 
 /// Identifies a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RowKey {
+pub enum RowKey {
     /// A range of producer indices: a service, or one producer.
     Producers(u16, u16),
     Topic(TopicIndex),

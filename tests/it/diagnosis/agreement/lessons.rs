@@ -1,9 +1,9 @@
 //! Tests that the cluster, consumers and buffer panes say what is true of a run, and that a warning
 //! ends with its cause.
 
-use kdrill::insight::warning::{Standing, Subject};
+use kdrill::insight::diagnosis::warning::{Standing, Subject};
 use kdrill::sim::ids::ProducerIndex;
-use kdrill::tui::pane::Pane;
+use kdrill::tui::state::pane::Pane;
 
 use super::{inspect, joined};
 use crate::support::stage::{MEDIUM, Stage};
@@ -19,7 +19,7 @@ fn stage(text: &str) -> Stage {
     Stage::of(
         written(text),
         MEDIUM,
-        kdrill::tui::settings::Settings::default(),
+        kdrill::tui::state::settings::Settings::default(),
     )
 }
 

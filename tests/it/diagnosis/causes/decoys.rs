@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use kdrill::swarm::{Episode, Plan, draw};
+use kdrill::app::swarm::{Episode, Plan, draw};
 use serde_json::Value;
 
 use super::{TOTALS, assert_complete, chain, diagnoses};

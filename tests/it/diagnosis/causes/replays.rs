@@ -2,7 +2,7 @@
 //!
 //! Every number is checked against a separate run of an edited scenario, with replays off.
 
-use kdrill::swarm::{Episode, Plan, draw};
+use kdrill::app::swarm::{Episode, Plan, draw};
 use serde_json::Value;
 
 use super::{TOTALS, assert_complete, chain, diagnoses};

@@ -1,6 +1,6 @@
 //! A limit does not hold because little or nothing was delivered.
 
-use kdrill::insight::Outcome;
+use kdrill::insight::verdict::expect::judge::Outcome;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::strategy::ValueTree;

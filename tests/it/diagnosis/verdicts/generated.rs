@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use kdrill::insight::Outcome::{self, Failed, Held, Inconclusive};
-use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::insight::verdict::expect::judge::Outcome;
+use kdrill::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};
+use kdrill::scenario::{self, Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;
 use serde_json::Value;
@@ -220,7 +221,7 @@ fn record_cases(oracle: &Oracle) -> Vec<Case> {
 }
 
 /// The outcomes that grow when the run lasts 5 s longer, or whose records are still pending then.
-fn unsettled(loaded: &Loaded) -> Vec<&'static str> {
+fn unsettled(loaded: &Scenario) -> Vec<&'static str> {
     let more = SimSpan::from_seconds(5);
     let overrides = Overrides {
         until: Some(loaded.config.duration + more),
@@ -251,7 +252,7 @@ fn unsettled(loaded: &Loaded) -> Vec<&'static str> {
 }
 
 /// Whether a record that the run has accepted fails after its end, if no further one is sent.
-fn fails_later(loaded: &Loaded) -> bool {
+fn fails_later(loaded: &Scenario) -> bool {
     let at_end = run_text(&loaded.text);
     let account = at_end.insight().account(at_end.simulation());
     // The longest delivery timeout is librdkafka's, of 300 s.

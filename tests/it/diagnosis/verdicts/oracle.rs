@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kdrill::scenario::Loaded;
+use kdrill::scenario::Scenario;
 use kdrill::sim::fact::Flow;
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::sim::{Output, Simulation};
@@ -33,8 +33,8 @@ fn ids(partition: u32, first: u64, records: u32) -> impl Iterator<Item = Id> {
 }
 
 impl Oracle {
-    pub fn of(scenario: &Loaded, keys: impl Iterator<Item = String>) -> Self {
-        let mut simulation = Simulation::from_setup(scenario.setup());
+    pub fn of(scenario: &Scenario, keys: impl Iterator<Item = String>) -> Self {
+        let mut simulation = Simulation::from_setup(&scenario.setup);
         let mut oracle = Self::default();
         let mut output = Output::default();
         while simulation.now() < simulation.end() {

@@ -1,13 +1,13 @@
 //! Tests that the flow view, the warnings and the why explanation (`w`) name the same obstacle, and
 //! that `w` traces it to its fault.
 
+use kdrill::app::swarm::draw;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
-use kdrill::swarm::draw;
 use kdrill::tui::Run;
-use kdrill::tui::pane::Pane;
-use kdrill::tui::settings::Settings;
+use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::settings::Settings;
 
 use crate::diagnosis::agreement::{disagreements, inspect, joined};
 use crate::support::sandbox::fixtures;

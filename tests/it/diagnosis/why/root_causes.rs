@@ -1,7 +1,7 @@
 //! Tests that a why explanation blames the fault that affects its subject, not a later fault of the
 //! same kind.
 
-use kdrill::insight::why::{Question, why};
+use kdrill::insight::diagnosis::why::{Question, why};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::ids::ProducerIndex;
 

@@ -1,8 +1,8 @@
 //! Reproduces public Kafka incident reports about blocking in the Java producer's `send()`.
 
 use crate::support::{run_to, run_to_end, seconds, written};
-use kdrill::insight::judge::Outcome;
-use kdrill::insight::sentence::sentence;
+use kdrill::insight::observation::events::message::sentence;
+use kdrill::insight::verdict::expect::judge::Outcome;
 use kdrill::kafka::exception::ExceptionClass;
 use kdrill::session::Session;
 use kdrill::sim::ids::ProducerIndex;

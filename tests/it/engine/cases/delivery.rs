@@ -1,7 +1,7 @@
 //! Reproduces public Kafka incident reports about acks, leader failures and in-sync replicas.
 
 use crate::support::{run_to, run_to_end, seconds, written};
-use kdrill::insight::ledger::Tally;
+use kdrill::insight::observation::ledger::Tally;
 use kdrill::session::Session;
 use kdrill::sim::fact::{Acknowledged, Fact, Flow, Stamped};
 use kdrill::sim::ids::BrokerIndex;

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 
-use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::scenario::{self, Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 
 use crate::support::sandbox::Sandbox;
@@ -25,7 +25,7 @@ fn project() -> Sandbox {
 }
 
 /// Renames the project, and opens its scenarios, which must have read `app.properties`.
-fn moved(sandbox: &Sandbox, files: &[&str]) -> Vec<Loaded> {
+fn moved(sandbox: &Sandbox, files: &[&str]) -> Vec<Scenario> {
     fs::rename(sandbox.path("old"), sandbox.path("new")).expect("it moves");
     let open = |file: &&str| {
         let loaded = sandbox.open(&format!("new/{file}"), &[]);
@@ -96,7 +96,7 @@ fn symbolic_links_do_not_change_what_a_path_means() {
     moved(&sandbox, &["drills/deep/a.toml", "drills/b.toml", "c.toml"]);
 }
 
-fn save(sandbox: &Sandbox, loaded: Loaded, file: &str) {
+fn save(sandbox: &Sandbox, loaded: Scenario, file: &str) {
     let session = Session::open(loaded, Memory::ForwardsOnly);
     session
         .save(Some(&sandbox.path(file)))

@@ -1,8 +1,8 @@
 //! Tests alert rules under every metric naming profile, and with a team's own names and labels.
 
-use kdrill::headless::rehearse::{open_rehearsal_with, own_cluster, play};
+use kdrill::app::rehearse::{open_rehearsal, own_cluster, play};
 use kdrill::rehearsal::{Mode, Verdict};
-use kdrill::scenario::{Loaded, Source};
+use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};
 
 use super::{CLUSTER, sandbox, with_alert};
@@ -13,10 +13,10 @@ use crate::support::{rejection, seconds};
 const PROFILES: [&str; 4] = ["jmx", "kdrill", "strimzi", "wikimedia"];
 const MIXED_CASE: &str = "kafka_server_ReplicaManager_UnderReplicatedPartitions > 0";
 
-fn open(incident: &str, profile: &str) -> Loaded {
+fn open(incident: &str, profile: &str) -> Scenario {
     let source = Source::Embedded(incident.to_owned());
     let set = [format!("prometheus.naming={profile}")];
-    open_rehearsal_with(&source, None, &set).unwrap_or_else(|it| panic!("{profile}: {it}"))
+    open_rehearsal(&source, None, &set).unwrap_or_else(|it| panic!("{profile}: {it}"))
 }
 
 fn with_rule(expr: &str) -> Sandbox {

@@ -1,11 +1,11 @@
 //! Tests that every fix which an incident names wins, also in its variants, that a sound response
 //! is not penalized, and that the debrief's causal chain agrees with the timeline.
 
-use kdrill::headless::rehearse::{open_rehearsal, play};
+use kdrill::app::rehearse::{open_rehearsal, play};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::rehearsal::{Mode, Verdict};
-use kdrill::scenario::{Loaded, Source};
+use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use toml::{Table, Value};
@@ -54,7 +54,7 @@ fn named_fixes(incident: &str) -> Vec<Vec<String>> {
 
 /// A variant whose `trap` holds the named fixes. A trap gets the victims' names, but unlike a
 /// solution has no say in their choice.
-fn variant_with_fixes(incident: &str, variant: u64) -> Loaded {
+fn variant_with_fixes(incident: &str, variant: u64) -> Scenario {
     let end = [format!("at page {SEPARATOR}")];
     let fixes = named_fixes(incident).into_iter();
     let trap: Vec<_> = fixes.flat_map(|it| [&it[..], &end].concat()).collect();
@@ -66,10 +66,10 @@ fn variant_with_fixes(incident: &str, variant: u64) -> Loaded {
         let shown = sandbox.run(&format!("show incident.toml --variant {variant}"), 0);
         sandbox.write("incident.toml", shown.out);
     }
-    open_rehearsal(&Source::Path(sandbox.path("incident.toml")), None).expect("a rehearsal")
+    open_rehearsal(&Source::Path(sandbox.path("incident.toml")), None, &[]).expect("a rehearsal")
 }
 
-fn played(scenario: &Loaded, lines: &[ScriptLine]) -> Session {
+fn played(scenario: &Scenario, lines: &[ScriptLine]) -> Session {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
     play(&mut session, lines).expect("valid commands");

@@ -1,7 +1,7 @@
 //! Tests that a rehearsal's goal cannot be met by removing the client or the backlog that it
 //! measures.
 
-use kdrill::headless::rehearse::play;
+use kdrill::app::rehearse::play;
 use kdrill::rehearsal::{Verdict, script};
 use kdrill::session::Memory;
 

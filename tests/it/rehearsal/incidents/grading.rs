@@ -1,8 +1,8 @@
 //! Tests, over all incidents, how one more command changes the score of the reference solution.
 
-use kdrill::headless::rehearse::play;
+use kdrill::app::rehearse::play;
 use kdrill::rehearsal::{Mode, script};
-use kdrill::scenario::Loaded;
+use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use toml::Table;
 
@@ -24,7 +24,7 @@ const INSPECTION: &str = "kubectl get events; kubectl get pods; logs controller"
 
 /// A request to each team that the incident names, and to the owner of each producer whose rate
 /// or process its timeline changes.
-fn escalations(scenario: &Loaded) -> Vec<String> {
+fn escalations(scenario: &Scenario) -> Vec<String> {
     let document: Table = scenario.text.parse().expect("TOML");
     let list = |key| {
         document
@@ -58,7 +58,7 @@ fn escalations(scenario: &Loaded) -> Vec<String> {
 }
 
 /// An incident as written, or the first game from this variant on that applies to its cluster.
-pub(super) fn game(incident: &str, variant: u64) -> Loaded {
+pub(super) fn game(incident: &str, variant: u64) -> Scenario {
     if variant == 0 {
         return open(incident, None);
     }

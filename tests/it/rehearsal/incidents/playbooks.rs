@@ -1,8 +1,8 @@
 //! Tests that ordinary playbooks win, as scripts and as runbooks, and what a command costs.
 
-use kdrill::headless::rehearse::{begin, play};
+use kdrill::app::rehearse::{begin, play};
 use kdrill::rehearsal::script::ScriptLine;
-use kdrill::scenario::Loaded;
+use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use serde_json::Value;
 
@@ -13,7 +13,7 @@ use crate::support::tier::Tier;
 
 const WATCH: &str = "watch kafka-topics.sh --describe --under-replicated-partitions";
 
-fn solution(scenario: &Loaded) -> &[ScriptLine] {
+fn solution(scenario: &Scenario) -> &[ScriptLine] {
     &scenario.plan.as_ref().expect("a rehearsal").solution
 }
 

@@ -1,6 +1,6 @@
 //! Tests `--on` in the subcommands other than `rehearse`.
 
-use kdrill::scenario::{Loaded, Source};
+use kdrill::scenario::{Scenario, Source};
 
 use super::own_cluster;
 use crate::support::sandbox::{SECRET, Sandbox};
@@ -43,7 +43,7 @@ fn sandbox() -> Sandbox {
     sandbox
 }
 
-fn shown(sandbox: &Sandbox, arguments: &str) -> Loaded {
+fn shown(sandbox: &Sandbox, arguments: &str) -> Scenario {
     let text = sandbox.run(&format!("show {arguments}"), 0).out;
     sandbox.write("shown.toml", text);
     sandbox.open("shown.toml", &[])

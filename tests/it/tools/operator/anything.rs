@@ -1,7 +1,7 @@
 //! Property test of operator commands: any sequence runs without a panic, and gives the same digest
 //! after a rewind or a save.
 
-use kdrill::command::{parse, render};
+use kdrill::command::{parse_action, render_action};
 use kdrill::report::{self, Format, Outcome, Report};
 use proptest::prelude::*;
 
@@ -99,8 +99,11 @@ fn improvise(config: &str, deeds: &[(String, f64)]) -> Desk {
     let mut desk = Desk::shop_on(config, &format!("{CROWD}{BILLING}"));
     for (line, pause) in deeds {
         let names = desk.0.names();
-        if let Ok(command) = parse(line, names) {
-            assert_eq!(parse(&render(&command, names), names), Ok(command));
+        if let Ok(command) = parse_action(line, names) {
+            assert_eq!(
+                parse_action(&render_action(&command, names), names),
+                Ok(command)
+            );
         }
         let _refused = desk.0.command(line);
         desk.waits(*pause);

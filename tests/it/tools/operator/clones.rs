@@ -1,7 +1,7 @@
 //! Tests `producer clone`, which starts another instance of a running producer.
 
 use kdrill::command::complete;
-use kdrill::insight::path;
+use kdrill::insight::observation::metrics::path;
 use kdrill::sim::view::ProcessState;
 
 use super::{Desk, SHOP};
@@ -54,11 +54,11 @@ fn a_second_clone_gets_a_numbered_name_that_completion_offers_immediately() {
 fn rewinding_removes_a_clone_even_while_its_metric_is_sampled() {
     let mut desk = Desk::shop("");
     desk.types("producer clone shop").waits(1.0);
-    let metric = path::parse(
+    let metric = path::resolve(
         "producer.shop-clone.record-send-rate",
         desk.0.simulation().config(),
     );
-    desk.0.ask(metric.unwrap()).unwrap();
+    desk.0.track(metric.unwrap()).unwrap();
     desk.0.rewind_to(seconds(0.5));
     desk.is_refused("producer crash shop-clone", "unknown producer");
 }

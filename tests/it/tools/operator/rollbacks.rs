@@ -45,7 +45,7 @@ fn a_rollback_restores_code_and_unset_settings_and_a_second_one_undoes_it() {
         .types("kubectl rollout undo deploy/shop --to-revision=1");
     assert_rate(desk.waits(2.0).sent_in_four_seconds(), 100);
 
-    // `scenario::load` returns a `Config`, whose timeline cannot hold deploys.
+    // `scenario::open` returns a `Config`, whose timeline cannot hold deploys.
     let folder = tempfile::tempdir().expect("there is room");
     let path = desk.0.save(Some(&folder.path().join("kept")));
     let text = std::fs::read_to_string(path.expect("it can be saved")).expect("it can be read");

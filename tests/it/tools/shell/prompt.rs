@@ -1,7 +1,7 @@
 //! Tests shell input at the dashboard's prompt: pasting, continued lines, secrets and `watch`.
 
 use crossterm::event::KeyCode;
-use kdrill::tui::msg::Msg;
+use kdrill::tui::state::msg::Msg;
 
 use super::Shell;
 use crate::support::seconds;
@@ -16,7 +16,7 @@ fn stage() -> Stage {
 
 fn pasted(text: &str) -> Stage {
     let mut stage = stage().type_in(":");
-    stage.run.apply(Msg::Paste(text.to_owned()), &stage.load);
+    stage.run.handle(Msg::Paste(text.to_owned()), &stage.load);
     stage
 }
 

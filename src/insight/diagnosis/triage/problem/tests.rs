@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::insight::comparison::Measure;
-use crate::insight::hazard::Hazard;
-use crate::insight::triage::size::Size;
-use crate::insight::warning::WarningKind;
-use crate::insight::why::{Explanation, Link};
+use crate::insight::diagnosis::triage::size::Size;
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::{Explanation, Link};
+use crate::insight::measurement::hazard::Hazard;
 use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;

@@ -3,7 +3,7 @@
 
 use super::unmeasured::Unmeasured;
 use super::windowed::{Period, Windowed, micros};
-use crate::insight::metrics::series::Series;
+use crate::insight::observation::metrics::series::Series;
 use crate::kafka::histogram::Union;
 use crate::sim::fact::BlockedOn;
 use crate::sim::fact::latency::{RecordLatency, RecordState};

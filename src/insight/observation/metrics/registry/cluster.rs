@@ -4,10 +4,9 @@ use super::server::is_under_replicated;
 use super::{
     Attribute, attribute, count, gauge, jmx, millis, rate, renamed, served, served_gauge, value,
 };
-use crate::insight::metrics::reading::{Reading, Spread, of_topic};
+use crate::insight::observation::metrics::reading::{Reading, Spread, of_topic};
 use crate::sim::ids::TopicIndex;
-use crate::sim::simulation::monitoring::LeaderState;
-use crate::sim::simulation::monitoring::Voter;
+use crate::sim::simulation::monitoring::{LeaderState, Voter};
 use crate::sim::view::{BrokerView, GroupView, PartitionView};
 
 table! {

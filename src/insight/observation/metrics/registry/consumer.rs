@@ -1,8 +1,8 @@
 //! The metric registry's table for consumer groups, such as lag and members.
 
 use super::{rate, value};
-use crate::insight::metrics::reading::Reading;
-use crate::insight::metrics::series::Bucket;
+use crate::insight::observation::metrics::reading::Reading;
+use crate::insight::observation::metrics::series::Bucket;
 use crate::kafka::metric_name::{ConsumerMetric, MetricKind};
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::{ConsumerView, GroupPartitionView, GroupView};

@@ -5,7 +5,7 @@
 //! down.
 
 use super::exported;
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::metrics::reading::Reading;
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 

@@ -1,8 +1,8 @@
 //! Registers the record ledger's counts, such as acknowledged, lost and duplicated, as metrics.
 
 use super::{Definition, MetricUnit, Scope};
-use crate::insight::ledger::{DuplicateCause, LedgerField};
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::ledger::{DuplicateCause, LedgerField};
+use crate::insight::observation::metrics::subject::Subject;
 use crate::sim::ids::ProducerIndex;
 
 pub(super) fn definitions(scope: Scope) -> Vec<Definition> {

@@ -2,11 +2,10 @@
 //! metrics that the released enum lacks.
 
 use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, total, value};
-use crate::insight::metrics::latency::windowed::{Percentile, Period, Population};
-use crate::insight::metrics::reading::Reading;
-use crate::insight::metrics::subject::Subject;
-use crate::kafka::metric_name::MetricKind;
-use crate::kafka::metric_name::ProducerMetric;
+use crate::insight::observation::metrics::latency::windowed::{Percentile, Period, Population};
+use crate::insight::observation::metrics::reading::Reading;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::kafka::metric_name::{MetricKind, ProducerMetric};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};

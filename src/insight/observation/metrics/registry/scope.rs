@@ -5,7 +5,7 @@ use super::{
     Definition, MetricId, REGISTRY, cluster, consumer, define, exporter, ledger, producer, server,
     transaction,
 };
-use crate::insight::metrics::subject::{Statistics, Subject};
+use crate::insight::observation::metrics::subject::{Statistics, Subject};
 use crate::kafka::metric_name::{
     ConsumerMetric, ProducerMetric, ProducerNodeMetric, ProducerTopicMetric,
 };

@@ -3,8 +3,8 @@
 use super::{
     Attribute, Definition, MetricUnit, Origin, Scope, cluster, count, define, gauge, rate, renamed,
 };
-use crate::insight::metrics::reading::Reading;
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::metrics::reading::Reading;
+use crate::insight::observation::metrics::subject::Subject;
 use crate::kafka::quota::QuotaSensor;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::simulation::monitoring::{

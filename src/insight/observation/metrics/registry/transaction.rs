@@ -1,7 +1,7 @@
 //! The metric registry's table for a transactional ID: commits, aborts and the open transaction.
 
 use super::{millis, rate, served};
-use crate::insight::metrics::transactions::TransactionStats;
+use crate::insight::observation::metrics::transactions::TransactionStats;
 
 table! {
     TRANSACTION: TransactionStats;

@@ -1,7 +1,7 @@
 //! Samples the acknowledged records per second for each pair of producer and leader broker.
 
 use super::pressure::RATE_INTERVAL;
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::metrics::reading::Reading;
 use crate::sim::fact::Flow;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimTime;

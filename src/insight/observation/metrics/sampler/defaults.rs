@@ -2,11 +2,11 @@
 
 use super::{GROUPS_SHOWN_MAX, PARTITIONS_SHOWN_MAX, PRODUCERS_SHOWN_MAX};
 use crate::compact::Sort;
-use crate::insight::metrics::metric::{
+use crate::insight::observation::metrics::metric::{
     BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure,
 };
-use crate::insight::metrics::registry::{MetricId, Scope};
-use crate::insight::metrics::subject::{Statistics, Subject};
+use crate::insight::observation::metrics::registry::{MetricId, Scope};
+use crate::insight::observation::metrics::subject::{Statistics, Subject};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;

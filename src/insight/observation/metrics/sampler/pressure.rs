@@ -5,9 +5,9 @@
 
 use std::cmp::Reverse;
 
-use crate::insight::ledger::Ledger;
-use crate::insight::metrics::latency::by_record::RecordLatencies;
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::ledger::Ledger;
+use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
+use crate::insight::observation::metrics::reading::Reading;
 use crate::sim::Simulation;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;

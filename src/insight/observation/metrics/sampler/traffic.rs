@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::pressure::RATE_INTERVAL;
-use crate::insight::load_scale::{Peak, offered_now};
-use crate::insight::metrics::reading::Reading;
+use crate::insight::observation::load_scale::{Peak, offered_now};
+use crate::insight::observation::metrics::reading::Reading;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;

@@ -2,7 +2,7 @@
 
 use strum::VariantArray;
 
-use crate::insight::monitor::Setup;
+use crate::insight::observation::monitor::Setup;
 
 const JAVA: &str = "kafka_producer_producer_metrics";
 const OFFSET: &str = "kafka_topic_partition_current_offset";

@@ -1,17 +1,17 @@
 //! Finds harm in a finished run that an expectation seems to cover, but does not count.
 
 use super::{Judge, Outcome, State};
-use crate::insight::accounts::thresholds::OWN_WAITS_PARTS;
-use crate::insight::accounts::{Accounts, simulated};
-use crate::insight::caveat::{Caveat, CaveatKind, Doubt};
-use crate::insight::ending::Ending;
-use crate::insight::events::message::count;
-use crate::insight::expect::limit::{Limit, LimitKind};
-use crate::insight::hazard::Hazard;
-use crate::insight::names;
-use crate::insight::outcome::RecordOutcome;
-use crate::insight::subject::Subject;
-use crate::insight::trend::Trend;
+use crate::insight::measurement::accounts::thresholds::OWN_WAITS_PARTS;
+use crate::insight::measurement::accounts::{Accounts, simulated};
+use crate::insight::measurement::ending::Ending;
+use crate::insight::measurement::hazard::Hazard;
+use crate::insight::measurement::trend::Trend;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::observation::subject::Subject;
+use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::verdict::expect::limit::{Limit, LimitKind};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;

@@ -2,9 +2,9 @@
 
 use super::proof::outcomes_of;
 use super::{Judge, Outcome, State};
-use crate::insight::expect::expectation::Check;
-use crate::insight::metrics::subject::Subject;
-use crate::insight::outcome::RecordOutcome;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::verdict::expect::expectation::Check;
 use crate::sim::time::SimSpan;
 
 #[derive(Clone, Debug)]

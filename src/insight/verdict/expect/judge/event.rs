@@ -2,20 +2,19 @@
 
 use super::wording::time;
 use super::{Decision, Outcome};
-use crate::insight::events::kind::FactKind;
-use crate::insight::events::log;
-use crate::insight::events::row::{Event, OccurrenceKind};
-use crate::insight::expect::expectation::{Check, EventCheck, EventKind};
-use crate::insight::expect::spec::{Options, Spec};
-use crate::insight::monitor::Monitor;
-use crate::insight::names;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::log;
+use crate::insight::observation::events::row::{Event, OccurrenceKind};
+use crate::insight::observation::monitor::Monitor;
+use crate::insight::observation::names;
+use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind};
+use crate::insight::verdict::expect::spec::{Options, Spec};
 use crate::sim::Simulation;
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
-use crate::text::number;
-use crate::text::pattern;
 use crate::text::strings::escaped;
+use crate::text::{number, pattern};
 
 /// The observations of an event expectation.
 #[derive(Clone, Debug)]

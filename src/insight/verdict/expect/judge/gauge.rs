@@ -3,13 +3,13 @@
 
 use super::matches;
 use super::metric::MetricState;
-use crate::insight::expect::expectation::{
+use crate::insight::observation::metrics::sampler::Sampler;
+use crate::insight::observation::names;
+use crate::insight::observation::subject::Subject;
+use crate::insight::verdict::expect::expectation::{
     Bound, Check, EventCheck, Expectation, MetricCheck, Window,
 };
-use crate::insight::expect::spec::{Options, Spec};
-use crate::insight::metrics::sampler::Sampler;
-use crate::insight::names;
-use crate::insight::subject::Subject;
+use crate::insight::verdict::expect::spec::{Options, Spec};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::Emitted;

@@ -1,10 +1,10 @@
 //! Checks whether a run tracked the record keys that an expectation about split keys or
 //! out-of-order reads needs. If not, the expectation is inconclusive.
 
-use crate::insight::events::kind::FactKind;
-use crate::insight::expect::expectation::{Check, EventKind};
-use crate::insight::metrics::metric::{GroupFigure, Metric, TopicFigure};
-use crate::insight::metrics::{MetricId, pattern};
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::metrics::metric::{GroupFigure, Metric, TopicFigure};
+use crate::insight::observation::metrics::{MetricId, pattern};
+use crate::insight::verdict::expect::expectation::{Check, EventKind};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, TopicIndex};

@@ -1,9 +1,9 @@
 //! Distinguishes a metric that has nothing to measure from one whose subject is dead or stalled.
 
 use crate::compact::SortedMap;
-use crate::insight::accounts::unfinished::Waiting;
-use crate::insight::events::log::{exception_of, producer_of};
-use crate::insight::metrics::subject::Subject;
+use crate::insight::measurement::accounts::unfinished::Waiting;
+use crate::insight::observation::events::log::{exception_of, producer_of};
+use crate::insight::observation::metrics::subject::Subject;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Stamped};

@@ -1,7 +1,7 @@
 //! Formats the observed value of an expectation: times, units, metric descriptions and subjects.
 
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::subject::Subject;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;

@@ -13,9 +13,7 @@ use crate::sim::config::Call;
 use crate::sim::fact::Exception;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::{GroupIndex, TopicPartition};
-use crate::sim::producer::api::Closing;
-use crate::sim::producer::api::Outcome;
-use crate::sim::producer::api::Transacted;
+use crate::sim::producer::api::{Closing, Outcome, Transacted};
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
 use crate::sim::producer::rdkafka::transaction::{

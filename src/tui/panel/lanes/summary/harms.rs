@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 
 use crate::compact::Sort;
-use crate::insight::accounts::ProducerAccount;
 use crate::insight::comparison::Measure;
-use crate::insight::history::{History, Impact};
+use crate::insight::measurement::accounts::ProducerAccount;
+use crate::insight::measurement::history::{History, Impact};
 use crate::text::number;
 use crate::tui::render::scene::Scene;
 

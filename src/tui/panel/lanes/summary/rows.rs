@@ -2,12 +2,12 @@
 
 use super::harms::Harms;
 use super::{Reader, Row};
-use crate::insight::accounts::thresholds::{STALL, WAIT_COST};
-use crate::insight::accounts::{Health, simulated};
-use crate::insight::history::{Impact, Point, Track};
-use crate::insight::load_scale::scheduled_rate;
-use crate::insight::metrics::series::Bucket;
-use crate::insight::names;
+use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST};
+use crate::insight::measurement::accounts::{Health, simulated};
+use crate::insight::measurement::history::{Impact, Point, Track};
+use crate::insight::observation::load_scale::scheduled_rate;
+use crate::insight::observation::metrics::series::Bucket;
+use crate::insight::observation::names;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::text::number;
 use crate::tui::panel::lanes::{LABEL_CELLS, latency, mean};

@@ -1,8 +1,8 @@
 //! The note below the dashboard's transaction timeline that says what blocks `read_committed`
 //! consumers, or what blocked them longest.
 
-use crate::insight::names;
-use crate::insight::transaction_history::Activity;
+use crate::insight::observation::names;
+use crate::insight::observation::transaction_history::Activity;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProducerView;

@@ -2,7 +2,7 @@
 
 use ratatui::text::Line;
 
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::hash::{coordinator_partition, java_string_hash};
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::TransactionView;

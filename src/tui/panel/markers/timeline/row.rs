@@ -6,9 +6,9 @@ use std::cmp::Reverse;
 use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
-use crate::insight::events::message::count;
-use crate::insight::names;
-use crate::insight::transaction_history::{Activity, Lane};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
+use crate::insight::observation::transaction_history::{Activity, Lane};
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};

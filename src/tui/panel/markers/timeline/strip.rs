@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 
 use super::symbol::Symbol;
 use crate::compact::{Sort, SortedSet};
-use crate::insight::transaction_history::{Activity, Lane, Run};
+use crate::insight::observation::transaction_history::{Activity, Lane, Run};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;

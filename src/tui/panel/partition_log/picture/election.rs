@@ -3,7 +3,7 @@
 use ratatui::text::Line;
 
 use super::{Need, Picture, Row};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::fact::Fact;
 use crate::text::number::moment;

@@ -1,7 +1,7 @@
 //! The log view's rows about readers: what each isolation level gets, and where each group is.
 
 use super::{Need, Picture};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::log::transactions::producer_states::Fate;

@@ -1,7 +1,7 @@
 //! The log view's rows about writers: who produced each entry, and how its transaction ended.
 
 use super::{Need, Picture};
-use crate::insight::names;
+use crate::insight::observation::names;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::tui::panel::partition_log::entry::{Content, fate_style};

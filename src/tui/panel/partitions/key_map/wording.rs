@@ -2,9 +2,11 @@
 
 use super::super::notes::{Note, Tone};
 use super::super::segments::key_text;
-use crate::insight::events::message::count;
-use crate::insight::names;
-use crate::insight::placing::key_map::{Cell, Era, KeyStatus, Placements, Route, Row, Rule};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
+use crate::insight::observation::placing::key_map::{
+    Cell, Era, KeyStatus, Placements, Route, Row, Rule,
+};
 use crate::kafka::serializer::KeySerializer;
 use crate::sim::ids::TopicIndex;
 use crate::text::number::{self, plural};

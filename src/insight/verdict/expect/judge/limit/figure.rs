@@ -1,20 +1,20 @@
 //! The figure that a plain limit reads for one service or group, and whether the run proves it.
 
 use super::selection::Selection;
-use crate::insight::accounts::{Delivery, ProducerAccount};
-use crate::insight::ending::Ending;
-use crate::insight::events::message::count;
-use crate::insight::expect::judge::breach::{Breach, Concern};
-use crate::insight::expect::judge::proof::latency::Counts;
-use crate::insight::expect::judge::proof::{Proof, unsettled_text};
-use crate::insight::expect::judge::{Outcome, Records};
-use crate::insight::expect::limit::{Limit, LimitKind};
-use crate::insight::metrics::latency::unmeasured::Missing;
-use crate::insight::metrics::latency::windowed::Period;
-use crate::insight::metrics::subject::Subject;
-use crate::insight::outcome::RecordOutcome;
-use crate::insight::subject;
-use crate::insight::trend::Trend;
+use crate::insight::measurement::accounts::{Delivery, ProducerAccount};
+use crate::insight::measurement::ending::Ending;
+use crate::insight::measurement::trend::Trend;
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::metrics::latency::unmeasured::Missing;
+use crate::insight::observation::metrics::latency::windowed::Period;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::observation::outcome::RecordOutcome;
+use crate::insight::observation::subject;
+use crate::insight::verdict::expect::judge::breach::{Breach, Concern};
+use crate::insight::verdict::expect::judge::proof::latency::Counts;
+use crate::insight::verdict::expect::judge::proof::{Proof, unsettled_text};
+use crate::insight::verdict::expect::judge::{Outcome, Records};
+use crate::insight::verdict::expect::limit::{Limit, LimitKind};
 use crate::kafka::histogram::Union;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

@@ -1,10 +1,10 @@
 //! What one producer did within the window of a plain limit.
 
-use crate::insight::accounts::Missed;
-use crate::insight::expect::judge::Records;
-use crate::insight::expect::limit::{Limit, LimitKind};
-use crate::insight::metrics::latency::unmeasured::Missing;
-use crate::insight::metrics::latency::windowed::{Period, micros};
+use crate::insight::measurement::accounts::Missed;
+use crate::insight::observation::metrics::latency::unmeasured::Missing;
+use crate::insight::observation::metrics::latency::windowed::{Period, micros};
+use crate::insight::verdict::expect::judge::Records;
+use crate::insight::verdict::expect::limit::{Limit, LimitKind};
 use crate::kafka::histogram::Histogram;
 use crate::sim::Simulation;
 use crate::sim::fact::latency::{RecordLatency, RecordState};

@@ -2,14 +2,14 @@
 //! to. Each compares the verdict with that of a second reading.
 
 use super::MetricState;
-use crate::insight::caveat::{CaveatKind, Doubt};
-use crate::insight::expect::expectation::{Bound, Reduce, Window};
-use crate::insight::expect::judge::Outcome;
-use crate::insight::expect::judge::track::{Track, Twin};
-use crate::insight::expect::judge::wording::{self, quantity, time};
-use crate::insight::expect::spec::{Across, Spec};
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::subject::Subject;
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::verdict::caveat::{CaveatKind, Doubt};
+use crate::insight::verdict::expect::expectation::{Bound, Reduce, Window};
+use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::track::{Track, Twin};
+use crate::insight::verdict::expect::judge::wording::{self, quantity, time};
+use crate::insight::verdict::expect::spec::{Across, Spec};
 use crate::sim::config::{Config, Peer};
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -1,9 +1,9 @@
 //! Describes what a metric expectation observed.
 
 use super::{MetricState, number};
-use crate::insight::expect::expectation::{Bound, Reduce, Window};
-use crate::insight::expect::judge::track::{Track, Twin};
-use crate::insight::expect::judge::wording::{self, time};
+use crate::insight::verdict::expect::expectation::{Bound, Reduce, Window};
+use crate::insight::verdict::expect::judge::track::{Track, Twin};
+use crate::insight::verdict::expect::judge::wording::{self, time};
 use crate::sim::time::SimTime;
 
 impl MetricState {

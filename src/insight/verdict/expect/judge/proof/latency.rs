@@ -1,11 +1,11 @@
 //! An upper limit on a producer's latency is unproved if the records that were not delivered could
 //! break it. A p99 allows 1% of the records to be slow, failed, refused or unsent, all together.
 
-use crate::insight::expect::expectation::Bound;
-use crate::insight::metrics::MetricId;
-use crate::insight::metrics::latency::by_record::RecordLatencies;
-use crate::insight::metrics::latency::unmeasured::Missing;
-use crate::insight::metrics::latency::windowed::{Period, Population};
+use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
+use crate::insight::observation::metrics::latency::unmeasured::Missing;
+use crate::insight::observation::metrics::latency::windowed::{Period, Population};
+use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};

@@ -1,81 +1,18 @@
-//! `Loaded`: a scenario with everything that its files specify. New data goes here, because the
-//! public [`Scenario`] struct is exhaustive and cannot gain fields.
+//! Derives one scenario from another: with other overrides, a wider focus, or no timeline.
 
-use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::challenge::Challenge;
-use super::changes::Changes;
-use super::document::Document;
-use super::lesson::Lesson;
-use super::served::Served;
-use super::snapshot::FileSnapshot;
 use super::sources::Sources;
-use super::view::View;
 use super::{Clients, Overrides, Problems, Scenario, Source, key_tracking, open_with};
 use crate::command::Names;
-use crate::compact::SortedMap;
-use crate::import::config::PythonClient;
-use crate::insight::caveat::Caveat;
-use crate::insight::expect::spec::Spec;
-use crate::insight::exposition::Naming;
-use crate::insight::monitor;
-use crate::rehearsal::narration::Caption;
-use crate::rehearsal::playbook::Playbook;
+use crate::insight::verdict::caveat::Caveat;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::{Config, HistoryDetail, Peer};
-use crate::sim::extension::Setup;
-use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-/// A scenario with everything that its files specify.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Loaded {
-    pub(crate) scenario: Arc<Scenario>,
-    /// Shares its `Config` with `scenario`.
-    pub(crate) setup: Setup,
-    /// All expectations. `scenario` has only those that `Expectation` can express.
-    pub(crate) specs: Arc<[Spec]>,
-    /// The full playbook that `scenario.plan` summarizes; empty if there is no plan.
-    pub(crate) playbook: Arc<Playbook>,
-    pub(crate) view: View,
-    pub(crate) shell: crate::shell::Profile,
-    pub(crate) narration: Arc<[Caption]>,
-    pub(crate) lesson: Arc<Lesson>,
-    /// Not set under `--set`, which could invalidate it. A what-if passes it on.
-    pub(crate) challenge: Option<Arc<Challenge>>,
-    pub(crate) monitor: Arc<monitor::Setup>,
-    /// How metrics are named for Prometheus.
-    pub(crate) naming: Naming,
-    /// Set if real clients take part.
-    pub(crate) served: Option<Arc<Served>>,
-    /// For each note, the first producer of the only table that it is about.
-    pub(super) note_producers: Vec<Option<ProducerIndex>>,
-    pub(super) files: Vec<PathBuf>,
-    pub(crate) snapshot: FileSnapshot,
-    /// With all overrides applied.
-    pub(crate) document: Arc<Document>,
-    pub(crate) changes: Changes,
-    /// What moving the scenario to another cluster has left out or changed.
-    pub(crate) caveats: Vec<Caveat>,
-    /// The settings in each `config-file` that the run cannot use.
-    pub(crate) file_caveats: Vec<Caveat>,
-    /// The values that are still marked as guessed, such as `partitions=12`.
-    pub(crate) guesses: Vec<String>,
-    /// For each note, whether it only says how a client's file was read.
-    pub(super) routine_notes: Vec<bool>,
-    /// The topics that have record history only if a command may move their keys.
-    pub(super) optional_history: Vec<TopicIndex>,
-    /// By service: the library that the Java client stands in for.
-    pub(crate) python_clients: SortedMap<String, PythonClient>,
-    /// By service: the id of the framework whose file configures it.
-    pub(crate) platforms: SortedMap<String, &'static str>,
-}
-
-impl Loaded {
+impl Scenario {
     /// The value of `extends` that names this scenario from anywhere. The error is ready to print.
     pub(crate) fn reference(&self) -> Result<String, String> {
         let source = &self.origin.source;
@@ -92,11 +29,6 @@ impl Loaded {
         }
     }
 
-    /// The setup from which the simulation is built.
-    pub fn setup(&self) -> &Setup {
-        &self.setup
-    }
-
     /// The scenario file and every file that it refers to.
     pub fn files(&self) -> &[PathBuf] {
         &self.files
@@ -111,10 +43,7 @@ impl Loaded {
 
     /// The notes that each run repeats. `kdrill check` also shows the others.
     pub(crate) fn run_notes(&self) -> impl Iterator<Item = &super::Note> {
-        let notes = self.notes.iter().enumerate();
-        notes
-            .filter(|(index, _)| self.routine_notes.get(*index) != Some(&true))
-            .map(|(_, note)| note)
+        self.notes.iter().filter(|note| !note.is_routine)
     }
 
     pub(crate) fn with_caveats(mut self, caveats: &[Caveat]) -> Self {
@@ -122,7 +51,7 @@ impl Loaded {
         self
     }
 
-    /// [`Loaded::reopen`] with further values of `--set`.
+    /// [`Scenario::reopen`] with further values of `--set`.
     pub(crate) fn with_sets(&self, sets: &[String]) -> Result<Self, Problems> {
         let mut overrides = self.origin.overrides.clone();
         overrides.set.extend_from_slice(sets);
@@ -227,7 +156,7 @@ impl Loaded {
     /// Changes the configuration that `setup` and `scenario` share.
     pub(crate) fn edit_config(&mut self, edit: impl FnOnce(&mut Config)) {
         edit(Arc::make_mut(&mut self.setup.config));
-        Arc::make_mut(&mut self.scenario).config = Arc::clone(&self.setup.config);
+        self.config = Arc::clone(&self.setup.config);
     }
 
     /// The scenario's file, or for a generated scenario the file that it extends.
@@ -253,7 +182,7 @@ impl Loaded {
             return None;
         }
         let mut wider = self.clone();
-        let overrides = &mut Arc::make_mut(&mut wider.scenario).origin.overrides;
+        let overrides = &mut wider.origin.overrides;
         overrides.set.push(focus_override(&named));
         // Clients that the playbook needs stay exactly simulated without being named.
         wider.setup.set_focus(named, &self.exact_clients());
@@ -272,12 +201,4 @@ impl Loaded {
 /// The value of `--set` that puts these services and groups in focus; none makes a run exact.
 pub(crate) fn focus_override(names: &[String]) -> String {
     format!("scenario.focus={}", toml::Value::from(names.to_vec()))
-}
-
-impl Deref for Loaded {
-    type Target = Scenario;
-
-    fn deref(&self) -> &Scenario {
-        &self.scenario
-    }
 }
