@@ -48,18 +48,18 @@ pub(crate) use model::{FORMAT, rounded};
 pub(crate) use text::{Verbosity, text_so_far};
 
 /// The output format of a report.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Format {
-    /// Human-readable text, 80 columns wide.
+    /// Human-readable text.
     #[default]
     Text,
-    /// JSON, for programs.
+    /// Machine-readable JSON.
     Json,
-    /// `JUnit` XML for CI servers: one suite per scenario, and one test case per expectation.
+    /// XML test results for CI.
     Junit,
-    /// The sampled series, with one row per bucket.
+    /// Metric samples as rows.
     Csv,
-    /// The sampled series with timestamps, for backfilling Prometheus.
+    /// Timestamped samples for Prometheus backfill.
     Openmetrics,
 }
 
