@@ -146,12 +146,7 @@ impl Director {
             let _nobody_reads = run.session.command(&line);
         }
         run.go_showing_progress(SimTime::ZERO + request.from, interrupted);
-        let narrates = run
-            .session
-            .scenario()
-            .plan
-            .as_ref()
-            .is_some_and(|plan| !plan.steps.is_empty());
+        let narrates = !run.session.playbook().steps.is_empty();
         if narrates
             || request
                 .script

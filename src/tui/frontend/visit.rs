@@ -117,11 +117,10 @@ impl Visit {
 
     /// Records a lesson that has reached its end, or an incident that is won.
     pub(super) fn record_end(&mut self, run: &mut Run, progress: &Progress) {
-        let plan = run.session.scenario().plan.as_ref();
-        let is_finished = if plan.is_some_and(|plan| !plan.victory.is_empty()) {
-            matches!(run.session.verdict(), Verdict::Won { .. })
-        } else {
+        let is_finished = if run.session.playbook().victory.is_empty() {
             run.session.is_over()
+        } else {
+            matches!(run.session.verdict(), Verdict::Won { .. })
         };
         let name = self.unfinished.take_if(|_| is_finished);
         if let Some(warning) = name.and_then(|name| progress.record(&name)) {

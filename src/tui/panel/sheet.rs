@@ -3,6 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::command::units::show_duration;
+use crate::rehearsal::Rehearsal;
 use crate::rehearsal::debrief::page::{Page, Role};
 use crate::session::Session;
 use crate::sim::time::SimTime;
@@ -20,15 +21,15 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     if scene.session.maintenance().is_some() {
         return paragraphs(theme, &maintenance_briefing(scene), width);
     }
-    let Some(plan) = scene.session.scenario().plan.as_ref() else {
+    let Some(playbook) = scene.session.rehearsal().map(Rehearsal::playbook) else {
         return Vec::new();
     };
-    let mut lines = paragraphs(theme, &plan.briefing, width);
+    let mut lines = paragraphs(theme, &playbook.briefing, width);
     let mut push_text = |text: &str| {
         lines.push(Line::default());
         lines.extend(wrapped(text, width, theme.styles.text.dim));
     };
-    if let Some(objective) = plan.objective {
+    if let Some(objective) = playbook.objective {
         let share = f64::from(objective.share_ppm) / 1e4;
         push_text(&format!(
             "Objective: {share} % of records are acknowledged within {}.",
@@ -100,8 +101,8 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     };
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
-    let review = scene.model.view().shift.review.as_ref();
-    for (role, text) in Page::for_screen(debrief, review).lines() {
+
+    for (role, text) in Page::for_screen(&debrief.debrief, Some(debrief)).lines() {
         let style = match role {
             Role::Title | Role::Heading => styles.text.strong,
             _ => styles.text.plain,

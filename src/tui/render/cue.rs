@@ -5,7 +5,7 @@ use crate::compact::{Sort, SortedSet};
 use crate::insight::observation::events::message::sentence;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::narration::Caption;
-use crate::rehearsal::plan::{AlertRule, StepRule};
+use crate::rehearsal::playbook::{Alert, PlaybookStep};
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::render::scene::Scene;
@@ -29,11 +29,11 @@ pub enum What<'a> {
     /// A fault, or a consequence of one.
     Fact(&'a Fact),
     /// An alert began to fire.
-    Fired(&'a AlertRule),
+    Fired(&'a Alert),
     /// An alert resolved.
-    Resolved(&'a AlertRule),
+    Resolved(&'a Alert),
     /// A step of the playbook opened.
-    Step(&'a StepRule),
+    Step(&'a PlaybookStep),
     /// The expectation of this name was decided.
     Judged(&'a str, Outcome),
 }
@@ -54,12 +54,7 @@ impl Cue<'_> {
         match self.what {
             What::Fact(fact) => sentence(fact, scene.config()),
             What::Fired(rule) => {
-                let alerts = scene
-                    .session
-                    .scenario()
-                    .plan
-                    .iter()
-                    .flat_map(|it| &it.alerts);
+                let alerts = scene.session.playbook().alerts.iter();
                 let index = alerts.take_while(|it| !std::ptr::eq(*it, rule)).count();
                 let text = scene.session.page_text(index, self.at);
                 format!("alert {} is firing: {text}", rule.name)
@@ -112,15 +107,14 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     for (index, mark) in scene.session.insight().log().markers().iter().enumerate() {
         add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(index));
     }
-    if let Some(rehearsal) = scene.session.rehearsal()
-        && let Some(plan) = &scene.session.scenario().plan
-    {
+    if let Some(rehearsal) = scene.session.rehearsal() {
+        let playbook = scene.session.playbook();
         for (index, page) in rehearsal.pages().iter().enumerate() {
-            let rule = &plan.alerts[page.alert];
+            let rule = &playbook.alerts[page.alert];
             add(Some(page.fired), What::Fired(rule), Id::Fired(index));
             add(page.resolved, What::Resolved(rule), Id::Resolved(index));
         }
-        let steps = plan.steps.iter().enumerate();
+        let steps = playbook.steps.iter().enumerate();
         for (index, rule) in steps.filter(|it| scene.session.shows_step(it.0)) {
             add(
                 rehearsal.step(index).opened,

@@ -91,8 +91,7 @@ fn scenario_lines(picker: &Picker, scenario: &Scenario, area: Rect) -> Vec<Line<
     paragraphs.push((scenario.asks().to_owned(), styles.strong));
     // The description and the timeline would reveal a blind rehearsal's cause.
     if scenario.is_blind() {
-        let briefing = scenario.plan.as_ref().map(|plan| plan.briefing.clone());
-        paragraphs.extend(briefing.map(|text| (text, styles.plain)));
+        paragraphs.push((scenario.playbook.briefing.clone(), styles.plain));
         let note = "Blind rehearsal: the debrief reveals the cause.";
         paragraphs.push((note.to_owned(), styles.dim));
         return fitted(theme, &paragraphs, area);

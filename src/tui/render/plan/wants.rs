@@ -127,10 +127,11 @@ impl Scene<'_> {
 
     /// An estimate of the lines that the playbook may need; 0 without one.
     fn playbook_lines(&self) -> usize {
-        let plan = self.session.scenario().plan.as_ref();
-        plan.map_or(0, |plan| {
-            2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
-        })
+        let playbook = self.session.playbook();
+        match 2 * playbook.alerts.len() + playbook.victory.len() + 2 * playbook.steps.len() {
+            0 => 0,
+            lines => 2 + lines,
+        }
     }
 
     /// The lines that the transaction markers may come to need; 0 without transactions.

@@ -41,9 +41,7 @@ pub(super) fn is_inspection(message: &Message) -> bool {
 pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session) {
     match message {
         RehearsalMsg::Begin => {
-            let plan = session.scenario().plan.as_ref();
-            if plan.is_some_and(|plan| !plan.victory.is_empty()) || session.maintenance().is_some()
-            {
+            if !session.playbook().victory.is_empty() || session.maintenance().is_some() {
                 model.rehearsing = Rehearsing::UnderWay;
                 model.shared = Pane::Expectations;
                 model.view_mut().shift.is_on_call = session.is_on_call();
@@ -70,7 +68,7 @@ pub(super) fn update(model: &mut Model, message: RehearsalMsg, session: &Session
             }
         }
         RehearsalMsg::Decided(review) => {
-            model.debrief = review.as_ref().map(|it| it.debrief.clone());
+            model.debrief = review.as_deref().cloned();
             model.view_mut().shift.review = review.map(|it| *it);
             model.view_mut().shift.is_on_call = session.is_on_call();
             if let Some(console) = model.console_mut() {
