@@ -1,5 +1,8 @@
 //! Pane borders and titles of the terminal UI. Adjacent panes share a border, so all borders are
 //! drawn as one grid with proper junctions, and titles on top.
+//!
+//! ratatui's `Block::merge_borders` joins only Unicode's box characters. In ASCII, a pane's `|` or
+//! `-` would overwrite the `+` where its neighbour meets it.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,8 @@
 //! The terminal UI's table widget: aligned columns of text and numbers under dim headings.
+//!
+//! ratatui's `Table` narrows columns that do not fit and cuts their cells, and part of a number
+//! would be read as a whole one. Leaving such columns out, and shortening names so that they stay
+//! distinct, is nearly all that this module does.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
