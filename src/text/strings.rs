@@ -32,8 +32,11 @@ pub(crate) fn escaped_json(json: &str) -> String {
     text
 }
 
+/// The invisible characters that emoji and Persian need.
+pub(crate) const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
+
 /// Whether a character is shown as itself: no control character, and none that reorders or hides.
-/// The joiners U+200C and U+200D pass, because emoji and Persian need them.
+/// The two joiners pass.
 pub fn is_harmless(c: char) -> bool {
     let invisible = matches!(c,
         '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}'

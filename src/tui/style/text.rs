@@ -13,18 +13,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::text::strings::append;
-
-/// Whether a character is a control, invisible or bidirectional one that must be escaped.
-fn is_active(c: char) -> bool {
-    c.is_control()
-        || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}')
-        || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}')
-}
+use crate::text::strings::{JOINERS, append, is_harmless};
 
 /// `text` with control and invisible characters escaped: `\n`, `\x1b`, `\u{202e}`.
 pub fn visible(text: &str) -> Cow<'_, str> {
-    if !text.chars().any(is_active) {
+    // Terminals disagree on the width of joined characters.
+    let is_escaped = |c| !is_harmless(c) || JOINERS.contains(&c);
+    if !text.chars().any(is_escaped) {
         return Cow::Borrowed(text);
     }
     let mut out = String::with_capacity(text.len() + 8);
@@ -33,7 +28,7 @@ pub fn visible(text: &str) -> Cow<'_, str> {
             '\n' => out.push_str("\\n"),
             '\r' => out.push_str("\\r"),
             '\t' => out.push_str("\\t"),
-            c if is_active(c) => escape(&mut out, c as u32),
+            c if is_escaped(c) => escape(&mut out, c as u32),
             c => out.push(c),
         }
     }
@@ -262,6 +257,11 @@ pub fn of_buffer(buffer: &Buffer) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn soft_hyphens_and_joiners_are_escaped() {
+        assert_eq!(visible("a\u{ad}b\u{200d}"), "a\\xadb\\u{200d}");
+    }
 
     #[test]
     fn the_fast_path_writes_what_ratatui_writes() {
