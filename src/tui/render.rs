@@ -1,6 +1,6 @@
 //! Renders one dashboard frame from the UI model and the session, without changing either.
 
-pub mod cue;
+pub(crate) mod cue;
 pub mod draw;
 pub mod layout;
 pub(super) mod plan;
