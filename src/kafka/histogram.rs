@@ -1,7 +1,8 @@
 //! An HDR histogram with two significant digits, the layout that librdkafka's statistics use.
 //!
-//! With the precision fixed, adding a value takes a fraction of the instructions of the
-//! `hdrhistogram` crate. A test compares the two.
+//! The `hdrhistogram` crate gives the same quantiles, which a test checks, but needs more memory
+//! for each client. It stores every bucket from zero on: 2 KiB while empty, and 7 KiB for latencies
+//! of 5 ms. Here, only the range in use is stored.
 
 use std::ops::Range;
 
