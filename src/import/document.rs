@@ -8,6 +8,7 @@ mod python;
 use std::path::Path;
 
 use super::pattern;
+use crate::text::yaml::tree::DEPTH_MAX;
 
 pub(super) use log::client_version;
 
@@ -15,8 +16,6 @@ pub(super) use log::client_version;
 const ENTRIES_MAX: usize = 200_000;
 /// The maximum total size of a document's flattened keys and values.
 const FLAT_BYTES_MAX: usize = 16 << 20;
-/// The maximum nesting depth.
-const DEPTH_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
 #[strum(serialize_all = "lowercase")]
@@ -57,10 +56,7 @@ impl Entries {
     fn push(&mut self, key: &str, value: &str, line: usize) -> Result<(), String> {
         self.bytes += key.len() + value.len() + self.group.len();
         if self.list.len() >= ENTRIES_MAX || self.bytes > FLAT_BYTES_MAX {
-            return Err(format!(
-                "it expands to more than {ENTRIES_MAX} values or {} MiB",
-                FLAT_BYTES_MAX >> 20
-            ));
+            return Err(too_large());
         }
         self.list.push(Entry {
             key: key.to_owned(),
@@ -85,7 +81,16 @@ fn joined(path: &str, key: &str) -> String {
 fn deeper(depth: usize) -> Result<usize, String> {
     (depth < DEPTH_MAX)
         .then_some(depth + 1)
-        .ok_or_else(|| format!("it is nested more than {DEPTH_MAX} levels deep"))
+        .ok_or_else(too_deep)
+}
+
+fn too_deep() -> String {
+    format!("it is nested more than {DEPTH_MAX} levels deep")
+}
+
+fn too_large() -> String {
+    let mebibytes = FLAT_BYTES_MAX >> 20;
+    format!("it expands to more than {ENTRIES_MAX} values or {mebibytes} MiB")
 }
 
 impl Syntax {

@@ -7,7 +7,7 @@ use std::fmt;
 use super::labels::{NAME, is_label_name};
 use super::{Query, QueryError, Work, pattern, template};
 use crate::compact::SortedSet;
-use yaml::Node;
+use crate::text::yaml::tree::{Entry, Node};
 
 /// The kinds whose `spec` is a rule file: those of the Prometheus operator, Google's managed
 /// service, the `VictoriaMetrics` operator and `OpenShift`.
@@ -328,14 +328,14 @@ fn text<'a>(node: &'a Node, key: &str) -> Parsed<Option<&'a str>> {
 }
 
 fn pairs(node: &Node, key: &str) -> Parsed<Vec<(String, String)>> {
-    let pair = |entry: &yaml::Entry| {
-        if !is_label_name(&entry.key) || key == "labels" && entry.key == NAME {
+    let pair = |entry: &Entry| {
+        if !is_label_name(&entry.key) || key == "labels" && &*entry.key == NAME {
             return fail(
                 entry.line,
                 format!("`{}` is not a valid name in `{key}`", entry.key),
             );
         }
-        Ok((entry.key.clone(), entry.value.text()?.to_owned()))
+        Ok((entry.key.to_string(), entry.value.text()?.to_owned()))
     };
     let entries = node.get(key).map_or(Ok(&[][..]), Node::entries)?;
     if let Some(extra) = entries.get(PAIRS_MAX) {

@@ -1,5 +1,7 @@
-//! Repairs the indentation of imported YAML that `PyYAML` and `libyaml` accept, but the YAML
-//! specification does not.
+//! Reads imported YAML, and repairs the indentation that `PyYAML` and `libyaml` accept, but the
+//! YAML specification does not.
+
+pub(crate) mod tree;
 
 use std::borrow::Cow;
 
@@ -14,7 +16,7 @@ const PADDING_MAX: usize = 4 << 20;
 ///
 /// Indentation has no meaning there, and no line is added, so values and line numbers stay the
 /// same. Valid YAML is returned as it is.
-pub(crate) fn reindented(text: &str) -> Cow<'_, str> {
+fn reindented(text: &str) -> Cow<'_, str> {
     if Parser::new_from_str(text).all(|event| event.is_ok()) {
         return text.into();
     }

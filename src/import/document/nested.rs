@@ -1,17 +1,14 @@
 //! Configuration import: flattens YAML and JSON files to dotted keys with values.
 
-use std::ops::Range;
-
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions};
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
-use crate::compact::{SortedMap, SortedSet};
+use crate::compact::SortedSet;
 use crate::import::pattern;
-use crate::text::yaml::reindented;
+use crate::text::yaml::tree::{self, Content, Entry, ErrorKind, Node, Style};
 
-use super::{ENTRIES_MAX, Entries, deeper, joined};
+use super::{ENTRIES_MAX, Entries, joined, too_deep, too_large};
 
 /// The maximum length of a flattened key.
 const KEY_BYTES_MAX: usize = 1_024;
@@ -38,133 +35,55 @@ pub(super) fn yaml(text: &str, out: &mut Entries) -> Result<(), String> {
         .replace_all(&text, |found: &regex::Captures<'_>| {
             format!("{}'{}'", &found[1], found[2].replace('\'', "''"))
         });
-    let text = reindented(&text);
-    let mut reader = Yaml {
-        parser: Parser::new_from_str(&text),
-        anchors: SortedMap::new(),
-        out,
-    };
-    loop {
-        match reader.next()? {
-            (Event::StreamEnd, _) => return Ok(()),
-            (Event::DocumentEnd, _) => reader.out.document += 1,
-            event => reader.node(event, "", 0)?,
+    let documents = tree::documents(&text).map_err(|tree::Error { line, kind }| match kind {
+        ErrorKind::Syntax(why) => format!("line {line}: invalid YAML: {why}"),
+        ErrorKind::ComplexKey => format!("line {line}: a YAML key must be text"),
+        ErrorKind::TooDeep => too_deep(),
+        ErrorKind::TooLarge => too_large(),
+    })?;
+    for document in &documents {
+        flatten(document, "", &|_| true, out)?;
+        out.document += 1;
+    }
+    Ok(())
+}
+
+/// Adds the values below `path` whose whole keys are wanted. A key may be repeated, as it is in the
+/// branches of a template.
+fn flatten(
+    node: &Node,
+    path: &str,
+    is_wanted: &dyn Fn(&str) -> bool,
+    out: &mut Entries,
+) -> Result<(), String> {
+    match &node.content {
+        Content::Scalar(text, Style::Plain) if matches!(&**text, "" | "~" | "null") => Ok(()),
+        Content::Scalar(..) if !is_wanted(path) => Ok(()),
+        Content::Scalar(text, style) => {
+            let line = node.line - usize::from(*style == Style::Block);
+            out.push(path, text.trim_end_matches('\n'), line)
         }
-    }
-}
-
-struct Yaml<'a> {
-    parser: Parser<'a, StrInput<'a>>,
-    /// The length of each anchor's path, and the entries below it.
-    anchors: SortedMap<usize, (usize, Range<usize>)>,
-    out: &'a mut Entries,
-}
-
-impl<'a> Yaml<'a> {
-    fn next(&mut self) -> Result<(Event<'a>, usize), String> {
-        let next = self
-            .parser
-            .next_event()
-            .ok_or("invalid YAML: it ends early")?;
-        let (event, span) = next.map_err(|error| {
-            format!(
-                "line {}: invalid YAML: {}",
-                error.marker().line(),
-                error.info()
-            )
-        })?;
-        Ok((event, span.start.line()))
-    }
-
-    fn node(
-        &mut self,
-        (event, line): (Event<'a>, usize),
-        path: &str,
-        depth: usize,
-    ) -> Result<(), String> {
-        let first = self.out.list.len();
-        let anchor = match event {
-            Event::Scalar(value, style, anchor, _) => {
-                if style != ScalarStyle::Plain || !matches!(&*value, "" | "~" | "null") {
-                    self.out.push(path, value.trim_end_matches('\n'), line)?;
-                }
-                anchor
+        Content::List(items) => items.iter().enumerate().try_for_each(|(index, item)| {
+            flatten(item, &child(path, &index.to_string())?, is_wanted, out)
+        }),
+        Content::Map(entries) => {
+            let mut own = SortedSet::new();
+            for entry in entries.iter().filter(|it| it.merged().is_none()) {
+                flatten(&entry.value, &child(path, &entry.key)?, is_wanted, out)?;
+                own.insert(&*entry.key);
             }
-            Event::MappingStart(anchor, _) => {
-                self.mapping(path, deeper(depth)?)?;
-                anchor
-            }
-            Event::SequenceStart(anchor, _) => {
-                for index in 0_usize.. {
-                    match self.next()? {
-                        (Event::SequenceEnd, _) => break,
-                        item => {
-                            self.node(item, &child(path, &index.to_string())?, deeper(depth)?)?;
-                        }
-                    }
-                }
-                anchor
-            }
-            Event::Alias(anchor) => return self.copy(anchor, path, |_| true),
-            _ => return Ok(()),
-        };
-        self.anchors
-            .insert(anchor, (path.len(), first..self.out.list.len()));
-        Ok(())
-    }
-
-    fn mapping(&mut self, path: &str, depth: usize) -> Result<(), String> {
-        let mut own = SortedSet::new();
-        let mut merged = Vec::new();
-        loop {
-            let key = match self.next()? {
-                (Event::MappingEnd, _) => break,
-                (Event::Scalar(key, ..), _) => key,
-                (_, line) => return Err(format!("line {line}: a YAML key must be text")),
+            // A mapping's own keys win over merged ones, and earlier merges over later ones.
+            let is_inherited = |whole: &str| {
+                let key = whole[path.len()..].trim_start_matches('.');
+                let mut parents = key.match_indices('.').map(|(at, _)| &key[..at]);
+                !own.contains(key) && !parents.any(|it| own.contains(it)) && is_wanted(whole)
             };
-            match self.next()? {
-                (Event::Alias(anchor), _) if key == "<<" => merged.push(anchor),
-                (Event::SequenceStart(..), _) if key == "<<" => {
-                    while let (Event::Alias(anchor), _) = self.next()? {
-                        merged.push(anchor);
-                    }
-                }
-                value => self.node(value, &child(path, &key)?, depth)?,
-            }
-            own.insert(key);
+            let merged = entries.iter().filter_map(Entry::merged).flatten();
+            let mappings = merged.filter(|it| matches!(it.content, Content::Map(_)));
+            mappings
+                .rev()
+                .try_for_each(|it| flatten(it, path, &is_inherited, out))
         }
-        // A mapping's own keys win over merged ones, and earlier merges over later ones.
-        let is_free = |key: &str| {
-            !own.contains(key)
-                && !key
-                    .match_indices('.')
-                    .any(|(at, _)| own.contains(&key[..at]))
-        };
-        merged
-            .into_iter()
-            .rev()
-            .try_for_each(|anchor| self.copy(anchor, path, is_free))
-    }
-
-    fn copy(
-        &mut self,
-        anchor: usize,
-        path: &str,
-        is_wanted: impl Fn(&str) -> bool,
-    ) -> Result<(), String> {
-        let (prefix, range) = self.anchors.get(&anchor).cloned().unwrap_or_default();
-        for index in range {
-            let entry = self.out.list[index].clone();
-            match entry.key[prefix..].trim_start_matches('.') {
-                "" => self.out.push(path, &entry.value, entry.line)?,
-                key if is_wanted(key) => {
-                    self.out
-                        .push(&child(path, key)?, &entry.value, entry.line)?;
-                }
-                _ => {}
-            }
-        }
-        Ok(())
     }
 }
 
@@ -207,4 +126,39 @@ pub(super) fn json(text: &str, out: &mut Entries) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each value as `document:line key=value`.
+    fn flattened(text: &str) -> Vec<String> {
+        let mut out = Entries::default();
+        yaml(text, &mut out).unwrap();
+        let entries = out.list.iter();
+        entries
+            .map(|it| format!("{}:{} {}={}", it.document, it.line, it.key, it.value))
+            .collect()
+    }
+
+    #[test]
+    fn own_keys_hide_merged_ones_however_they_are_nested() {
+        let text = "a: &a {linger: {ms: 1}, acks: 1}\nb: &b {acks: 0}\n\
+                    c:\n  <<: [*a, *b]\n  linger.ms: 5\n";
+        assert_eq!(
+            flattened(text)[3..],
+            ["0:5 c.linger.ms=5", "0:2 c.acks=0", "0:1 c.acks=1"]
+        );
+    }
+
+    #[test]
+    fn a_template_may_repeat_a_key_and_merge_a_placeholder() {
+        let text = "{{ if .a }}\nacks: 1\n{{ else }}\nacks: NULL\n{{ end }}\n\
+                    <<: {{ .more }}\n---\nnone: ~\nfile: |\n  text\n";
+        assert_eq!(
+            flattened(text),
+            ["0:2 acks=1", "0:4 acks=NULL", "1:9 file=text"]
+        );
+    }
 }

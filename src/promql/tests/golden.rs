@@ -9,10 +9,11 @@ use std::sync::Arc;
 use super::{labels, parse};
 use crate::promql::eval::{AGGREGATIONS, FUNCTIONS, OPERATORS};
 use crate::promql::evaluator::expand;
-use crate::promql::rules::yaml::{self, Node};
+use crate::promql::rules::yaml;
 use crate::promql::rules::{Group, Kind, duration_ms};
 use crate::promql::store::Written;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition, Value, Work, pattern};
+use crate::text::yaml::tree::Node;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/promql");
 
