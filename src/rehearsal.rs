@@ -23,7 +23,7 @@ pub mod narration;
 pub(crate) mod operator;
 mod page;
 pub mod plan;
-pub(crate) mod playbook;
+pub mod playbook;
 pub(crate) mod result_note;
 pub(crate) mod review;
 pub mod score;
@@ -31,7 +31,6 @@ pub mod script;
 mod steps;
 pub(crate) mod subject;
 pub(crate) mod transcript;
-pub mod typed;
 mod verdict;
 mod watch;
 
@@ -53,11 +52,9 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use attempt::Attempt;
 use goals::Exemptions;
-use log::{Entry, Kind};
-use plan::Plan;
+use log::{Entry, HintId, Kind};
 use playbook::{Check, Opening, Playbook, PlaybookStep, Task};
 use steps::{Progress, Sample};
-use typed::HintId;
 use watch::Watch;
 
 pub use operator::Mode;
@@ -104,7 +101,7 @@ impl AlertState {
 /// One firing of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// The alert's index in the plan.
+    /// The alert's index in the playbook.
     pub alert: usize,
     /// When it fired.
     pub fired: SimTime,
@@ -169,8 +166,6 @@ pub struct GoalState {
 #[derive(Clone, Debug)]
 pub struct Rehearsal {
     playbook: Arc<Playbook>,
-    /// The public summary of the playbook, kept only for library users.
-    summary: Arc<Plan>,
     config: Arc<Config>,
     alerts: Vec<(Watch, AlertState)>,
     pages: Vec<Page>,
@@ -209,7 +204,6 @@ impl Rehearsal {
     /// A rehearsal at time zero. Starts sampling the metrics that its conditions need.
     pub(crate) fn open(
         playbook: &Arc<Playbook>,
-        summary: &Arc<Plan>,
         insight: &mut Insight,
         config: &Arc<Config>,
     ) -> Self {
@@ -232,7 +226,6 @@ impl Rehearsal {
         let goals = playbook.victory.iter().map(|it| watch(&it.check)).collect();
         Self {
             playbook: Arc::clone(playbook),
-            summary: Arc::clone(summary),
             config: Arc::clone(config),
             alerts,
             pages: Vec::new(),
@@ -371,7 +364,8 @@ impl Rehearsal {
 
     // === Getters ===
 
-    pub(crate) fn playbook(&self) -> &Playbook {
+    /// The alerts, steps and goals that are played.
+    pub fn playbook(&self) -> &Playbook {
         &self.playbook
     }
 
@@ -382,7 +376,7 @@ impl Rehearsal {
         page.or(has_begun.then_some(self.playbook.begins))
     }
 
-    /// The state of the alert at this index in the plan.
+    /// The state of the alert at this index in the playbook.
     pub fn alert(&self, index: usize) -> AlertState {
         self.alerts
             .get(index)
@@ -399,7 +393,7 @@ impl Rehearsal {
         &self.pages
     }
 
-    /// The progress of the step at this index in the plan.
+    /// The progress of the step at this index in the playbook.
     pub fn step(&self, index: usize) -> StepState {
         self.steps
             .get(index)
@@ -433,7 +427,7 @@ impl Rehearsal {
         unmet.map(|(goal, _)| goal.name.as_str())
     }
 
-    /// The progress of the goal at this index in the plan.
+    /// The progress of the goal at this index in the playbook.
     pub fn goal(&self, index: usize) -> Option<GoalState> {
         let watch = self.goals.get(index)?;
         let goal = self.playbook.victory.get(index)?;

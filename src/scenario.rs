@@ -60,8 +60,7 @@ use crate::insight::observation::monitor;
 use crate::insight::verdict::caveat::Caveat;
 use crate::insight::verdict::expect::spec::Spec;
 use crate::rehearsal::narration::Caption;
-use crate::rehearsal::plan::{Plan, Secrecy};
-use crate::rehearsal::playbook::Playbook;
+use crate::rehearsal::playbook::{Playbook, Purpose, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
@@ -188,9 +187,10 @@ pub struct Scenario {
     pub expectations: Arc<[Spec]>,
     /// The rehearsal plan, if the scenario is a rehearsal.
     #[doc(hidden)]
-    pub plan: Option<Arc<Plan>>,
+    pub plan: Option<Arc<Playbook>>,
     /// Empty unless the scenario is a rehearsal.
-    pub(crate) playbook: Arc<Playbook>,
+    #[doc(hidden)]
+    pub playbook: Arc<Playbook>,
     pub(crate) monitor: Arc<monitor::Setup>,
     pub(crate) shell: crate::shell::Profile,
     /// Set if real clients take part.
@@ -322,9 +322,12 @@ impl Scenario {
 
     /// Whether this is a blind rehearsal, whose root cause is hidden until the debrief.
     pub fn is_blind(&self) -> bool {
-        self.plan
-            .as_ref()
-            .is_some_and(|plan| plan.secrecy == Secrecy::Blind)
+        self.playbook.secrecy == Secrecy::Blind
+    }
+
+    /// Whether the scenario has alerts, playbook steps, goals or a `[rehearsal]` table.
+    pub fn is_rehearsal(&self) -> bool {
+        self.playbook.purpose == Purpose::Rehearsal
     }
 
     /// The names that commands use in this scenario.

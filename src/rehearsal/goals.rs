@@ -37,7 +37,7 @@ impl Playbook {
             .iter()
             .flat_map(|it| limited(&it.check.predicate));
         self.variant > 0
-            || self.is_maintenance
+            || self.is_maintenance()
             || metrics.any(|it| is_lag(*it) || [LOST, LOG_START].contains(&it.definition().name))
     }
 }

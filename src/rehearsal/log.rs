@@ -10,7 +10,9 @@ use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 
 use super::transcript::{Input, Transcript};
-use super::typed::{DEEDS_MAX, HintId};
+
+/// The log size at which reads and other actions that change nothing are no longer recorded.
+const ENTRIES_MAX: usize = 10_000;
 
 const TAKEN_OVER: &str = "the team found the fault repaired already, and changed nothing";
 
@@ -60,6 +62,13 @@ pub(crate) enum Kind {
     Acknowledged,
     Hint(HintId),
     GaveUp,
+}
+
+/// One hint of one playbook step, by their indexes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct HintId {
+    pub(crate) step: usize,
+    pub(crate) hint: usize,
 }
 
 /// An operation for the engine.
@@ -239,7 +248,7 @@ impl CommandLog {
 
     fn insert(&mut self, entry: Entry) {
         let decides_result = matches!(entry.kind, Kind::Change | Kind::Hint(_) | Kind::GaveUp);
-        if !decides_result && self.entries.len() >= DEEDS_MAX {
+        if !decides_result && self.entries.len() >= ENTRIES_MAX {
             return;
         }
         self.schedule.retain(|it| !entry.takes_over.contains(it));

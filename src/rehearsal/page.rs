@@ -88,8 +88,9 @@ impl Rehearsal {
     /// `previous` is the time of the sample before.
     pub(super) fn sample_alerts(&mut self, insight: &Insight, previous: SimTime) {
         let now = self.now;
-        let plan = &self.playbook;
-        for (index, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
+        let playbook = &self.playbook;
+        for (index, ((watch, state), rule)) in
+            self.alerts.iter_mut().zip(&playbook.alerts).enumerate()
         {
             // An alert depends on metrics and events, not on other alerts.
             watch.sample(insight, (now, &[]));
@@ -101,7 +102,8 @@ impl Rehearsal {
                 starts
             };
             // An imported rule may fire all the time, as a watchdog does.
-            let is_unrelated = watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
+            let is_unrelated =
+                watch.is_rule() && !playbook.victory.is_empty() && now <= playbook.begins;
             if is_new && !is_unrelated && self.pages.len() < PAGES_MAX {
                 self.pages.push(Page {
                     alert: index,
@@ -134,7 +136,7 @@ fn is_about_disks(predicate: &Predicate, insight: &Insight) -> bool {
     let names = match predicate {
         Predicate::Rule(rule) => &insight.monitor().setup().rule(*rule).expr,
         Predicate::Metric { metrics, .. } => metrics.first().map_or("", |it| it.definition().name),
-        Predicate::Warning(name) => *name,
+        Predicate::Warning(kind) => kind.name(),
         Predicate::Event(..) | Predicate::Alert(_) => return false,
     };
     WORDS.iter().any(|it| names.contains(it))
@@ -155,8 +157,11 @@ fn describe(watch: &Watch, insight: &Insight, config: &Config) -> (Vec<Subject>,
                 monitor.time_of(monitor.timestamp(since) - hold_ms),
             )
         }
-        Predicate::Warning(name) => {
-            let warnings = insight.warnings().active().filter(|it| it.name == name);
+        Predicate::Warning(kind) => {
+            let warnings = insight
+                .warnings()
+                .active()
+                .filter(|it| it.kind() == Some(kind));
             (warnings.map(|it| it.subject).collect(), since)
         }
         Predicate::Metric { .. } => {

@@ -1,9 +1,9 @@
 //! The playbook: the full specification of an incident rehearsal, with its alerts, steps, goals,
-//! escalations and reference solution. [`Plan`](super::plan::Plan) is its public summary.
+//! escalations and reference solution.
 
-use super::plan::{Objective, Secrecy};
 use super::script::ScriptLine;
 use super::subject::Subject;
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::observation::metrics::MetricId;
 use crate::insight::observation::monitor::RuleId;
 use crate::insight::verdict::expect::expectation::{Bound, EventCheck};
@@ -13,24 +13,29 @@ use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
+/// The parts of a scenario that make it a rehearsal.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Playbook {
-    pub(crate) secrecy: Secrecy,
+pub struct Playbook {
+    pub(crate) purpose: Purpose,
+    /// Whether the cause is hidden until the debrief.
+    pub secrecy: Secrecy,
     /// The text shown to the operator at the start.
-    pub(crate) briefing: String,
+    pub briefing: String,
     /// The root cause, shown in the debrief.
-    pub(crate) cause: String,
+    pub cause: String,
     /// When the incident begins. No verdict is reached before this time.
     pub(crate) begins: SimTime,
-    /// `None` is the end of the run.
-    pub(crate) deadline: Option<SimTime>,
+    /// The rehearsal is lost if it is not won by this time; `None` is the end of the run.
+    pub deadline: Option<SimTime>,
     pub(crate) objective: Option<Objective>,
     /// The number that `--variant` replays; 0 is the incident as written.
     pub(crate) variant: u64,
     /// Bad records that cost no error budget, because the reference solution has them too.
     pub(crate) unavoidable: u64,
-    pub(crate) alerts: Vec<Alert>,
-    pub(crate) steps: Vec<PlaybookStep>,
+    /// The alerts that page the operator.
+    pub alerts: Vec<Alert>,
+    /// The steps, in file order.
+    pub steps: Vec<PlaybookStep>,
     /// The goals, all of which must hold at once.
     pub(crate) victory: Vec<Victory>,
     /// The causes that count as a correct diagnosis.
@@ -40,13 +45,43 @@ pub(crate) struct Playbook {
     pub(crate) escalations: Vec<Escalation>,
     /// The steps of the timeline that are no part of the incident.
     pub(crate) routine: Vec<Step>,
-    pub(crate) solution: Script,
+    /// The reference solution.
+    pub solution: Script,
     /// A common fix that does not work.
-    pub(crate) trap: Script,
+    pub trap: Script,
     /// `None` unless `--twist` wrote the scenario.
     pub(crate) twist: Option<Twist>,
-    /// Whether a runbook is played on a scenario without goals.
-    pub(crate) is_maintenance: bool,
+}
+
+/// What a playbook is for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// The scenario is no rehearsal, and the playbook is empty.
+    #[default]
+    Unused,
+    /// The scenario has alerts, steps, goals or a `[rehearsal]` table.
+    Rehearsal,
+    /// A runbook is played on a scenario without goals.
+    Maintenance,
+}
+
+/// Whether the cause is hidden.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Secrecy {
+    /// Nothing is hidden.
+    #[default]
+    Open,
+    /// Title, timeline and cause are hidden until the debrief.
+    Blind,
+}
+
+/// A service level objective: which share of records has to be acknowledged in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Objective {
+    /// The required share of records, in parts per million.
+    pub share_ppm: u32,
+    /// The latency limit, from the call of `send()` to the record's callback.
+    pub within: SimSpan,
 }
 
 /// What the debrief says about the twist of a game.
@@ -60,8 +95,12 @@ pub(crate) struct Twist {
 }
 
 impl Playbook {
+    pub(crate) const fn is_maintenance(&self) -> bool {
+        matches!(self.purpose, Purpose::Maintenance)
+    }
+
     pub(crate) const fn has_handover(&self) -> bool {
-        self.is_maintenance || !self.victory.is_empty()
+        self.is_maintenance() || !self.victory.is_empty()
     }
 
     /// The steps of the solution, and of the commands that the playbook requires.
@@ -122,8 +161,9 @@ impl Playbook {
 
 /// Timed commands, with their parsed forms.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Script {
-    pub(crate) lines: Vec<ScriptLine>,
+pub struct Script {
+    /// The lines as they are written.
+    pub lines: Vec<ScriptLine>,
     pub(crate) meanings: Vec<Meaning>,
     pub(crate) operations: Vec<Operation>,
     /// The index of each line of the fix, with the team if it is an escalation. An escalation that
@@ -159,25 +199,28 @@ pub(crate) enum Predicate {
     Event(EventCheck, Options),
     /// The alert with this index fires.
     Alert(usize),
-    /// The warning of this name is active for any subject.
-    Warning(&'static str),
+    /// This warning is active for any subject.
+    Warning(WarningKind),
     /// This Prometheus rule has a pending or firing alert.
     Rule(RuleId),
 }
 
 /// A predicate that must hold for some time without a break.
 #[derive(Clone, Debug)]
-pub(crate) struct Check {
+pub struct Check {
     pub(crate) predicate: Predicate,
     pub(crate) hold: SimSpan,
-    pub(crate) text: String,
+    /// The condition as text.
+    pub text: String,
 }
 
 /// `[[alert]]`, or an alerting rule of a rule file.
 #[derive(Clone, Debug)]
-pub(crate) struct Alert {
-    pub(crate) name: String,
-    pub(crate) check: Check,
+pub struct Alert {
+    /// `alertname`.
+    pub name: String,
+    /// `expr` and `for`.
+    pub check: Check,
     pub(crate) say: String,
     /// Whether it pages only after the first page, and then for each further series that fires.
     pub(crate) is_follow_up: bool,
@@ -192,18 +235,19 @@ pub(crate) struct Victory {
 
 /// A `[[step]]` table.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PlaybookStep {
+pub struct PlaybookStep {
     pub(crate) opens: Opening,
     /// The index of the step that must be done first.
     pub(crate) after: Option<usize>,
-    pub(crate) say: String,
+    /// The instruction shown when the step opens.
+    pub say: String,
     pub(crate) require: Option<Task>,
     /// The time limit, from its opening.
     pub(crate) before: Option<SimSpan>,
     pub(crate) is_optional: bool,
     pub(crate) forbidden: Vec<Meaning>,
     /// The vaguest first.
-    pub(crate) hints: Vec<String>,
+    pub hints: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]

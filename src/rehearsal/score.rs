@@ -10,7 +10,7 @@ use crate::insight::observation::ledger::Account;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 
-use super::plan::Objective;
+use super::playbook::Objective;
 
 /// Points of a perfect win.
 pub const FULL: u32 = 100;

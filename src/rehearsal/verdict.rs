@@ -152,13 +152,14 @@ impl Rehearsal {
         insight: &Insight,
     ) {
         let now = self.now;
-        let plan = &self.playbook;
+        let playbook = &self.playbook;
         self.verdict = self.verdict_after(entries);
-        if self.verdict != Verdict::UnderWay || plan.victory.is_empty() || now < plan.begins {
+        if self.verdict != Verdict::UnderWay || playbook.victory.is_empty() || now < playbook.begins
+        {
             return;
         }
         let can_be_won =
-            self.called_at().is_some() && plan.twist.as_ref().is_none_or(|it| it.until <= now);
+            self.called_at().is_some() && playbook.twist.as_ref().is_none_or(|it| it.until <= now);
         let reached = self
             .all_reached(now)
             .filter(|_| can_be_won)

@@ -143,7 +143,10 @@ impl Watch {
                 self.is_firing = Some(active.is_some_and(|it| it.is_firing));
                 return;
             }
-            Predicate::Warning(name) => insight.warnings().active().any(|it| it.name == *name),
+            Predicate::Warning(kind) => insight
+                .warnings()
+                .active()
+                .any(|it| it.kind() == Some(*kind)),
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
         self.since = holds.then(|| self.since.unwrap_or(now));

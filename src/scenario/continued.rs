@@ -241,11 +241,7 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
         append(&mut text, format_args!("\n[scenario]\n{changed}"));
     }
     let end = SimTime::ZERO + scenario.config.duration;
-    if scenario
-        .plan
-        .as_ref()
-        .is_some_and(|plan| plan.deadline > Some(end))
-    {
+    if scenario.playbook.deadline > Some(end) {
         append(
             &mut text,
             format_args!("\n[rehearsal]\ndeadline = \"{}\"\n", moment(end)),

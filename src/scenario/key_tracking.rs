@@ -90,7 +90,7 @@ impl Scenario {
                 (HistoryDetail::Records, false) if self.optional_history.contains(topic) => {
                     "records"
                 }
-                (HistoryDetail::Sums, true) if self.plan.is_none() => "sums",
+                (HistoryDetail::Sums, true) if !self.is_rehearsal() => "sums",
                 _ => return None,
             };
             Some(format!(

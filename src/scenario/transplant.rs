@@ -264,11 +264,12 @@ impl Incident {
         for key in ["briefing", "cause", "solution", "trap"] {
             rehearsal.extend(portable.get(key).map(|it| (key.to_owned(), it.clone())));
         }
-        if let Some(plan) = &self.loaded.plan {
+        if self.loaded.is_rehearsal() {
+            let playbook = &self.loaded.playbook;
             let end = SimTime::ZERO + self.loaded.config.duration;
             for (key, at) in [
-                ("begins", plan.begins),
-                ("deadline", plan.deadline.unwrap_or(end)),
+                ("begins", playbook.begins),
+                ("deadline", playbook.deadline.unwrap_or(end)),
             ] {
                 rehearsal.insert(
                     key.to_owned(),

@@ -7,8 +7,7 @@ use super::spec::RunSpec;
 use super::{Memory, Session};
 use crate::insight::Insight;
 use crate::os::interrupt::Interrupted;
-use crate::rehearsal::plan::Plan;
-use crate::rehearsal::playbook::Playbook;
+use crate::rehearsal::playbook::{Playbook, Purpose};
 use crate::rehearsal::{Mode, Rehearsal};
 use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
@@ -64,18 +63,15 @@ impl RunSpec {
     /// The rehearsal at time zero, if the run has one.
     pub(super) fn rehearsal(&self, insight: &mut Insight) -> Option<Rehearsal> {
         let scenario = &self.scenario;
-        let (playbook, plan) = match self.maintenance {
-            None => (Arc::clone(&scenario.playbook), scenario.plan.clone()?),
-            Some(begins) => {
-                let playbook = Playbook {
-                    begins,
-                    is_maintenance: true,
-                    ..Playbook::clone(&scenario.playbook)
-                };
-                let plan = Plan::summarizing(&playbook);
-                (Arc::new(playbook), Arc::new(plan))
-            }
+        let playbook = match self.maintenance {
+            None if !scenario.is_rehearsal() => return None,
+            None => Arc::clone(&scenario.playbook),
+            Some(begins) => Arc::new(Playbook {
+                purpose: Purpose::Maintenance,
+                begins,
+                ..Playbook::clone(&scenario.playbook)
+            }),
         };
-        Some(Rehearsal::open(&playbook, &plan, insight, &scenario.config))
+        Some(Rehearsal::open(&playbook, insight, &scenario.config))
     }
 }

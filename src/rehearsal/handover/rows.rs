@@ -61,7 +61,7 @@ impl Survey<'_> {
         }
         builder.add_loose_ends();
         let scoring = match self.rehearsal.recovery {
-            _ if self.playbook().is_maintenance => Scoring::Maintenance,
+            _ if self.playbook().is_maintenance() => Scoring::Maintenance,
             None => Scoring::Provisional,
             Some(_) => Scoring::Final,
         };
@@ -93,7 +93,7 @@ impl Builder<'_> {
             }
             (Some(Proof::ObstructsGoal(_)), Containment) => Standing::Obstruction,
             // The purpose of maintenance is unknown.
-            (_, Unrelated) if self.survey.playbook().is_maintenance => Standing::Remark,
+            (_, Unrelated) if self.survey.playbook().is_maintenance() => Standing::Remark,
             _ => standing,
         }
     }
@@ -381,7 +381,7 @@ impl Builder<'_> {
             .iter()
             .any(|it| it.entries.contains(&index) && it.standing.points() > 0);
         if is_disruptive && !is_repair && !has_harm && !self.is_called_for(entry, meaning) {
-            let standing = if survey.playbook().is_maintenance {
+            let standing = if survey.playbook().is_maintenance() {
                 Standing::Remark
             } else {
                 Standing::Disruption

@@ -149,7 +149,7 @@ impl<'a> Rule<'a> {
                 .then_some(Standing::MovedKeys),
             // In an incident, a move off a faulty broker may have to give up a rack.
             (_, Value::Brokers(now), Value::Brokers(before))
-                if self.survey.playbook().is_maintenance
+                if self.survey.playbook().is_maintenance()
                     && safety::has_fewer_racks(now, before, self.survey.config()) =>
             {
                 Some(Standing::WeakerDurability)
@@ -249,7 +249,7 @@ impl<'a> Rule<'a> {
         let survey = self.survey;
         matches!(property, Property::Setting(_, key) if key.contains(THROTTLED))
             && *value != Value::Unset
-            && (survey.playbook().is_maintenance
+            && (survey.playbook().is_maintenance()
                 || survey.entries.iter().any(|it| it.has_verb(Verb::Reassign)))
     }
 

@@ -2,10 +2,11 @@
 //! on-call rehearsal, and validates their conditions.
 
 use crate::command::units::show_duration;
-use crate::insight::diagnosis::warning::warning_names;
+use crate::insight::diagnosis::warning::{WarningKind, warning_names};
 use crate::insight::verdict::expect::spec::{Across, Options};
-use crate::rehearsal::plan::{Objective, Secrecy};
-use crate::rehearsal::playbook::{Alert, Check, Playbook, Predicate, Twist, Victory};
+use crate::rehearsal::playbook::{
+    Alert, Check, Objective, Playbook, Predicate, Purpose, Secrecy, Twist, Victory,
+};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
@@ -60,6 +61,7 @@ pub(super) fn playbook(
         .filter(|(_, it)| !it.steps.iter().all(|step| routine.contains(step)));
     let first = faults.next().or(timeline.first());
     let mut plan = Playbook {
+        purpose: Purpose::Rehearsal,
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
         begins: first.map_or(SimTime::ZERO, |(at, _)| *at),
@@ -200,13 +202,11 @@ pub(super) fn predicate(
 
 fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, String)> {
     let name = fields.text("warning")?;
-    let names = warning_names();
-    if let Some(name) = names.iter().find(|known| **known == name) {
-        return Some((
-            Predicate::Warning(name),
-            format!("warning {name} is active"),
-        ));
+    if let Ok(kind) = name.parse::<WarningKind>() {
+        let text = format!("warning {name} is active");
+        return Some((Predicate::Warning(kind), text));
     }
+    let names = warning_names();
     let problem = Problem::unknown(format!("warning `{name}`"));
     let problem = problem.at(fields.span_of("warning"), "");
     world.problem(match nearest(name, names.iter().copied()) {

@@ -3,7 +3,6 @@
 use kdrill::app::rehearse::play;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
-use kdrill::rehearsal::plan::Plan;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
@@ -29,10 +28,6 @@ fn game(incident: &str, twist: &str) -> Scenario {
     let shown = sandbox.run(&format!("show {incident} --variant 1 --twist {twist}"), 0);
     sandbox.write("game.toml", shown.out);
     sandbox.open("game.toml", &[])
-}
-
-fn plan(game: &Scenario) -> &Plan {
-    game.plan.as_ref().expect("a rehearsal")
 }
 
 fn at_page(game: &Scenario) -> Session {
@@ -104,7 +99,8 @@ fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
 #[test]
 fn an_alert_fires_for_the_broker_of_the_incident_and_pages_again_for_that_of_the_twist() {
     let game = game("missing-replica", "second-crash");
-    let alert = plan(&game)
+    let alert = game
+        .playbook
         .alerts
         .iter()
         .position(|it| it.name == "BrokerDown")
@@ -164,10 +160,10 @@ mod slow {
     fn a_twist_can_be_seen_and_its_solution_wins_where_the_usual_one_fails() {
         for (twist, incident, is_decisive, command, shown) in TWISTS {
             let [twisted, plain] = [twist, "none"].map(|it| game(incident, it));
-            let solved = played(&twisted, &plan(&twisted).solution);
+            let solved = played(&twisted, &twisted.playbook.solution.lines);
             // The solution uses no error budget by definition, and time costs 20 points at most.
             assert!(solved.score >= 80, "{twist}: {:?}", solved.costs);
-            let usual = &plan(&plain).solution;
+            let usual = &plain.playbook.solution.lines;
             assert_eq!(played(&twisted, usual).score < 60, is_decisive, "{twist}");
 
             let mut session = at_page(&twisted);
@@ -227,13 +223,13 @@ mod slow {
     fn games_share_their_briefing_first_step_hint_count_and_time_limit() {
         let first_screen = |incident, twist| {
             let game = game(incident, twist);
-            let plan = plan(&game);
+            let playbook = &game.playbook;
             let page = at_page(&game).now();
-            let hints: usize = plan.steps.iter().map(|it| it.hints.len()).sum();
-            let limit = plan.deadline.expect("a deadline").since(page);
+            let hints: usize = playbook.steps.iter().map(|it| it.hints.len()).sum();
+            let limit = playbook.deadline.expect("a deadline").since(page);
             (
-                plan.briefing.clone(),
-                plan.steps[0].say.clone(),
+                playbook.briefing.clone(),
+                playbook.steps[0].say.clone(),
                 hints,
                 limit,
             )

@@ -62,9 +62,7 @@ fn paged(name: &str) -> (Session, String) {
         let _ = session.advance_to(session.now() + SimSpan::from_seconds(1), u64::MAX);
         let rehearsal = session.rehearsal().expect("a rehearsal");
         if let Some(page) = rehearsal.pages().first() {
-            let alert = session.scenario().plan.as_ref().expect("a plan").alerts[page.alert]
-                .name
-                .clone();
+            let alert = rehearsal.playbook().alerts[page.alert].name.clone();
             return (session, alert);
         }
     }

@@ -9,7 +9,7 @@ mod playbooks;
 
 use kdrill::app::rehearse::{begin, open_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;
-use kdrill::rehearsal::plan::Secrecy;
+use kdrill::rehearsal::playbook::Secrecy;
 use kdrill::rehearsal::{Mode, script};
 use kdrill::scenario::{Scenario, Source};
 
@@ -100,10 +100,10 @@ impl Row {
     /// The debrief, if the row does not hold for this incident.
     fn failure(&self, incident: &str, seed: Option<u64>) -> Option<String> {
         let scenario = open(incident, seed);
-        let plan = scenario.plan.as_ref().expect("a rehearsal");
+        let playbook = &scenario.playbook;
         let lines = match self.response {
-            Response::Solution => plan.solution.clone(),
-            Response::Trap => plan.trap.clone(),
+            Response::Solution => playbook.solution.lines.clone(),
+            Response::Trap => playbook.trap.lines.clone(),
             Response::Nothing => Vec::new(),
             Response::RestartEverything => {
                 script::parse("at page+5s docker compose restart").expect("a script")
@@ -164,13 +164,13 @@ fn only_the_solution_wins_sampled_incidents_in_practice_mode() {
 fn every_incident_is_blind_and_has_briefing_alerts_hints_and_a_cause() {
     for name in incidents() {
         let scenario = open_rehearsal(&Source::Embedded(name.clone()), None, &[]).unwrap();
-        let plan = scenario.plan.as_ref().unwrap();
-        let is_blind = plan.secrecy == Secrecy::Blind;
-        let hints: usize = plan.steps.iter().map(|step| step.hints.len()).sum();
-        let is_told = !plan.briefing.is_empty() && !plan.cause.is_empty();
+        let playbook = &scenario.playbook;
+        let is_blind = playbook.secrecy == Secrecy::Blind;
+        let hints: usize = playbook.steps.iter().map(|step| step.hints.len()).sum();
+        let is_told = !playbook.briefing.is_empty() && !playbook.cause.is_empty();
         assert!(is_blind && is_told && 2 <= hints, "{name}");
         assert!(
-            !plan.alerts.is_empty() && !plan.solution.is_empty(),
+            !playbook.alerts.is_empty() && !playbook.solution.lines.is_empty(),
             "{name}"
         );
         assert!(scenario.level.is_some(), "{name} has no level");
@@ -357,16 +357,16 @@ mod slow {
         let mut first_pages = Vec::new();
         for name in incidents() {
             let scenario = open(&name, None);
-            let plan = scenario.plan.as_ref().unwrap();
-            for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
+            let playbook = &scenario.playbook;
+            for alert in playbook.alerts.iter().map(|it| &it.check.text) {
                 let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
                 assert!(is_real || alert.contains("up{"), "{name}: {alert}");
             }
-            assert!(plan.steps.len() >= 3, "{name}");
+            assert!(playbook.steps.len() >= 3, "{name}");
             let session = begin(&scenario, None).unwrap();
             assert_eq!(session.mode(), Mode::Operator, "{name}");
             let page = session.rehearsal().unwrap().pages()[0];
-            first_pages.push(plan.alerts[page.alert].name.clone());
+            first_pages.push(playbook.alerts[page.alert].name.clone());
         }
         first_pages.sort();
         let shared = first_pages

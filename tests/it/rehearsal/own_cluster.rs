@@ -57,7 +57,7 @@ fn check_library(sandbox: &Sandbox, seeds: &[u64], unfit: &[(&str, &str)]) {
         let reason = unfit.find(|it| it.0 == name).map(|it| it.1).or(too_quiet);
         match (on(sandbox, &name, seed), reason) {
             (Ok(scenario), None) => {
-                let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
+                let solution = &scenario.playbook.solution.lines;
                 if !wins(&scenario, solution) || wins(&scenario, &[]) {
                     problems.push(format!("{name} has the wrong outcome"));
                 }
@@ -165,7 +165,7 @@ fn the_seed_picks_the_victims_and_the_cluster_stays_as_it_is() {
         assert_eq!(scenario.config.brokers, ours.config.brokers);
         assert_eq!(scenario.config.topics, ours.config.topics);
         assert_eq!(scenario.config.producers, ours.config.producers);
-        let alerts = &scenario.plan.as_ref().unwrap().alerts;
+        let alerts = &scenario.playbook.alerts;
         assert!(alerts.iter().any(|it| it.name == "Ours"));
         assert!(scenario.expectations.is_empty());
         assert_eq!(scenario.config.timeline.len(), 1);

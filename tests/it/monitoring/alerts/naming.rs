@@ -33,10 +33,10 @@ fn every_series_of_an_incident_exists_in_every_profile() {
         for profile in PROFILES {
             let scenario = open(&incident, profile);
             // Its alerts, steps, hints and solution.
-            let plan = format!("{:?}", scenario.plan).replace("\\n", " ");
+            let playbook = format!("{:?}", scenario.playbook).replace("\\n", " ");
             let mut session = Session::open(scenario, Memory::ForwardsOnly);
             let names: std::collections::BTreeSet<_> =
-                name.find_iter(&plan).map(|it| it.as_str()).collect();
+                name.find_iter(&playbook).map(|it| it.as_str()).collect();
             assert!(!names.is_empty(), "{incident}");
             for name in names {
                 let answer = session.command(&format!("query {name}"));
@@ -141,7 +141,7 @@ mod slow {
                 let scenario = open(&incident, profile);
                 let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
                 session.set_mode(Mode::Operator);
-                let played = play(&mut session, &scenario.plan.as_ref().unwrap().solution);
+                let played = play(&mut session, &scenario.playbook.solution.lines);
                 let is_won = matches!(session.verdict(), Verdict::Won { .. });
                 assert!(played.is_ok() && is_won, "{incident}, {profile}");
                 let first = session.rehearsal().unwrap().pages()[0];

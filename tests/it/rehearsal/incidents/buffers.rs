@@ -83,14 +83,17 @@ fn play(name: &str, commands: &[&str]) -> Play {
 fn buffer_incidents_share_their_briefing_alert_playbook_and_deadline() {
     let screens = CASES.map(|case| {
         let scenario = open(case.name, None);
-        let plan = scenario.plan.as_ref().unwrap();
-        let alerts = plan.alerts.iter();
-        let alerts: Vec<_> = alerts.map(|it| (&it.name, &it.sustained.words)).collect();
-        let steps = plan.steps.iter();
+        let playbook = &scenario.playbook;
+        let alerts = playbook.alerts.iter();
+        let alerts: Vec<_> = alerts.map(|it| (&it.name, &it.check.text)).collect();
+        let steps = playbook.steps.iter();
         let steps: Vec<_> = steps.map(|it| (&it.say, it.hints.len())).collect();
         assert_eq!(steps.iter().map(|it| it.1).sum::<usize>(), 4);
-        let end = (plan.deadline, scenario.config.duration);
-        format!("{:?}", (&plan.briefing, alerts, steps, end, scenario.level))
+        let end = (playbook.deadline, scenario.config.duration);
+        format!(
+            "{:?}",
+            (&playbook.briefing, alerts, steps, end, scenario.level)
+        )
     });
     assert!(screens.iter().all(|it| *it == screens[0]), "{screens:#?}");
     assert!(screens[0].contains("ProducerBufferFilling"));

@@ -98,7 +98,7 @@ fn is_chain_sound(session: &Session, debrief: &Debrief) -> bool {
 /// Plays the named fixes, and describes what is wrong.
 fn failures(incident: &str, variant: u64) -> Vec<String> {
     let scenario = variant_with_fixes(incident, variant);
-    let trap = &scenario.plan.as_ref().expect("a rehearsal").trap;
+    let trap = &scenario.playbook.trap.lines;
     let mut fixes: Vec<_> = trap.split(|it| it.command == SEPARATOR).collect();
     // A variant omits the commands that do not apply to it.
     fixes.retain(|it| !it.is_empty());

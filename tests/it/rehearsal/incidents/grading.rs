@@ -82,12 +82,7 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
     paged.set_mode(Mode::Operator);
     assert!(paged.skip_to_page());
     let with = |command: &str| {
-        let mut lines = scenario
-            .plan
-            .as_ref()
-            .expect("a rehearsal")
-            .solution
-            .clone();
+        let mut lines = scenario.playbook.solution.lines.clone();
         let is_named = |it: &&script::ScriptLine| it.command.starts_with("diagnose");
         let when = lines.iter().find(is_named).expect("a diagnosis").when;
         lines.push(script::ScriptLine {
@@ -136,7 +131,7 @@ fn check_pauses(tier: Tier, variant: u64) {
     let mut failures = Vec::new();
     for incident in &tier.select(incidents(), 13) {
         let scenario = game(incident, variant);
-        let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
+        let solution = &scenario.playbook.solution.lines;
         let mut paged = Session::open(scenario.clone(), Memory::ForwardsOnly);
         paged.set_mode(Mode::Operator);
         assert!(paged.skip_to_page());
@@ -175,7 +170,7 @@ fn check_pauses(tier: Tier, variant: u64) {
 /// The reference solution and then `more`, with the seconds from the page of each line.
 fn solution_with(incident: &str, more: &[&str]) -> Vec<(u64, String)> {
     let scenario = open(incident, None);
-    let solution = &scenario.plan.as_ref().expect("a rehearsal").solution;
+    let solution = &scenario.playbook.solution.lines;
     let timed = solution.iter().map(|line| match line.when {
         script::Moment::AfterPage(span) => (span.as_millis() / 1000, line.command.clone()),
         script::Moment::At(_) => panic!("{incident} counts from the start"),

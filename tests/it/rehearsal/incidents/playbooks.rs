@@ -14,7 +14,7 @@ use crate::support::tier::Tier;
 const WATCH: &str = "watch kafka-topics.sh --describe --under-replicated-partitions";
 
 fn solution(scenario: &Scenario) -> &[ScriptLine] {
-    &scenario.plan.as_ref().expect("a rehearsal").solution
+    &scenario.playbook.solution.lines
 }
 
 /// A block for each step.
