@@ -330,7 +330,7 @@ pub(crate) fn merge(
             )));
         }
         let mut header = Header::new(Kind::Sweep, Shard::WHOLE, &plan.spec);
-        version.clone_into(&mut header.version);
+        header.version = version;
         write_to(open_output(Some(merged), [])?, |out| {
             let records = results.records(&plan).map(|it| journal::line(&it));
             let mut lines = std::iter::once(journal::line(&header)).chain(records);

@@ -5,9 +5,10 @@
 //! only the last one; nothing but such a torn line is ever removed, and only from a file whose
 //! header matches.
 //!
-//! Files of earlier releases are read, resumed and merged like any other. A header names the oldest
-//! release whose runs the file may hold, and a note says when releases are mixed.
+//! The header's format number decides whether a file can be read. Runs of different kdrill versions
+//! in one format are resumed and merged, with a note, because they can differ for the same seed.
 
+use std::cmp::Reverse;
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -23,8 +24,8 @@ use crate::os::{Exit, input, print_error};
 use crate::text::strings::{escaped, listed};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The versions whose files are accepted, newest first. Three releases all reported 0.1.0.
-const VERSIONS: [&str; 6] = [VERSION, "0.7.0", "0.6.0", "0.5.0", "0.4.0", "0.1.0"];
+/// The format that is written. Raise it when a reader of this format would misread a file.
+const FORMAT: u32 = 1;
 const LINE_BYTES_MAX: u64 = 8 << 20;
 /// The maximum number of characters of a plan's value in an error message.
 const SHOWN_CHARS_MAX: usize = 200;
@@ -42,10 +43,24 @@ pub(crate) enum Kind {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Header {
     pub(crate) kdrill: Kind,
+    /// The version that began the file, or the oldest one in a merged file.
     pub(crate) version: String,
     shard: String,
     /// Everything that decides the runs. It is the same in all shards.
     plan: Value,
+    #[serde(default = "first_format")]
+    format: u32,
+}
+
+/// The fields that a header has in every format.
+#[derive(Deserialize)]
+struct Stamp {
+    version: String,
+    format: u32,
+}
+
+const fn first_format() -> u32 {
+    1
 }
 
 impl Header {
@@ -55,6 +70,7 @@ impl Header {
             version: VERSION.to_owned(),
             shard: shard.to_string(),
             plan: serde_json::to_value(plan).unwrap_or_default(),
+            format: FORMAT,
         }
     }
 
@@ -81,38 +97,58 @@ impl Header {
         })
     }
 
-    /// This header's line as each accepted version writes it, newest first.
-    fn lines(&self) -> [String; VERSIONS.len()] {
-        VERSIONS.map(|version| {
-            line(&Self {
-                version: version.to_owned(),
-                ..self.clone()
-            })
-        })
+    /// Why the runs of this header cannot be appended to the file that `reader` has opened.
+    fn obstacle(&self, reader: &Reader) -> Option<String> {
+        let shard = (reader.shard.to_string() != self.shard)
+            .then(|| format!("it is shard {}, not {}", reader.shard, self.shard));
+        reader.header.mismatch(self).or(shard)
+    }
+
+    /// Whether a file that begins with `start` has only a part of this header, from any version.
+    fn is_torn_in(&self, start: &[u8]) -> bool {
+        // The version is the second string value: {"kdrill":"sweep","version":"0.1.0",…
+        let version = start.split(|&byte| byte == b'"').nth(7).unwrap_or_default();
+        let whole = line(&Self {
+            version: String::from_utf8_lossy(version).into_owned(),
+            ..self.clone()
+        });
+        start.len() < whole.len() && whole.as_bytes().starts_with(start)
     }
 
     /// The default file for these runs in `folder`, named by the CRC-32 of the header line. One
-    /// that an earlier version left there is used unless this version has its own.
+    /// that another version left there is used unless this version has its own.
     pub(crate) fn default_file(&self, folder: &Path) -> PathBuf {
-        let name = |line: String| format!("{:08x}.jsonl", crc32fast::hash(line.as_bytes()));
-        let files = self.lines().map(|line| folder.join(name(line)));
-        let existing = files.iter().find(|file| file.exists());
-        existing.unwrap_or(&files[0]).clone()
+        let checksum = crc32fast::hash(line(self).as_bytes());
+        let own = folder.join(format!("{checksum:08x}.jsonl"));
+        if own.exists() {
+            return own;
+        }
+        let entries = folder.read_dir().into_iter().flatten().flatten();
+        let files = entries.map(|it| it.path()).filter(|it| it.is_file());
+        let fits = |file: &PathBuf| Reader::open(file).is_ok_and(|it| self.obstacle(&it).is_none());
+        files.filter(fits).min().unwrap_or(own)
     }
 }
 
 /// The oldest of the versions that wrote some runs. Prints a note if there are several.
-pub(crate) fn combine_versions(written: &[String]) -> &'static str {
-    let mut versions = VERSIONS.to_vec();
-    versions.retain(|version| written.iter().any(|other| other == version));
+pub(crate) fn combine_versions(mut versions: Vec<String>) -> String {
+    versions.stable_sort_by_key(|version| {
+        let numbers: Vec<_> = version
+            .split('.')
+            .map(|it| it.parse::<u64>().ok())
+            .collect();
+        Reverse((numbers, version.clone()))
+    });
+    versions.dedup();
     if versions.len() > 1 {
+        let names: Vec<_> = versions.iter().map(String::as_str).collect();
         print_error(&format!(
             "note: these results mix runs of kdrill {}, which can differ for the same seed; \
              start over for the results of one version",
-            listed(&versions, "and")
+            escaped(&listed(&names, "and"))
         ));
     }
-    versions.last().copied().unwrap_or(VERSION)
+    versions.pop().unwrap_or_else(|| VERSION.to_owned())
 }
 
 /// A value as one line of a results file.
@@ -142,16 +178,18 @@ impl Reader {
         if first.is_empty() {
             return Err(foreign("it is empty"));
         }
+        if let Ok(Stamp { version, format }) = serde_json::from_slice(&first)
+            && format > FORMAT
+        {
+            return Err(format!(
+                "error: {name} was written by kdrill {} in results format {format}, and kdrill \
+                 {VERSION} reads up to format {FORMAT}\n\nupgrade kdrill to read it",
+                escaped(&version)
+            ));
+        }
         let header: Header = serde_json::from_slice(&first).map_err(|_no_header| {
             foreign("its first line is not the header that --results writes")
         })?;
-        if !VERSIONS.contains(&header.version.as_str()) {
-            let version = escaped(&header.version);
-            return Err(format!(
-                "error: {name} was written by kdrill {version}, whose runs may differ from \
-                 {VERSION}"
-            ));
-        }
         let shard = header.shard.parse().map_err(|why: String| foreign(&why))?;
         Ok(Self {
             name,
@@ -271,13 +309,9 @@ impl Journal {
         mut add: impl FnMut(R) -> Result<(), String>,
     ) -> Result<(), Exit> {
         let path = self.path.clone();
-        let lines = header.lines();
         let failed = |error| unwritten(&path, &error);
-        let longest = lines.iter().map(String::len).max().unwrap_or(0);
-        let start = self.read_from(0, longest as u64).map_err(failed)?;
-        let is_torn =
-            |line: &String| start.len() < line.len() && line.as_bytes().starts_with(&start);
-        if lines.iter().any(is_torn) {
+        let start = self.read_from(0, LINE_BYTES_MAX).map_err(failed)?;
+        if header.is_torn_in(&start) {
             // A new file, or one whose process was killed while it wrote the header.
             self.file.set_len(0).map_err(failed)?;
             self.file.rewind().map_err(failed)?;
@@ -286,12 +320,10 @@ impl Journal {
         self.file.rewind().map_err(failed)?;
         let input = self.file.try_clone().map_err(failed)?;
         let reader = Reader::new(&path, input::decoded(Box::new(input))).map_err(refuse)?;
-        let shard = (reader.shard.to_string() != header.shard)
-            .then(|| format!("it is shard {}, not {}", reader.shard, header.shard));
-        let encoding = start
-            .contains(&0)
+        // A crash can leave zeros further on, in a torn last line.
+        let encoding = (start.iter().take(4).any(|&byte| byte == 0))
             .then(|| "it is no longer UTF-8".to_owned());
-        if let Some(why) = reader.header.mismatch(header).or(shard).or(encoding) {
+        if let Some(why) = header.obstacle(&reader).or(encoding) {
             return Err(refuse(format!(
                 "error: cannot resume from {}: {why}\n\n\
                  name another file with --results, or delete this one to start over",
@@ -332,10 +364,10 @@ impl Journal {
         self.file.write_all(line(run).as_bytes())
     }
 
-    /// Prints a note if this process has added runs to those of an earlier version.
+    /// Prints a note if this process has added runs to those of another version.
     pub(crate) fn note_mixed_versions(&self) {
         if let Some(resumed) = self.resumed_version.clone().filter(|_| self.has_appended) {
-            combine_versions(&[resumed, VERSION.to_owned()]);
+            combine_versions(vec![resumed, VERSION.to_owned()]);
         }
     }
 

@@ -71,7 +71,7 @@ impl<'a> Shards<'a> {
     pub(crate) fn read(
         &self,
         mut read: impl FnMut(Reader) -> Result<bool, String>,
-    ) -> Result<&'static str, Exit> {
+    ) -> Result<String, Exit> {
         let mut problems = Vec::new();
         let mut versions = Vec::new();
         for path in self.files.values() {
@@ -86,7 +86,7 @@ impl<'a> Shards<'a> {
             }
         }
         if problems.is_empty() {
-            return Ok(journal::combine_versions(&versions));
+            return Ok(journal::combine_versions(versions));
         }
         Err(refuse(format!(
             "{}\n\nrun the command of each incomplete shard again to resume it",

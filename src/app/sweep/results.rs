@@ -73,7 +73,7 @@ pub(super) struct Record {
     assumptions: Assumptions,
     /// As text, because `serde_json` may misread the last bit of a float.
     metrics: Vec<Option<Box<RawValue>>>,
-    /// The measures that have a value. Releases before 0.7.0 stored none.
+    /// The measures that have a value. A stored run may have none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     summary: BTreeMap<String, Box<RawValue>>,
 }

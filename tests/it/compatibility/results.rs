@@ -1,5 +1,5 @@
-//! Sweep and swarm results of the releases that reported 0.1.0 still resume and merge, also
-//! together with new runs. Files of unknown versions are refused.
+//! Sweep and swarm results without a format number are format 1. They resume and merge, also
+//! together with runs of another version. Files in a newer format are refused.
 
 use super::EXTENDED;
 use crate::support::sandbox::Sandbox;
@@ -95,16 +95,28 @@ fn shards_of_both_versions_merge_with_a_note_under_the_older_one() {
 }
 
 #[test]
-fn a_version_that_was_never_released_is_refused() {
+fn a_later_version_in_the_same_format_is_read_and_ordered_by_its_numbers() {
     let sandbox = Sandbox::of(EXTENDED);
-    for version in ["0.2.0", "9.0.0"] {
-        let text = sandbox.read("sweep.jsonl").replace("0.1.0", version);
-        sandbox.write("r", &text);
-        let message = format!("written by kdrill {version}");
-        sandbox.run("merge r", 2).has(&message);
-        sandbox
-            .run(&format!("{SWEEP} --results r"), 2)
-            .has(&message);
-        assert_eq!(sandbox.read("r"), text);
+    for (name, shard, seed, version) in [("a", "1/2", 7, "0.100.0"), ("b", "2/2", 8, "0.8.0")] {
+        write_old_shard(&sandbox, name, shard, &format!(r#""seed":{seed}"#));
+        sandbox.write(name, sandbox.read(name).replace("0.1.0", version));
     }
+    let merged = sandbox.run("merge a b --format csv --results all", 0);
+    let merged = merged.has("mix runs of kdrill 0.100.0 and 0.8.0");
+    assert_eq!(merged.out, sandbox.read("sweep.csv"));
+    assert!(sandbox.read("all").contains(r#""version":"0.8.0""#));
+}
+
+#[test]
+fn a_newer_format_is_refused_whatever_its_header_holds() {
+    let sandbox = Sandbox::of(EXTENDED);
+    let text = "{\"kdrill\":\"sweep\",\"version\":\"9.0.0\",\"format\":2,\"part\":[1,1]}\n";
+    sandbox.write("r", text);
+    for command in ["merge r", &format!("{SWEEP} --results r")] {
+        sandbox
+            .run(command, 2)
+            .has("written by kdrill 9.0.0 in results format 2")
+            .has("upgrade kdrill");
+    }
+    assert_eq!(sandbox.read("r"), text);
 }

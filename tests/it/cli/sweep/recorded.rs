@@ -122,8 +122,8 @@ fn a_mismatched_or_corrupt_results_file_is_rejected_and_left_unchanged() {
     refused(GRID, "one line of notes", "not a results file");
     refused(
         GRID,
-        &text.replacen("\"version\":\"", "\"version\":\"9", 1),
-        "written by kdrill 9",
+        &text.replacen("\"format\":1", "\"format\":2", 1),
+        "in results format 2",
     );
     refused(
         GRID,
