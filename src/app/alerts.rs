@@ -39,8 +39,7 @@ pub struct AlertsOptions {
     /// rules.
     #[arg(value_name = "RULES")]
     pub file: PathBuf,
-    /// Scenario files, folders or built-in names; by default the built-in incidents, except
-    /// `waiting-*`.
+    /// Scenario files, folders or built-in names; by default all built-in incidents.
     #[arg(value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
     /// Further rule files, and metric naming.
@@ -107,7 +106,8 @@ fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
 /// take no part in fitting an incident.
 fn sources(options: &AlertsOptions) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
     let sources = if options.scenarios.is_empty() {
-        library::first_incidents()
+        library::incidents()
+            .iter()
             .map(|it| Source::Embedded(it.name.clone()))
             .collect()
     } else {
@@ -177,4 +177,25 @@ fn run_all(drills: &[Drill], interrupted: &Arc<AtomicBool>) -> Option<Vec<Outcom
     assert_eq!(outcomes.len(), drills.len(), "a run panicked");
     outcomes.stable_sort_by_key(|(index, _)| *index);
     Some(outcomes.into_iter().map(|(_, outcome)| outcome).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Command, FromArgMatches};
+
+    use super::*;
+
+    #[test]
+    fn without_a_scenario_no_incident_is_skipped() {
+        let command = AlertsOptions::augment_args(Command::new("alerts"));
+        let matches = command.get_matches_from(["alerts", "builtin"]);
+        let (placed, skipped) =
+            sources(&AlertsOptions::from_arg_matches(&matches).unwrap()).unwrap();
+
+        let names: Vec<_> = placed.iter().map(|it| select::shown(&it.source)).collect();
+        let all = library::list().into_iter();
+        let incidents = all.filter(|it| it.category == "incidents");
+        assert_eq!(names, incidents.map(|it| it.name).collect::<Vec<_>>());
+        assert!(skipped.is_empty());
+    }
 }

@@ -313,7 +313,7 @@ impl Rehearse {
         // An explicit seed or variant must select the same incident again.
         let is_chosen = self.args.seed.is_some() || self.options.cluster.variant > Some(0);
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
-        let name = picker::pick_for(setting.variant, draw, level, last);
+        let name = picker::pick(draw, level, last);
         let name = name.ok_or("error: the library has no incident of this level")?;
         let arranged = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
         Ok((name, arranged))

@@ -13,7 +13,6 @@ use include_dir::{Dir, include_dir};
 use super::Level;
 use crate::compact::Sort;
 use crate::sim::time::SimSpan;
-use crate::text::pattern::is_in;
 use crate::text::strings::nearest;
 
 pub(crate) use head::title_of;
@@ -62,17 +61,6 @@ pub(crate) fn incidents() -> &'static [Entry] {
         incidents.filter_map(|path| head::entry(path)).collect()
     });
     &ENTRIES
-}
-
-/// The incidents that a command selects from if it names none. Adding one would change the
-/// incident of a released seed or variant number, and the exit code of `kdrill alerts`.
-pub(crate) fn first_incidents() -> impl Iterator<Item = &'static Entry> {
-    const NAMES: &str = "\
-        dark-brokers double-orders failed-checkouts failed-invoices failed-shipments \
-        falling-brokers fighting-replicas frozen-settlement late-alarms late-cache \
-        missing-replica one-lagging-reader rejected-writes slow-acks slow-receipts slow-reports \
-        stalled-fleet stuck-payroll thin-replicas two-addresses";
-    incidents().iter().filter(|it| is_in(&it.name, NAMES))
 }
 
 /// The names of all scenarios, by category and then by name.

@@ -75,7 +75,7 @@ pub(crate) fn arrange_any(
     let draw = setting.seed.unwrap_or(setting.variant);
     let names = match games {
         Some(record) => record.incidents(draw, level),
-        None => picker::shuffled(draw, level, setting.variant),
+        None => picker::shuffle(draw, picker::names(level)),
     };
     let quick = games.filter(|_| setting.is_random).and_then(|record| {
         names.iter().take(QUICK_DRAWS_MAX).find_map(|name| {

@@ -3,33 +3,20 @@
 use crate::compact::{Sort, mix};
 use crate::scenario::{Level, library};
 
-/// In variant 0 this incident is drawn at its released level, so that a script with `--level` and
-/// `--seed` still gets the incident that it was written for.
-const RELEASED_LEVEL: (&str, u8) = ("dark-brokers", 3);
-
 /// The name of a library incident, drawn by `seed` among those of `level` (1 is the easiest).
 /// It is `last` only if there is no other.
-pub(crate) fn pick_for(
-    variant: u64,
-    seed: u64,
-    level: Option<u8>,
-    last: Option<&str>,
-) -> Option<String> {
-    let mut names = names(level, variant);
+pub(crate) fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<String> {
+    let mut names = names(level);
     if 1 < names.len() {
         names.retain(|name| Some(name.as_str()) != last);
     }
     let count = names.len() as u64;
     // The same seed also varies the incident, so this draw is hashed to be independent of that.
-    let place = mix(seed).checked_rem(count)? as usize;
-    names.get(place).cloned()
+    let index = mix(seed).checked_rem(count)? as usize;
+    names.get(index).cloned()
 }
 
-/// The names of the incidents of `level`, in an order that `seed` draws.
-pub(super) fn shuffled(seed: u64, level: Option<u8>, variant: u64) -> Vec<String> {
-    shuffle(seed, names(level, variant))
-}
-
+/// `items` in an order that `seed` draws.
 pub(super) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
     let draws = (0..).map(|index| mix(mix(seed).wrapping_add(index)));
     let mut drawn: Vec<_> = draws.zip(items).collect();
@@ -37,22 +24,15 @@ pub(super) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
     drawn.into_iter().map(|(_, item)| item).collect()
 }
 
-/// The name and level of each incident of `level`, also of those that only `--twist` draws.
+/// The name and level of each incident of `level`.
 pub(super) fn all(level: Option<u8>) -> impl Iterator<Item = (String, Option<u8>)> {
     let incidents = library::incidents().iter();
     let incidents = incidents.map(|entry| (entry.name.clone(), entry.level.map(number)));
     incidents.filter(move |it| level.is_none() || it.1 == level)
 }
 
-fn names(level: Option<u8>, variant: u64) -> Vec<String> {
-    let level_of = |entry: &library::Entry| match RELEASED_LEVEL {
-        (name, level) if variant == 0 && entry.name == name => Some(level),
-        _ => entry.level.map(number),
-    };
-    library::first_incidents()
-        .filter(|entry| level.is_none() || level_of(entry) == level)
-        .map(|entry| entry.name.clone())
-        .collect()
+pub(super) fn names(level: Option<u8>) -> Vec<String> {
+    all(level).map(|(name, _)| name).collect()
 }
 
 const fn number(level: Level) -> u8 {
@@ -70,18 +50,27 @@ mod tests {
 
     #[test]
     fn picks_vary_by_seed_and_do_not_repeat_the_last_incident() {
-        let drawn: std::collections::BTreeSet<_> = (0..40)
-            .filter_map(|seed| pick_for(0, seed, None, None))
-            .collect();
+        let drawn: std::collections::BTreeSet<_> =
+            (0..40).filter_map(|seed| pick(seed, None, None)).collect();
         assert!(3 <= drawn.len() && drawn.len() <= library::incidents().len());
-        let last = pick_for(0, 7, None, None).unwrap();
-        assert_ne!(pick_for(0, 7, None, Some(&last)), Some(last));
+        let last = pick(7, None, None).unwrap();
+        assert_ne!(pick(7, None, Some(&last)), Some(last));
+    }
+
+    #[test]
+    fn every_incident_is_drawn_at_its_own_level_and_without_one() {
+        for (name, level) in all(None) {
+            for level in [None, level] {
+                let mut drawn = (0..500).filter_map(|seed| pick(seed, level, None));
+                assert!(drawn.any(|it| it == name), "{name} {level:?}");
+            }
+        }
     }
 
     #[test]
     fn a_picked_incident_has_the_requested_level() {
         for seed in 0..10 {
-            let drawn = pick_for(0, seed, Some(1), None).unwrap();
+            let drawn = pick(seed, Some(1), None).unwrap();
             let scenario = open(Source::Embedded(drawn.clone()), &Overrides::default());
             assert_eq!(scenario.unwrap().level, Some(Level::Beginner), "{drawn}");
         }

@@ -49,7 +49,7 @@ impl Record {
     /// The library's incidents of `level`, those with the fewest wins and then attempts first. The
     /// incident of the last attempt comes last, and `draw` orders equals.
     pub(super) fn incidents(&self, draw: u64, level: Option<u8>) -> Vec<String> {
-        let mut names = picker::shuffle(draw, picker::all(level).map(|it| it.0).collect());
+        let mut names = picker::shuffle(draw, picker::names(level));
         let last = self.0.last().map(|it| &it.incident);
         names.stable_sort_by_key(|name| {
             let wins = self.of(name).filter(|it| it.is_won).count();
