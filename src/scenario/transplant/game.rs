@@ -42,8 +42,8 @@ struct Rules {
     shared_alerts: Vec<String>,
     /// Alerts that only one cause can fire. A game keeps one only if it has no other.
     revealing_alerts: Vec<String>,
-    /// By alert: its `expr` in 0.5.0, which also fired for an idle connection.
-    released_exprs: Table,
+    /// By alert: an `expr` that also fires for an idle connection.
+    idle_exprs: Table,
 }
 
 /// A timeline with an entry this close to the end of its run describes a recurring fault.
@@ -54,23 +54,24 @@ const PERIOD: SimSpan = SimSpan::from_seconds(60);
 const HANDOVER: SimSpan = SimSpan::from_seconds(30);
 
 impl Incident {
-    /// This game with the alerts of 0.5.0, if it has one that has been corrected since.
-    pub(crate) fn as_released(&self) -> Option<Self> {
-        let mut released = self.clone();
-        let mut alerts = released
+    /// This game with an alert that also fires for an idle connection, if it has one that ignores
+    /// them.
+    pub(crate) fn paging_on_idle(&self) -> Option<Self> {
+        let mut incident = self.clone();
+        let mut alerts = incident
             .document
             .get_mut("alert")?
             .as_array_mut()?
             .iter_mut();
-        let (old, expr) = alerts.find_map(|alert| {
-            let old = RULES.released_exprs.get(alert.get("name")?.as_str()?)?;
+        let (idle, expr) = alerts.find_map(|alert| {
+            let idle = RULES.idle_exprs.get(alert.get("name")?.as_str()?)?;
             let expr = alert.get_mut("expr")?;
             expr.as_str()?
                 .contains("librdkafka_broker_txidle")
-                .then_some((old, expr))
+                .then_some((idle, expr))
         })?;
-        expr.clone_from(old);
-        Some(released)
+        expr.clone_from(idle);
+        Some(incident)
     }
 
     /// This incident with the alerts and the fault time of a game.

@@ -27,8 +27,9 @@ const PASSING_SCORE: u32 = 60;
 const IDLE_PAGE_MIN: SimTime = SimTime::from_seconds(500);
 
 impl Trial<'_> {
-    /// A released game keeps its twist and victims, even if an idle connection gave its page and so
-    /// decided its trial. It keeps that page only if it fails the trial without it.
+    /// Stored scripts name the twist and victims of a numbered variant, and some of those were
+    /// chosen by a trial in which an idle connection gave the page. If one would, that trial decides
+    /// whether the game applies. The game keeps that page only if it fails the trial without it.
     pub(super) fn verify_game(
         &self,
         incident: &Incident,
@@ -40,18 +41,18 @@ impl Trial<'_> {
             let first = until_page(&self.load(&game.source(None))?, Mode::Operator)?;
             Ok::<_, String>(Start { game, first })
         };
-        let corrected = start(incident)?;
-        let page = corrected.first.called_at();
+        let usual_start = start(incident)?;
+        let page = usual_start.first.called_at();
         let is_late = page.is_none_or(|it| IDLE_PAGE_MIN < it);
-        let released = is_late.then(|| incident.as_released()).flatten();
+        let idle = is_late.then(|| incident.paging_on_idle()).flatten();
         let mut fallback = None;
-        if let Some(released) = &released {
-            let start = start(released)?;
+        if let Some(idle) = &idle {
+            let start = start(idle)?;
             if start.first.called_at() != page {
-                fallback = Some(self.try_game(start, released, victims.clone(), twist)?);
+                fallback = Some(self.try_game(start, idle, victims.clone(), twist)?);
             }
         }
-        self.try_game(corrected, incident, victims, twist)
+        self.try_game(usual_start, incident, victims, twist)
             .or_else(|why| fallback.ok_or(why))
     }
 
