@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use super::dashboard::{self, Extras, has_terminal};
 use super::{ScreenArgs, learn, rehearse};
 use crate::app::learn::Course;
-use crate::app::rehearse::attempts;
+use crate::app::rehearse::attempts::{self, Attempt};
 use crate::os::{Exit, Paint};
 use crate::report::Report;
 use crate::report::serve::Exporter;
@@ -65,9 +65,7 @@ pub(super) fn show(
 /// What the state files record. A file that cannot be read counts as empty; the next write to it
 /// warns.
 fn completed() -> Completed {
-    let attempts = attempts::file().map(|file| attempts::read(&file));
-    let attempts = attempts.into_iter().flatten();
-    let won = attempts.filter(|attempt| attempt.verdict == "won");
+    let won = attempts::earlier().into_iter().filter(Attempt::is_won);
     let mut completed = Completed {
         scenarios: Progress::of_library().solved().unwrap_or_default(),
         ..Completed::default()

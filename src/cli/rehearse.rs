@@ -308,8 +308,8 @@ impl Rehearse {
         if setting.on.is_some() {
             return own_cluster::arrange_any(level, None, setting);
         }
-        let earlier = attempts::file().map(|file| attempts::read(&file));
-        let last = earlier.as_ref().and_then(|all| all.last());
+        let earlier = attempts::earlier();
+        let last = earlier.last();
         // An explicit seed or variant must select the same incident again.
         let is_chosen = self.args.seed.is_some() || self.options.cluster.variant > Some(0);
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());

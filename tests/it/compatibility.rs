@@ -326,13 +326,12 @@ fn released_settings_attempts_and_history_files_load_without_loss() {
         });
         file::parse("all", &lines.collect::<Vec<_>>().join("\n"), settings).unwrap();
         let attempts = attempts::read(&sandbox.path("rehearsals.json"));
-        // `Attempt` has no field for the twist, so the file must keep it when an attempt is added.
         let stored = sandbox.read("rehearsals.json");
         assert_eq!(
             serde_json::to_string_pretty(&attempts).unwrap() + "\n",
-            stored.replace(",\n    \"twist\": \"already-fixed\"", "")
+            stored
         );
-        attempts::remember(&sandbox.path("rehearsals.json"), &attempts[0]).unwrap();
+        attempts::remember(&sandbox.path("rehearsals.json"), &attempts[0], &mut |_| {}).unwrap();
         let extended: Value = serde_json::from_str(&sandbox.read("rehearsals.json")).unwrap();
         assert_eq!(extended[0], json(folder, "rehearsals.json")[0]);
         assert_eq!(

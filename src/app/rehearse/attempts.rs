@@ -16,8 +16,6 @@ use crate::text::strings::{append, escaped};
 
 /// The maximum number of stored attempts; the oldest are dropped first.
 pub const ATTEMPTS_MAX: usize = 500;
-/// The field of a stored attempt that names its twist, which [`Attempt`] cannot hold.
-const TWIST: &str = "twist";
 
 /// The result of one rehearsal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -34,11 +32,14 @@ pub struct Attempt {
     pub detect_after: Option<f64>,
     /// Seconds from the first page to the mitigation.
     pub mitigate_after: Option<f64>,
+    /// The name of the twist, if it was a game.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub twist: Option<String>,
 }
 
 impl Attempt {
     /// The stored summary of a debrief.
-    pub fn of(debrief: &Debrief) -> Self {
+    pub fn of(debrief: &Debrief, twist: Option<&str>) -> Self {
         let page = debrief.times.page;
         let after = |time: Option<f64>| Some(time? - page?);
         Self {
@@ -48,7 +49,12 @@ impl Attempt {
             score: debrief.score,
             detect_after: after(debrief.times.detect),
             mitigate_after: after(debrief.times.mitigate),
+            twist: twist.map(str::to_owned),
         }
+    }
+
+    pub(crate) fn is_won(&self) -> bool {
+        self.verdict == "won"
     }
 }
 
@@ -72,42 +78,17 @@ enum Stored {
 
 /// Earlier attempts, oldest first; empty if the file cannot be read.
 pub fn read(file: &Path) -> Vec<Attempt> {
-    known(file).map(|it| it.0).collect()
-}
-
-/// The attempts that this version can read, each with its other fields.
-fn known(file: &Path) -> impl Iterator<Item = (Attempt, Map<String, Value>)> {
     let items = parse(file).unwrap_or_default().into_iter();
-    items.filter_map(|item| match item {
-        Stored::Known {
-            attempt,
-            newer_fields,
-        } => Some((attempt, newer_fields)),
+    let known = items.filter_map(|item| match item {
+        Stored::Known { attempt, .. } => Some(attempt),
         Stored::Unknown(_) => None,
-    })
-}
-
-/// What the draw and `--list` need of an attempt.
-pub(super) struct Played {
-    pub(super) incident: String,
-    /// Empty unless it was a game.
-    pub(super) twist: String,
-    pub(super) is_won: bool,
-    pub(super) score: u32,
-}
-
-/// [`read`] with each attempt's twist.
-pub(super) fn played(file: &Path) -> Vec<Played> {
-    let played = known(file).map(|(attempt, fields)| {
-        let twist = fields.get(TWIST).and_then(Value::as_str);
-        Played {
-            twist: twist.unwrap_or_default().to_owned(),
-            is_won: attempt.verdict == "won",
-            score: attempt.score,
-            incident: attempt.scenario,
-        }
     });
-    played.collect()
+    known.collect()
+}
+
+/// The user's earlier attempts, oldest first.
+pub(crate) fn earlier() -> Vec<Attempt> {
+    file().map_or_else(Vec::new, |file| read(&file))
 }
 
 /// A file in a newer format is an error of the kind `Unsupported`.
@@ -125,17 +106,11 @@ fn parse(file: &Path) -> io::Result<Vec<Stored>> {
     }
 }
 
-/// Adds an attempt. A damaged file is set aside, with a warning on standard error. A file in a
-/// newer format is an error, and stays as it is.
-pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
-    remember_with(file, attempt, None, &mut crate::os::print_error)
-}
-
-/// [`remember`] for an attempt that may have a twist.
-pub(crate) fn remember_with(
+/// Adds an attempt. A damaged file is set aside, with a warning. A file in a newer format is an
+/// error, and stays as it is.
+pub fn remember(
     file: &Path,
     attempt: &Attempt,
-    twist: Option<&str>,
     warn: &mut dyn FnMut(&str),
 ) -> Result<(), WriteError> {
     let failed = |cause| WriteError {
@@ -153,7 +128,7 @@ pub(crate) fn remember_with(
     };
     attempts.push(Stored::Known {
         attempt: attempt.clone(),
-        newer_fields: Map::from_iter(twist.map(|it| (TWIST.to_owned(), it.into()))),
+        newer_fields: Map::new(),
     });
     let surplus = attempts.len().saturating_sub(ATTEMPTS_MAX);
     attempts.drain(..surplus);
@@ -205,6 +180,7 @@ mod tests {
             score,
             detect_after: Some(5.0),
             mitigate_after: (score > 0).then_some(20.0),
+            twist: (score > 50).then(|| "team-away".to_owned()),
         }
     }
 
@@ -213,8 +189,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("kdrill").join("rehearsals.json");
         assert!(read(&file).is_empty());
-        remember(&file, &attempt(0)).unwrap();
-        remember(&file, &attempt(90)).unwrap();
+        remember(&file, &attempt(0), &mut |_| {}).unwrap();
+        remember(&file, &attempt(90), &mut |_| {}).unwrap();
         let earlier = read(&file);
         assert_eq!(earlier, [attempt(0), attempt(90)]);
         let words = compared(&attempt(95), &earlier);
@@ -228,7 +204,7 @@ mod tests {
         let file = folder.path().join("rehearsals.json");
         for text in ["not a list", "[{", "[]\n"] {
             fs::write(&file, text).unwrap();
-            remember(&file, &attempt(90)).unwrap();
+            remember(&file, &attempt(90), &mut |_| {}).unwrap();
             assert_eq!(read(&file), [attempt(90)]);
         }
         let aside =
@@ -247,14 +223,14 @@ mod tests {
         extended["variant"] = 4.into();
         let renamed = serde_json::json!({ "incident": "slow-acks", "points": [1, 2] });
         fs::write(&file, format!("[{extended}, {renamed}]")).unwrap();
-        remember(&file, &attempt(90)).unwrap();
+        remember(&file, &attempt(90), &mut |_| {}).unwrap();
         let written: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
         assert_eq!(written, serde_json::json!([extended, renamed, attempt(90)]));
         assert_eq!(read(&file), [attempt(0), attempt(90)]);
 
         let newer = format!(r#"{{"format": 2, "attempts": [{extended}]}}"#);
         fs::write(&file, &newer).unwrap();
-        let error = remember(&file, &attempt(90)).unwrap_err();
+        let error = remember(&file, &attempt(90), &mut |_| {}).unwrap_err();
         assert!(error.to_string().contains("newer kdrill"), "{error}");
         assert_eq!(fs::read_to_string(&file).unwrap(), newer);
     }
@@ -265,7 +241,7 @@ mod tests {
         let file = &folder.path().join("rehearsals.json");
         std::thread::scope(|scope| {
             for score in 0..8 {
-                scope.spawn(move || remember(file, &attempt(score)).unwrap());
+                scope.spawn(move || remember(file, &attempt(score), &mut |_| {}).unwrap());
             }
         });
         assert_eq!(read(file).len(), 8);

@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use super::attempts::{self, Played};
+use super::attempts::{self, Attempt};
 use super::{Format, picker};
 use crate::app::print;
 use crate::compact::Sort;
@@ -14,7 +14,7 @@ use crate::text::strings::escaped;
 
 /// The stored attempts, oldest first.
 #[derive(Default)]
-pub(crate) struct Record(Vec<Played>);
+pub(crate) struct Record(Vec<Attempt>);
 
 /// One incident in `--list`.
 #[derive(Serialize)]
@@ -30,29 +30,30 @@ struct Row {
 
 impl Record {
     pub(crate) fn read() -> Self {
-        Self(attempts::file().map_or_else(Vec::new, |file| attempts::played(&file)))
+        Self(attempts::earlier())
     }
 
-    fn of<'a>(&'a self, incident: &'a str) -> impl Iterator<Item = &'a Played> + Clone {
-        self.0.iter().filter(move |it| it.incident == incident)
+    fn of<'a>(&'a self, incident: &'a str) -> impl Iterator<Item = &'a Attempt> + Clone {
+        self.0.iter().filter(move |it| it.scenario == incident)
     }
 
     pub(crate) fn has_won(&self, incident: &str) -> bool {
-        self.of(incident).any(|it| it.is_won)
+        self.of(incident).any(|it| it.is_won())
     }
 
     fn wins_with(&self, incident: &str, twist: &Twist) -> usize {
-        let wins = self.of(incident).filter(|it| it.is_won);
-        wins.filter(|it| it.twist == twist.name).count()
+        let wins = self.of(incident).filter(|it| it.is_won());
+        wins.filter(|it| it.twist.as_ref() == Some(&twist.name))
+            .count()
     }
 
     /// The library's incidents of `level`, those with the fewest wins and then attempts first. The
     /// incident of the last attempt comes last, and `draw` orders equals.
     pub(super) fn incidents(&self, draw: u64, level: Option<u8>) -> Vec<String> {
         let mut names = picker::shuffle(draw, picker::names(level));
-        let last = self.0.last().map(|it| &it.incident);
+        let last = self.0.last().map(|it| &it.scenario);
         names.stable_sort_by_key(|name| {
-            let wins = self.of(name).filter(|it| it.is_won).count();
+            let wins = self.of(name).filter(|it| it.is_won()).count();
             (Some(name) == last, wins, self.of(name).count())
         });
         names
@@ -63,7 +64,10 @@ impl Record {
         // Another draw than that of the incident.
         let mut twists = picker::shuffle(!draw, Twist::all().iter().collect());
         twists.stable_sort_by_key(|twist| {
-            let attempts = self.0.iter().filter(|it| it.twist == twist.name);
+            let attempts = self
+                .0
+                .iter()
+                .filter(|it| it.twist.as_ref() == Some(&twist.name));
             (self.wins_with(incident, twist), attempts.count())
         });
         twists
@@ -71,7 +75,7 @@ impl Record {
 
     fn rows(&self, level: Option<u8>) -> Vec<Row> {
         let row = |(incident, level): (String, Option<u8>)| {
-            let wins = self.of(&incident).filter(|it| it.is_won);
+            let wins = self.of(&incident).filter(|it| it.is_won());
             let twists = Twist::all().iter().filter(|it| it.is_some());
             let twists = twists.filter(|it| self.wins_with(&incident, it) > 0);
             Row {
@@ -86,8 +90,8 @@ impl Record {
         let mut all: Vec<_> = picker::all(level).collect();
         // A team's own incidents, and those on its cluster, have no level here.
         for played in self.0.iter().filter(|_| level.is_none()) {
-            if all.iter().all(|(name, _)| *name != played.incident) {
-                all.push((played.incident.clone(), None));
+            if all.iter().all(|(name, _)| *name != played.scenario) {
+                all.push((played.scenario.clone(), None));
             }
         }
         all.into_iter().map(row).collect()
@@ -140,11 +144,14 @@ mod tests {
     fn play(record: &mut Record, draw: u64, is_won: bool) -> (String, &'static str) {
         let incident = record.incidents(draw, None).remove(0);
         let twist = record.twists(draw, &incident)[0].name.as_str();
-        record.0.push(Played {
-            incident: incident.clone(),
-            twist: twist.to_owned(),
-            is_won,
+        record.0.push(Attempt {
+            scenario: incident.clone(),
+            seed: 0,
+            verdict: if is_won { "won" } else { "lost" }.to_owned(),
             score: 0,
+            detect_after: None,
+            mitigate_after: None,
+            twist: Some(twist.to_owned()),
         });
         (incident, twist)
     }

@@ -59,10 +59,10 @@ impl<'a> Recorder<'a> {
         let Some(file) = attempts::file().filter(|_| review.is_scored) else {
             return;
         };
-        let attempt = Attempt::of(&review.debrief);
+        let attempt = Attempt::of(&review.debrief, self.twist);
         let mut report = |message: &str| self.messages.push(message.to_owned());
         report(&attempts::compared(&attempt, &attempts::read(&file)));
-        if let Err(error) = attempts::remember_with(&file, &attempt, self.twist, &mut report) {
+        if let Err(error) = attempts::remember(&file, &attempt, &mut report) {
             report(&format!("warning: {error}"));
         }
     }
