@@ -7,8 +7,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const LINE_BYTES_MAX: usize = 1024 * 1024;
 /// The size of one read.
 const READ_BYTES: usize = 256 * 1024;
-/// The UTF-8 byte order mark, which some editors put before the first line.
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Why the next line cannot be returned.
 #[derive(Debug)]
@@ -21,8 +19,7 @@ pub enum LineError {
     Interrupted,
 }
 
-/// Splits a reader into lines. A line ends with `\n` or `\r\n`, which the last one may lack. A
-/// leading byte order mark is dropped.
+/// Splits a reader into lines. A line ends with `\n` or `\r\n`, which the last one may lack.
 pub struct Lines<'a, R> {
     input: R,
     interrupted: &'a AtomicBool,
@@ -86,10 +83,7 @@ impl<'a, R: Read> Lines<'a, R> {
             searched = self.start + kept;
         };
         self.number += 1;
-        let mut line = &self.buffer[line];
-        if self.number == 1 {
-            line = line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(line);
-        }
+        let line = &self.buffer[line];
         Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
     }
 
@@ -146,7 +140,7 @@ mod tests {
 
     #[test]
     fn lines_are_the_same_for_any_read_size() {
-        let text = b"\xef\xbb\xbfone\n\ntwo\r\nthree \n\n4";
+        let text = b"one\n\ntwo\r\nthree \n\n4";
         let expected = [&b"one"[..], b"", b"two", b"three ", b"", b"4"];
         for at_once in [1, 2, 3, 7, 100] {
             assert_eq!(lines(text, at_once), expected, "{at_once} bytes at once");
