@@ -276,8 +276,7 @@ pub fn open_rehearsal(
         until: None,
     };
     let scenario = open(source.clone(), &overrides).map_err(|problems| rendered(&problems))?;
-    let plan = scenario.plan.as_ref();
-    if plan.is_some_and(|plan| !plan.victory.is_empty()) {
+    if !scenario.playbook.victory.is_empty() {
         return Ok(scenario);
     }
     let name = escaped(&scenario.name);

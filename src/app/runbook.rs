@@ -252,8 +252,8 @@ impl Stage {
         let mut scenario = open(&overrides)?;
         let duration = scenario.config.duration;
 
-        let plan = scenario.plan.as_ref();
-        if plan.is_none_or(|it| it.victory.is_empty() || it.deadline.is_some()) {
+        let playbook = &scenario.playbook;
+        if playbook.victory.is_empty() || playbook.deadline.is_some() {
             let start = at.unwrap_or_default().max(duration);
             overrides.until = Some((start.min(DURATION_MAX) + pauses + WAITS).min(DURATION_MAX));
             scenario = open(&overrides)?;

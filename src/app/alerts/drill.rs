@@ -46,7 +46,7 @@ impl Drill {
     pub(super) fn of(scenario: &Scenario, length: SimSpan, max_time: SimSpan) -> Vec<Self> {
         let first_command = scenario.setup.timeline.iter().map(|(at, _)| *at).min();
         // A rehearsal without a timeline has its fault in its configuration.
-        let rehearsal = scenario.plan.as_ref().filter(|it| !it.victory.is_empty());
+        let rehearsal = Some(&scenario.playbook).filter(|it| !it.victory.is_empty());
         let fault = first_command.or(rehearsal.map(|it| it.begins));
         let start = fault.unwrap_or(SimTime::ZERO);
         let setup = &scenario.monitor;
