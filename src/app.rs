@@ -2,29 +2,32 @@
 //!
 //! A function that returns `Err(Exit)` has already printed the error.
 
-pub mod alerts;
+pub(crate) mod alerts;
+pub mod attempts;
 pub(crate) mod batch;
-pub mod catalog;
-pub mod diff;
+pub(crate) mod catalog;
+pub(crate) mod config;
+pub(crate) mod dashboard;
+pub(crate) mod diff;
+pub(crate) mod draw;
 pub(crate) mod explain;
-pub(crate) mod focus_options;
-pub mod headless;
-pub(crate) mod import_options;
+pub(crate) mod headless;
 pub mod keys;
 pub(crate) mod learn;
-pub mod lint;
-pub mod merge;
-pub(crate) mod monitor_options;
+pub(crate) mod lint;
+pub(crate) mod merge;
+pub(crate) mod options;
+pub mod placement;
 pub mod recording;
 #[cfg(test)]
 mod reference;
 pub mod rehearse;
 pub(crate) mod runbook;
-pub mod scaffold;
+pub(crate) mod scaffold;
 pub mod screenshot;
 pub(crate) mod serve;
 pub mod swarm;
-pub mod sweep;
+pub(crate) mod sweep;
 mod symptoms;
 
 use std::path::Path;

@@ -4,8 +4,6 @@
 //! struct flattens them with its newer options.
 
 mod completions;
-mod config;
-mod dashboard;
 mod diff;
 mod examples;
 mod explain;
@@ -17,7 +15,6 @@ mod picker;
 mod record;
 mod rehearse;
 mod run;
-mod screen;
 mod serve;
 mod shot;
 mod swarm;
@@ -31,25 +28,10 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 
 use crate::app::refuse;
-use crate::command::units;
 use crate::os::print_error;
 use crate::scenario::select;
-use crate::sim::time::SimSpan;
 
-pub use crate::app::batch::shard::{Shard, ShardOptions};
-pub use crate::app::headless::options::{OutputArgs, RunOptions};
-
-pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
-pub use crate::app::monitor_options::MonitorOptions;
-pub use crate::app::runbook::{ChecklistOptions, RunbookOptions};
-pub use diff::{DiffArgs, DiffFormatName};
-pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
-pub use record::{AsciicastName, RecordArgs};
-pub use rehearse::{DebriefFormatName, RehearseArgs};
-pub use run::{FormatName, RunArgs};
-pub use screen::{LooksArgs, ScreenArgs};
-pub use shot::{ShotArgs, StillFormatName};
-pub use swarm::SwarmArgs;
+pub use crate::app::runbook::ChecklistOptions;
 
 /// The complete command line.
 pub fn command() -> clap::Command {
@@ -99,26 +81,6 @@ fn suggest_format(matches: &ArgMatches) {
     }
 }
 
-fn duration(text: &str) -> Result<SimSpan, units::QuantityError> {
-    units::duration(text)
-}
-
-/// Parses `--speed`: a factor above 0, a fraction, or `max` for infinity.
-fn speed(text: &str) -> Result<f64, &'static str> {
-    const EXPECTED: &str = "expected a number above 0, a fraction such as 1/2, or max";
-    if text == "max" {
-        return Ok(f64::INFINITY);
-    }
-    let (above, below) = text.split_once('/').unwrap_or((text, "1"));
-    let number = |text: &str| text.trim().parse::<f64>().map_err(|_not_a_number| EXPECTED);
-    let factor = number(above)? / number(below)?;
-    if factor.is_finite() && 0.0 < factor {
-        Ok(factor)
-    } else {
-        Err(EXPECTED)
-    }
-}
-
 #[cfg(test)]
 mod tests {
 
@@ -138,17 +100,5 @@ mod tests {
             Some(&PathBuf::from("full-buffer"))
         );
         assert_eq!(matches.get_one("seed"), Some(&3_u64));
-    }
-
-    #[test]
-    fn speeds_are_factors_fractions_or_max() {
-        assert_eq!(speed("4"), Ok(4.0));
-        assert_eq!(speed("1/4"), Ok(0.25));
-        assert_eq!(speed("max"), Ok(f64::INFINITY));
-        assert!(
-            ["0", "-1", "1/0", "fast", "nan", ""]
-                .iter()
-                .all(|text| speed(text).is_err())
-        );
     }
 }

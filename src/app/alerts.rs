@@ -11,9 +11,9 @@ use std::sync::atomic::AtomicBool;
 use clap::{Args, ValueEnum};
 
 use super::batch::pool::{self, Pool};
-use super::monitor_options::MonitorOptions;
-use super::rehearse::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::placement::{ClusterOptions, Placed, Skipped};
 use crate::command::units;
 use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};

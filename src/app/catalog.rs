@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::rehearse::ClusterOptions;
 use super::{refuse, symptoms};
+use crate::app::placement::ClusterOptions;
 use crate::compact::Sort;
 use crate::explain;
 use crate::insight::observation::metrics::listing;

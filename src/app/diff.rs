@@ -11,8 +11,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::rehearse::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
+use crate::app::placement::{ClusterOptions, Placed};
 use crate::insight::comparison::{Summary, changes};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, interrupt, open_output};

@@ -11,8 +11,8 @@ use std::sync::atomic::AtomicBool;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
-use super::import_options::ClientFileArgs;
 use super::{catalog, refuse, rendered, symptoms};
+use crate::app::options::client_file::ClientFileArgs;
 use crate::explain::client::Library;
 use crate::explain::{self, Diagnosis, Settings, Symptom};
 use crate::import::config::{Imported, Selection};

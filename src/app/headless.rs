@@ -14,9 +14,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::rehearse::{Placed, Skipped};
 use super::{refuse, rendered, sweep, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
+use crate::app::placement::{Placed, Skipped};
 use crate::insight::verdict::expect::judge;
 use crate::report::backfill::Backfill;
 use crate::report::summary::SummaryTable;

@@ -9,7 +9,7 @@ mod review;
 
 use serde::Serialize;
 
-use crate::app::import_options::{LintFormat, LintOptions};
+use crate::app::options::client_file::{LintFormat, LintOptions};
 use crate::app::{catalog, refuse, rendered};
 use crate::explain::client::Configured;
 use crate::kafka::settings::TopicSettings;

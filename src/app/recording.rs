@@ -20,7 +20,7 @@ mod story;
 mod storyboard;
 mod transcribe;
 
-use crate::app::rehearse::ClusterOptions;
+use crate::app::placement::ClusterOptions;
 use crate::app::screenshot::Background;
 use crate::app::screenshot::raster::Scale;
 use crate::app::{refuse, unwritten};

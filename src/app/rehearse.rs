@@ -1,15 +1,7 @@
 //! `kdrill rehearse`: opens an incident, plays a script against it without the dashboard, and
 //! writes the debrief.
 
-pub mod attempts;
-mod cluster_options;
-mod opening;
-pub mod own_cluster;
-pub mod picker;
-pub(crate) mod record;
-mod setting;
-mod survey;
-mod trial;
+pub(crate) mod list;
 pub(crate) mod verify;
 
 use std::fmt;
@@ -17,6 +9,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
+use super::options::monitor::MonitorOptions;
+use super::{refuse, unwritten};
 use crate::insight::observation::events::message::count;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
@@ -28,16 +22,13 @@ use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::report::summary::summarized;
-use crate::scenario::{Overrides, Scenario, Source, open};
+use crate::scenario::Source;
 use crate::session::{Memory, Session, Trials};
 use crate::text::strings::escaped;
 
-use super::monitor_options::MonitorOptions;
-use super::{refuse, rendered, unwritten};
-
-pub(crate) use cluster_options::{ClusterOptions, Placed, Skipped};
-pub(crate) use opening::Opening;
-pub(crate) use setting::{Arranged, Detail, Setting, Twists};
+pub use super::attempts;
+pub(crate) use super::placement::ClusterOptions;
+pub use super::placement::{begin, open_rehearsal, own_cluster};
 
 /// The incident to rehearse, and the destination of its debrief.
 #[derive(Clone, Debug)]
@@ -191,42 +182,6 @@ pub(crate) fn open_debrief<'a>(
     file.map(|_| open_output(file, inputs)).transpose()
 }
 
-/// Opens the session of an interactive rehearsal: in operator mode, at its first page.
-///
-/// Without a `mode`, a scenario that operator mode cannot play is practised, with a note.
-pub fn begin(scenario: &Scenario, mode: Option<Mode>) -> Result<Session, String> {
-    begin_from(scenario, mode, None)
-}
-
-/// [`begin`], which continues the `opening` that was arranged with the scenario.
-pub(crate) fn begin_from(
-    scenario: &Scenario,
-    mode: Option<Mode>,
-    opening: Option<Opening>,
-) -> Result<Session, String> {
-    let open = || Session::open(scenario.clone(), Memory::Snapshots);
-    let mut solution = scenario.playbook.solution.operations.iter();
-    let obstacle = match (
-        mode,
-        solution.find(|it| it.delay(&scenario.config).is_none()),
-    ) {
-        (Some(Mode::Practice), _) => return Ok(open()),
-        (None, Some(_)) => "its solution uses a command that no operator has",
-        _ => match opening::at_page(scenario, opening) {
-            Some(session) => return Ok(session),
-            None => "none of its alerts fires",
-        },
-    };
-    let name = escaped(&scenario.name);
-    if mode.is_some() {
-        return Err(format!(
-            "error: `{name}` cannot start at a page: {obstacle}"
-        ));
-    }
-    print_error(&format!("note: `{name}` runs in practice mode: {obstacle}"));
-    Ok(open())
-}
-
 /// Prints a review, and writes it to a file where one is named.
 pub fn publish_review(review: &Review, file: Option<Destination>, format: Format) -> Exit {
     write(&review.markdown(), &review.json(), file, format)
@@ -263,30 +218,6 @@ fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
     }
 }
 
-/// Loads a scenario that can be won or lost, with `--set` overrides. The error is ready to print.
-pub fn open_rehearsal(
-    source: &Source,
-    seed: Option<u64>,
-    set: &[String],
-) -> Result<Scenario, String> {
-    let overrides = Overrides {
-        seed,
-        vary: seed,
-        set: set.to_vec(),
-        until: None,
-    };
-    let scenario = open(source.clone(), &overrides).map_err(|problems| rendered(&problems))?;
-    if !scenario.playbook.victory.is_empty() {
-        return Ok(scenario);
-    }
-    let name = escaped(&scenario.name);
-    Err(format!(
-        "error: `{name}` is not a rehearsal: it has no [[victory]]\n\n\
-         see `incidents` in `kdrill list`, use `kdrill run {name}`, or step through \
-         planned maintenance with `--runbook FILE.md`"
-    ))
-}
-
 /// The lines of a script, and its result if it is a saved attempt.
 fn read_script(path: &Path) -> Result<(Vec<ScriptLine>, Option<ResultNote>), String> {
     let shown = escaped(&path.display().to_string());
@@ -311,11 +242,6 @@ pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), Untypable
         line: problem.line,
         text: problem.text,
     })
-}
-
-/// The command that plays the incident of these arguments again.
-pub(crate) fn replay_command(arguments: &str) -> String {
-    format!("kdrill rehearse {arguments}")
 }
 
 #[cfg(test)]

@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 
-use super::monitor_options::MonitorOptions;
-use super::rehearse::ClusterOptions;
 use super::{refuse, rendered, unwritten};
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::placement::ClusterOptions;
 use crate::command::units;
 use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, print_error, protect_inputs};

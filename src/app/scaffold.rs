@@ -9,7 +9,7 @@ mod cluster;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use crate::app::import_options::NewOptions;
+use crate::app::options::client_file::NewOptions;
 use crate::app::{refuse, rendered, unwritten};
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::import::cluster::{Cluster, Outcome};

@@ -17,8 +17,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::rehearse::ClusterOptions;
 use super::{refuse, unwritten};
+use crate::app::placement::ClusterOptions;
 use crate::os::output::{Destination, has_extension, unused_names};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output};

@@ -6,10 +6,11 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use super::ScreenArgs;
-use super::dashboard::{self, Extras};
+use crate::app::dashboard::{self, Extras};
 use crate::app::diff::{self, Format, Request};
+use crate::app::options::screen::ScreenArgs;
 use crate::app::refuse;
+use crate::command::units::duration;
 use crate::os::Exit;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
@@ -41,7 +42,7 @@ pub struct DiffArgs {
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Stop at this simulated time, such as 90s.
-    #[arg(long, value_name = "TIME", value_parser = super::duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub until: Option<SimSpan>,
     /// Run without the dashboard and print the differences.
     #[arg(long)]

@@ -9,9 +9,9 @@ use std::time::Duration;
 use crossterm::event::{self, Event, KeyCode};
 use crossterm::terminal;
 
-use super::ScreenArgs;
-use super::dashboard::{self, Extras, has_terminal};
+use crate::app::dashboard::{self, Extras, has_terminal};
 use crate::app::explain::ExplainOptions;
+use crate::app::options::screen::ScreenArgs;
 use crate::app::{catalog, refuse};
 use crate::os::Exit;
 use crate::os::progress::loading;

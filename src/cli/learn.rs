@@ -5,9 +5,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use super::ScreenArgs;
-use super::dashboard::{self, Extras};
+use crate::app::dashboard::{self, Extras};
 use crate::app::learn::Course;
+use crate::app::options::screen::ScreenArgs;
 use crate::app::{catalog, refuse};
 use crate::os::{Exit, print_error};
 use crate::report::serve::Exporter;

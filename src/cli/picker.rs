@@ -3,10 +3,11 @@
 
 use std::process::ExitCode;
 
-use super::dashboard::{self, Extras, has_terminal};
-use super::{ScreenArgs, learn, rehearse};
+use super::{learn, rehearse};
+use crate::app::attempts::{self, Attempt};
+use crate::app::dashboard::{self, Extras, has_terminal};
 use crate::app::learn::Course;
-use crate::app::rehearse::attempts::{self, Attempt};
+use crate::app::options::screen::ScreenArgs;
 use crate::os::{Exit, Paint};
 use crate::report::Report;
 use crate::report::serve::Exporter;

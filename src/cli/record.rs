@@ -7,12 +7,14 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, ValueEnum};
 
 use super::shot::{ScaleOption, size};
-use super::{LooksArgs, MonitorOptions};
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::options::screen::LooksArgs;
+use crate::app::placement::ClusterOptions;
 use crate::app::recording::attempt::Attempt;
 use crate::app::recording::fix::Wanted;
 use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
-use crate::app::rehearse::ClusterOptions;
+use crate::command::units::duration;
 use crate::os::output::has_extension;
 use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
@@ -43,10 +45,10 @@ pub struct RecordArgs {
     #[arg(long, value_name = "FACTOR", default_value = "1", value_parser = speed)]
     pub speed: f64,
     /// Simulated time of the first frame.
-    #[arg(long, value_name = "TIME", default_value = "0s", value_parser = super::duration)]
+    #[arg(long, value_name = "TIME", default_value = "0s", value_parser = duration)]
     pub from: SimSpan,
     /// Simulated time of the last frame; the end of the run by default.
-    #[arg(long, value_name = "TIME", value_parser = super::duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub to: Option<SimSpan>,
     /// Play the key script in FILE.
     #[arg(long, value_name = "FILE")]
@@ -179,7 +181,7 @@ pub enum AsciicastName {
 
 /// Parses a recording speed: above 0 and at most 64.
 fn speed(text: &str) -> Result<f64, &'static str> {
-    let factor = super::speed(text)?;
+    let factor = crate::app::options::speed(text)?;
     if factor <= 64.0 {
         Ok(factor)
     } else {

@@ -11,16 +11,16 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::{Args, FromArgMatches, ValueEnum};
 
-use super::dashboard::{self, Extras, has_terminal};
-use super::{ChecklistOptions, ScreenArgs};
-use crate::app::headless::options::address;
-use crate::app::refuse;
-use crate::app::rehearse::record::{self, Record};
-use crate::app::rehearse::{
-    self, Arranged, Detail, Format, Request, Setting, Twists, attempts, own_cluster, picker,
-    replay_command, verify,
-};
-use crate::app::runbook::Maintenance;
+use crate::app::dashboard::{self, Extras, has_terminal};
+use crate::app::draw;
+use crate::app::draw::record::Record;
+use crate::app::options::address;
+use crate::app::options::screen::ScreenArgs;
+use crate::app::placement::setting::{Arranged, Detail, Setting, Twists};
+use crate::app::placement::{begin_from, open_rehearsal, own_cluster, replay_command};
+use crate::app::rehearse::{self, Format, Request, list, verify};
+use crate::app::runbook::{ChecklistOptions, Maintenance};
+use crate::app::{attempts, refuse};
 use crate::os::{Exit, open_output, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::report::serve::Exporter;
@@ -117,7 +117,7 @@ impl Rehearse {
         }
         let args = &self.args;
         if self.list {
-            return Ok(record::list(args.level, self.format()).into());
+            return Ok(list::print(args.level, self.format()).into());
         }
         let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
         if self.serve_metrics.is_some() && !self.is_interactive() {
@@ -313,7 +313,7 @@ impl Rehearse {
         // An explicit seed or variant must select the same incident again.
         let is_chosen = self.args.seed.is_some() || self.options.cluster.variant > Some(0);
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
-        let name = picker::pick(draw, level, last);
+        let name = draw::pick(draw, level, last);
         let name = name.ok_or("error: the library has no incident of this level")?;
         let arranged = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
         Ok((name, arranged))
@@ -330,11 +330,10 @@ impl Rehearse {
     ) -> Result<ExitCode, Exit> {
         let screen = &self.args.screen;
         let set = self.options.overrides();
-        let scenario =
-            rehearse::open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
+        let scenario = open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.looks.config);
         let file = rehearse::open_debrief(request, inputs)?;
-        let session = rehearse::begin_from(&scenario, self.options.mode, arranged.opening);
+        let session = begin_from(&scenario, self.options.mode, arranged.opening);
         let mut session = session.map_err(refuse)?;
         let has_trials = arranged.trials.is_some();
         session.set_trials(arranged.trials);

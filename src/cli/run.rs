@@ -6,10 +6,13 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use super::dashboard::{self, has_terminal};
-use super::{OutputArgs, RunOptions, ScreenArgs, duration, picker};
+use super::picker;
+use crate::app::dashboard::{self, has_terminal};
+use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::app::headless::{self, Request};
+use crate::app::options::screen::ScreenArgs;
 use crate::app::{catalog, refuse};
+use crate::command::units::duration;
 use crate::os::Exit;
 use crate::report::Format;
 use crate::scenario::{Overrides, select};

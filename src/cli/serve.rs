@@ -8,11 +8,11 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use super::dashboard::{self, Extras, has_terminal};
-use super::{LooksArgs, ScreenArgs};
-use crate::app::focus_options::FocusOptions;
-use crate::app::headless::options::address;
-use crate::app::monitor_options::MonitorOptions;
+use crate::app::dashboard::{self, Extras, has_terminal};
+use crate::app::options::address;
+use crate::app::options::focus::FocusOptions;
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::options::screen::{LooksArgs, ScreenArgs};
 use crate::app::refuse;
 use crate::app::serve::suite::{Suite, SuiteOptions};
 use crate::app::serve::{Headless, ServerOptions};

@@ -6,11 +6,13 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{ArgMatches, Args, ValueEnum};
 
-use super::{LooksArgs, MonitorOptions};
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::options::screen::LooksArgs;
+use crate::app::placement::ClusterOptions;
 use crate::app::refuse;
-use crate::app::rehearse::ClusterOptions;
 use crate::app::screenshot::raster::Scale;
 use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
+use crate::command::units::duration;
 use crate::os::output::has_extension;
 use crate::os::{Exit, check_extension, protect_inputs};
 use crate::scenario::Overrides;
@@ -28,7 +30,7 @@ pub struct ShotArgs {
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
     /// Simulated time, such as 61s; the end of the run by default.
-    #[arg(long, value_name = "TIME", value_parser = super::duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub at: Option<SimSpan>,
     /// Terminal size in columns and rows.
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
@@ -185,7 +187,7 @@ fn accept_key(at: clap::Arg) -> clap::Arg {
     )
     .value_parser(|text: &str| match text {
         "key" => Ok(SimSpan::ZERO),
-        time => super::duration(time),
+        time => duration(time),
     })
 }
 

@@ -3,9 +3,9 @@
 
 use clap::Args;
 
-use super::dashboard::{self, Extras};
-use super::{LooksArgs, ScreenArgs};
+use crate::app::dashboard::{self, Extras};
 use crate::app::merge::{self, MergeOptions};
+use crate::app::options::screen::{LooksArgs, ScreenArgs};
 use crate::app::sweep::{self, SweepOptions};
 use crate::os::{Exit, check_extension, protect_inputs};
 

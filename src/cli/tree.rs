@@ -6,8 +6,9 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, Parser};
 
-use super::{config, diff, keys, learn, man, record, rehearse, run, serve, shot, swarm, sweep};
-use crate::app::import_options::{LintOptions, NewOptions};
+use super::{diff, keys, learn, man, record, rehearse, run, serve, shot, swarm, sweep};
+use crate::app::config;
+use crate::app::options::client_file::{LintOptions, NewOptions};
 use crate::app::{alerts, catalog, explain, lint, runbook, scaffold};
 use crate::os::Exit;
 

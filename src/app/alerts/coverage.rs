@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use super::drill::{Outcome, RECORDED_DEPTH_MAX};
-use crate::app::rehearse::Skipped;
+use crate::app::placement::Skipped;
 use crate::command::units::show_duration;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::observation::ledger::Tally;

@@ -58,7 +58,6 @@ impl fmt::Display for Shard {
 
 // clap would use a doc comment as the description of the command.
 #[cfg_attr(doc, doc = "The results file and shard of a sweep or swarm.")]
-#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct ShardOptions {

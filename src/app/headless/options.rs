@@ -1,14 +1,15 @@
 //! Command-line options of `kdrill run` for the event trace, the metrics endpoint, logs and metric
 //! names.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
 use strum::VariantArray;
 
-use crate::app::monitor_options::MonitorOptions;
-use crate::app::rehearse::ClusterOptions;
+use crate::app::options::address;
+use crate::app::options::monitor::MonitorOptions;
+use crate::app::placement::ClusterOptions;
 use crate::command::units::duration;
 use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::events::row::OccurrenceKind;
@@ -55,7 +56,6 @@ pub struct OutputArgs {
     doc,
     doc = "The options of `kdrill run` that the released types cannot hold."
 )]
-#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -107,15 +107,6 @@ impl RunOptions {
     }
 }
 
-/// Parses a socket address. A port alone, or `localhost:PORT`, means the loopback interface.
-pub(crate) fn address(text: &str) -> Result<SocketAddr, &'static str> {
-    let port = text.strip_prefix("localhost:").unwrap_or(text);
-    let local = port.parse().map(|port| (Ipv4Addr::LOCALHOST, port).into());
-    local
-        .or_else(|_no_port| text.parse())
-        .map_err(|_neither| "expected an IP address and a port, such as 127.0.0.1:9464")
-}
-
 fn kind(text: &str) -> Result<FactKind, String> {
     FactKind::from_name(text).ok_or_else(|| {
         let known: Vec<&str> = FactKind::ALL.iter().map(|kind| kind.name()).collect();
@@ -129,15 +120,4 @@ fn kind(text: &str) -> Result<FactKind, String> {
             None => format!("unknown event kind; expected one of {}", known.join(", ")),
         }
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_port_without_a_host_binds_to_loopback() {
-        assert_eq!(address("9464").unwrap().to_string(), "127.0.0.1:9464");
-        assert_eq!(address("localhost:9464"), address("127.0.0.1:9464"));
-    }
 }

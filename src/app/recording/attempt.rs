@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::journal::Journal;
 use super::request::Request;
-use crate::app::rehearse::{ClusterOptions, begin, open_rehearsal, own_cluster, replay_command};
+use crate::app::placement::{ClusterOptions, begin, open_rehearsal, own_cluster, replay_command};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::director::Director;
 use super::{Asciicast, Options, Request, Script, transcribe};
-use crate::app::rehearse::ClusterOptions;
+use crate::app::placement::ClusterOptions;
 use crate::os::output::{Destination, has_extension, unused_names};
 use crate::scenario::{Overrides, Scenario, Source};
 use crate::sim::time::SimSpan;

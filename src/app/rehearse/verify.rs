@@ -11,9 +11,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::Serialize;
 
-use super::own_cluster::try_arrange;
-use super::{Format, Setting, open_rehearsal};
+use super::Format;
 use crate::app::batch::pool::{self, Pool};
+use crate::app::placement::open_rehearsal;
+use crate::app::placement::own_cluster::try_arrange;
+use crate::app::placement::setting::Setting;
 use crate::app::{print, refuse};
 use crate::compact::SortedSet;
 use crate::os::{Exit, progress};

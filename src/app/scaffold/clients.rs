@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::app::import_options::{ClientName, NewOptions};
+use crate::app::options::client_file::{ClientName, NewOptions};
 use crate::app::rendered;
 use crate::command::units::show_millionths;
 use crate::compact::{Sort, SortedSet};

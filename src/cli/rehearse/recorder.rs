@@ -1,7 +1,7 @@
 //! Stores an interactive attempt as soon as it has a debrief, so that a killed process loses none.
 
+use crate::app::attempts::{self, Attempt};
 use crate::app::recording;
-use crate::app::rehearse::attempts::{self, Attempt};
 use crate::os::print_error;
 use crate::rehearsal::Review;
 use crate::tui::Run;

@@ -3,9 +3,10 @@
 
 use serde::Serialize;
 
-use crate::app::rehearse::own_cluster::try_arrange;
-use crate::app::rehearse::setting::Twists;
-use crate::app::rehearse::{Format, Setting};
+use crate::app::placement::own_cluster::try_arrange;
+use crate::app::placement::setting::Setting;
+use crate::app::placement::setting::Twists;
+use crate::app::rehearse::Format;
 use crate::os::Exit;
 use crate::scenario::Source;
 use crate::scenario::transplant::twist::Twist;

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
 
-use super::own_cluster::FITTING;
-use super::setting::{Arranged, Detail, Setting, Twists};
-use super::trial::Trial;
-use crate::app::focus_options::FocusOptions;
+use crate::app::options::focus::FocusOptions;
+use crate::app::placement::own_cluster::FITTING;
+use crate::app::placement::setting::{Arranged, Detail, Setting, Twists};
+use crate::app::placement::trial::Trial;
 use crate::app::rendered;
 use crate::insight::verdict::caveat::Caveat;
 use crate::os::progress::supervise;
@@ -39,7 +39,7 @@ pub(crate) struct ClusterOptions {
 }
 
 /// Parses the value of `--variant`.
-pub(super) fn variant_number() -> RangedU64ValueParser {
+fn variant_number() -> RangedU64ValueParser {
     clap::value_parser!(u64).range(..=999_999_999)
 }
 

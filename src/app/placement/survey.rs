@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::app::focus_options::VICTIMS;
+use crate::app::options::focus::VICTIMS;
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::observation::metrics::path::resolve;
 use crate::scenario::transplant::{
@@ -16,8 +16,8 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 
-use super::rendered;
-use super::setting::{Detail, Setting};
+use crate::app::placement::setting::{Detail, Setting};
+use crate::app::rendered;
 
 /// The length of the measurement, and of the warm-up before it.
 const MEASURED_SECONDS: u64 = 10;

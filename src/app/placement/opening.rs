@@ -5,8 +5,8 @@ use crate::os::task::Task;
 use crate::scenario::{Scenario, Source};
 use crate::session::{Memory, Session};
 
-use super::open_rehearsal;
-use super::setting::Setting;
+use crate::app::placement::open_rehearsal;
+use crate::app::placement::setting::Setting;
 
 /// A run to the first page that may still be in progress.
 pub(crate) struct Opening {

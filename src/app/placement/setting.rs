@@ -3,14 +3,14 @@
 
 use std::path::Path;
 
-use crate::app::focus_options::VICTIMS;
+use crate::app::options::focus::VICTIMS;
 use crate::rehearsal::Mode;
 use crate::scenario::Source;
 use crate::scenario::transplant::twist::Twist;
 use crate::secrets;
 use crate::session::Trials;
 
-use super::opening::Opening;
+use crate::app::placement::opening::Opening;
 
 /// The host scenario, variant, seed and overrides for an incident.
 #[derive(Clone, Copy)]
@@ -60,7 +60,7 @@ pub(crate) struct Arranged {
     /// The name of the twist, if it is a game.
     pub(crate) twist: Option<String>,
     /// Whether the twist makes the incident's own solution fail.
-    pub(super) defeats_usual: bool,
+    pub(crate) defeats_usual: bool,
 }
 
 impl From<Source> for Arranged {
@@ -78,7 +78,7 @@ impl From<Source> for Arranged {
 
 impl Setting<'_> {
     /// Whether an incident stays on its own cluster.
-    pub(super) const fn is_as_written(&self) -> bool {
+    pub(crate) const fn is_as_written(&self) -> bool {
         self.on.is_none() && self.variant == 0 && self.twist.is_none()
     }
 

@@ -1,5 +1,7 @@
 //! Picks a library incident by seed and difficulty level, for `kdrill rehearse` without a name.
 
+pub(crate) mod record;
+
 use crate::compact::{Sort, mix};
 use crate::scenario::{Level, library};
 
@@ -17,7 +19,7 @@ pub(crate) fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<S
 }
 
 /// `items` in an order that `seed` draws.
-pub(super) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
+pub(crate) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
     let draws = (0..).map(|index| mix(mix(seed).wrapping_add(index)));
     let mut drawn: Vec<_> = draws.zip(items).collect();
     drawn.stable_sort_by_key(|it| it.0);
@@ -25,13 +27,13 @@ pub(super) fn shuffle<T>(seed: u64, items: Vec<T>) -> Vec<T> {
 }
 
 /// The name and level of each incident of `level`.
-pub(super) fn all(level: Option<u8>) -> impl Iterator<Item = (String, Option<u8>)> {
+pub(crate) fn all(level: Option<u8>) -> impl Iterator<Item = (String, Option<u8>)> {
     let incidents = library::incidents().iter();
     let incidents = incidents.map(|entry| (entry.name.clone(), entry.level.map(number)));
     incidents.filter(move |it| level.is_none() || it.1 == level)
 }
 
-pub(super) fn names(level: Option<u8>) -> Vec<String> {
+pub(crate) fn names(level: Option<u8>) -> Vec<String> {
     all(level).map(|(name, _)| name).collect()
 }
 

@@ -20,11 +20,11 @@ use crate::sim::config::focus::Focus;
 use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
 
-use super::opening::Opening;
-use super::record::Record;
-use super::setting::{Arranged, Detail, Setting, Twists};
-use super::survey::survey;
-use super::{open_rehearsal, play};
+use crate::app::draw::record::Record;
+use crate::app::placement::open_rehearsal;
+use crate::app::placement::opening::Opening;
+use crate::app::placement::setting::{Arranged, Detail, Setting, Twists};
+use crate::app::placement::survey::survey;
 
 /// The number of victim choices that are tried before an incident is rejected.
 const TRIALS_MAX: u64 = 3;
@@ -312,7 +312,9 @@ fn solve(scenario: &Scenario, paged: Option<Session>) -> Result<Session, String>
         return Err("it has no `solution` to show that it can be won there".to_owned());
     }
     let played = |mut session: Session| {
-        play(&mut session, lines).map_err(|it| format!("its solution fails there in {it}"))?;
+        session
+            .play(lines)
+            .map_err(|it| format!("its solution fails there in {it}"))?;
         Ok::<_, String>(session)
     };
     let solved = played(paged.map_or_else(|| until_page(scenario, Mode::Operator), Ok)?)?;

@@ -7,7 +7,7 @@ use crate::os::{Exit, home};
 use crate::tui::state::settings::{Settings, describe, file};
 
 #[derive(clap::Subcommand)]
-pub(super) enum Subcommand {
+pub(crate) enum Subcommand {
     /// Create a commented configuration file if none exists.
     Init,
     /// Print the path of the configuration file.
@@ -24,7 +24,7 @@ pub(super) enum Subcommand {
     Schema,
 }
 
-pub(super) fn run(action: Subcommand) -> Result<Exit, Exit> {
+pub(crate) fn run(action: Subcommand) -> Result<Exit, Exit> {
     let own = || {
         home::config_file().ok_or_else(|| {
             refuse(

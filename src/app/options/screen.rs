@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::speed;
 use crate::app::refuse;
 use crate::os::{Exit, home};
 use crate::report::summary::Style;
@@ -18,7 +19,7 @@ use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct ScreenArgs {
     /// Simulated seconds per real second, such as 4, 1/2 or max. By default, captions set the pace.
-    #[arg(long, value_name = "FACTOR", value_parser = super::speed)]
+    #[arg(long, value_name = "FACTOR", value_parser = speed)]
     pub speed: Option<f64>,
     /// Print one line per change, for screen readers and logs; implied by TERM=dumb.
     #[arg(long)]
@@ -63,12 +64,12 @@ pub struct LooksArgs {
 
 impl ScreenArgs {
     /// Whether to print lines instead of drawing panes.
-    pub(super) fn is_plain(&self) -> bool {
+    pub(crate) fn is_plain(&self) -> bool {
         self.plain || Environment::of_process().is_dumb()
     }
 
     /// A report follows the terminal's settings only if it is printed there.
-    pub(super) fn report_style(&self, is_printed: bool) -> Style {
+    pub(crate) fn report_style(&self, is_printed: bool) -> Style {
         let is_shown = is_printed && std::io::stdout().is_terminal();
         match is_shown.then(|| self.settings()) {
             Some(Ok(settings)) => Style {
@@ -83,7 +84,7 @@ impl ScreenArgs {
     }
 
     /// Settings for this terminal and this user.
-    pub(super) fn settings(&self) -> Result<Settings, Exit> {
+    pub(crate) fn settings(&self) -> Result<Settings, Exit> {
         let terminal = Environment::of_process();
         let mut defaults = Settings::new(terminal.colors(), terminal.charset());
         defaults.is_on_light = Environment::has_light_background();
@@ -101,7 +102,7 @@ impl ScreenArgs {
 
 impl LooksArgs {
     /// Settings for a screenshot or recording, which ignore the terminal and the user's file.
-    pub(super) fn settings(&self) -> Result<Settings, Exit> {
+    pub(crate) fn settings(&self) -> Result<Settings, Exit> {
         self.layered(Settings::default(), None)
     }
 

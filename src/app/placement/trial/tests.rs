@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::*;
-use crate::app::rehearse::begin_from;
-use crate::app::rehearse::own_cluster::{arrange, arrange_drawn};
+use crate::app::placement::begin_from;
+use crate::app::placement::own_cluster::{arrange, arrange_drawn};
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::operator::TEAMS;
 use crate::rehearsal::script::{self, ScriptLine};

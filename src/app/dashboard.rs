@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
-use super::ScreenArgs;
+use crate::app::options::screen::ScreenArgs;
 use crate::app::recording::saved::{self, Invocation};
 use crate::app::screenshot::ansi;
 use crate::app::{catalog, refuse, unwritten_to};
@@ -24,42 +24,42 @@ use crate::wire::ServeFrame;
 
 /// Optional inputs of the front end, which only some subcommands provide.
 #[derive(Default)]
-pub(super) struct Extras<'a> {
-    pub(super) exporter: Option<&'a Exporter>,
-    pub(super) server: Option<ServeFrame<'a>>,
-    pub(super) checklist: Option<Checklist>,
-    pub(super) lesson: Option<Lesson>,
-    pub(super) cue: Option<Cue>,
+pub(crate) struct Extras<'a> {
+    pub(crate) exporter: Option<&'a Exporter>,
+    pub(crate) server: Option<ServeFrame<'a>>,
+    pub(crate) checklist: Option<Checklist>,
+    pub(crate) lesson: Option<Lesson>,
+    pub(crate) cue: Option<Cue>,
     /// The arguments that select the first run, if its scenario does not know them.
-    pub(super) arguments: Option<&'a str>,
-    pub(super) observer: Option<&'a dyn Fn(&Run)>,
+    pub(crate) arguments: Option<&'a str>,
+    pub(crate) observer: Option<&'a dyn Fn(&Run)>,
     /// Set if the user can go on to other scenarios.
-    pub(super) library: Option<Library<'a>>,
+    pub(crate) library: Option<Library<'a>>,
 }
 
 /// Whether standard input and output are both a terminal.
-pub(super) fn has_terminal() -> bool {
+pub(crate) fn has_terminal() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal()
 }
 
 /// A run of `scenario` at time zero.
-pub(super) fn start(scenario: Scenario) -> Start {
+pub(crate) fn start(scenario: Scenario) -> Start {
     Start::Run(Box::new(Session::open(scenario, Memory::Snapshots)))
 }
 
 /// Listens for scrapes, if `--serve-metrics` was given.
-pub(super) fn serve(address: Option<SocketAddr>) -> Result<Option<Exporter>, Exit> {
+pub(crate) fn serve(address: Option<SocketAddr>) -> Result<Option<Exporter>, Exit> {
     let exporter = address.map(Exporter::bind).transpose();
     exporter.map_err(|error| refuse(format!("error: {error}")))
 }
 
 /// Shows the front end until the user quits.
-pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras<'_>) -> Result<Outcome, Exit> {
+pub(crate) fn show(start: Start, screen: &ScreenArgs, extras: Extras<'_>) -> Result<Outcome, Exit> {
     browse(start, screen, extras).map(|(outcome, _)| outcome)
 }
 
 /// [`show`], which also ends when the user chooses an activity in the picker.
-pub(super) fn browse(
+pub(crate) fn browse(
     start: Start,
     screen: &ScreenArgs,
     extras: Extras<'_>,

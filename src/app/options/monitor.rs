@@ -11,7 +11,6 @@ use crate::scenario::BUILTIN_RULES;
 
 // clap would take a doc comment for the description of the command that this extends.
 #[cfg_attr(doc, doc = "Rule files and metric naming.")]
-#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct MonitorOptions {

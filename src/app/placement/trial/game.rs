@@ -6,11 +6,11 @@
 use super::super::opening::Opening;
 use super::{
     Arranged, Trial, bad_records, check_idle, check_solved, check_timeline, counted,
-    follow_stable_offset, is_won, play, until_page,
+    follow_stable_offset, is_won, until_page,
 };
 use crate::os::task::Task;
 use crate::rehearsal::log::{Kind, Request};
-use crate::rehearsal::script::ScriptLine;
+use crate::rehearsal::script::{ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Page, Rehearsal};
 use crate::scenario::Scenario;
 use crate::scenario::transplant::twist::{Effect, Evidence, Twist};
@@ -149,11 +149,11 @@ impl Runs {
         let start = |lines: &[ScriptLine]| {
             let mut session = paged.clone();
             let lines = lines.to_vec();
-            Task::start(move || play(&mut session, &lines).map(|()| session))
+            Task::start(move || session.play(&lines).map(|()| session))
         };
         let finish = |task: Task<Result<Session, _>>| {
             let played = task.wait().map_err(|it| it.to_string())?;
-            played.map_err(|it: super::super::Untypable| format!("a script fails there in {it}"))
+            played.map_err(|it: ScriptProblem| format!("a script fails there in {it}"))
         };
         let mut idle = paged.clone();
         let is_repaired = twist.effect == Some(Effect::Repair);

@@ -1,19 +1,19 @@
-//! `kdrill rehearse --on` and `--variant`: apply an incident to a team's own scenario, or to a
-//! generated cluster.
+//! `--on` and `--variant`: apply an incident to a team's own scenario, or to a generated cluster.
 
-use super::cluster_options::ClusterOptions;
+use std::path::Path;
+
+use crate::app::draw;
+use crate::app::draw::record::Record;
+use crate::app::placement::ClusterOptions;
+use crate::app::placement::open_rehearsal;
+use crate::app::placement::setting::{Arranged, Setting};
+use crate::app::placement::trial::Trial;
 use crate::os::print_error;
 use crate::os::progress::supervise;
 use crate::scenario::transplant::common_briefing;
 use crate::scenario::{Scenario, Source};
 use crate::text::strings::{append, escaped};
 use crate::text::wrap::wrapped;
-use std::path::Path;
-
-use super::record::Record;
-use super::setting::{Arranged, Setting};
-use super::trial::Trial;
-use super::{open_rehearsal, picker};
 
 /// The progress line does not name the incident, which may be a blind one.
 pub(super) const FITTING: &str = "fitting the incident";
@@ -48,7 +48,7 @@ pub fn open(
 }
 
 /// [`arrange`], whose inner error says why a valid incident does not apply to a valid host.
-pub(super) fn try_arrange(
+pub(crate) fn try_arrange(
     incident: &Source,
     setting: Setting<'_>,
 ) -> Result<Result<Arranged, String>, String> {
@@ -75,7 +75,7 @@ pub(crate) fn arrange_any(
     let draw = setting.seed.unwrap_or(setting.variant);
     let names = match games {
         Some(record) => record.incidents(draw, level),
-        None => picker::shuffle(draw, picker::names(level)),
+        None => draw::shuffle(draw, draw::names(level)),
     };
     let quick = games.filter(|_| setting.is_random).and_then(|record| {
         names.iter().take(QUICK_DRAWS_MAX).find_map(|name| {
