@@ -115,7 +115,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
             let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
             opening + &text::details(&comparison, &summaries, options.is_brief)
         }
-        Format::Json => comparison.json_with(&summaries, &changes, &caveats, &assumptions),
+        Format::Json => comparison.json(&summaries, &changes, &caveats, &assumptions),
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),

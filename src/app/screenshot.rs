@@ -212,9 +212,10 @@ fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str
 
 fn start(scenario: Scenario, request: &Request) -> Run {
     // Only a rehearsal's debrief needs snapshots of the past.
-    let memory = match scenario.plan {
-        Some(_) => Memory::Snapshots,
-        None => Memory::ForwardsOnly,
+    let memory = if scenario.is_rehearsal() {
+        Memory::Snapshots
+    } else {
+        Memory::ForwardsOnly
     };
     let session = Session::open(scenario, memory);
     let mut run = Run::new(

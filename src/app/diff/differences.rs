@@ -56,13 +56,8 @@ impl Comparison {
         self.a.report.digest == self.b.report.digest
     }
 
-    /// The whole comparison as pretty JSON, with sorted keys and a final line break.
-    pub fn json(&self) -> String {
-        format!("{:#}\n", self.value())
-    }
-
-    /// [`Comparison::json`] with the changes from A to B, and the summary and caveats of each.
-    pub(super) fn json_with(
+    /// The comparison as JSON, with the changes from A to B, and the summary and caveats of each.
+    pub(super) fn json(
         &self,
         summaries: &[SummaryTable; 2],
         changes: &[Change],
