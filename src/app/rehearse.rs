@@ -101,8 +101,7 @@ impl fmt::Display for Untypable {
 
 impl std::error::Error for Untypable {}
 
-/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it, and so do a
-/// focus and `replay`, the command that opens a variant again.
+/// Plays the script and writes the debrief. `replay` is the command that opens a variant again.
 pub(crate) fn execute(
     request: &Request,
     options: &Options,
@@ -111,15 +110,13 @@ pub(crate) fn execute(
 ) -> Result<Exit, Exit> {
     let set = options.overrides();
     let scenario = open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
-    let is_reviewed = replay.is_some() || scenario.setup.focus.is_partial();
-    let mode = options.mode.or(is_reviewed.then(Mode::default));
     let (lines, note) = match &request.script {
         Some(path) => read_script(path).map_err(refuse)?,
         None => (Vec::new(), None),
     };
     let file = open_debrief(request, scenario.files().iter().chain(&request.script))?;
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
-    session.set_mode(mode.unwrap_or_default());
+    session.set_mode(options.mode.unwrap_or_default());
     session.set_replay(replay);
     session.set_trials(trials);
     session.expect_failed_inspections();
@@ -131,8 +128,7 @@ pub(crate) fn execute(
         drop(progress);
         return Err(refuse(format!("error: {problem}")));
     }
-    let review = mode.map_or_else(|| session.quick_review(), |_| session.review());
-    let review = review.map(|it| summarized(it, &session));
+    let review = session.review().map(|it| summarized(it, &session));
     drop(progress);
     // The files that commands read are known only now.
     protect_inputs(request.debrief.as_deref(), [])?;
@@ -145,28 +141,21 @@ pub(crate) fn execute(
             count(unplayed.len() as u64, "script line")
         ));
     }
-    if mode.is_some() {
-        for entry in session.command_log().entries() {
-            if let Kind::Refused(why) = &entry.kind {
-                print_error(&escaped(&format!(
-                    "warning: `{}` was refused: {why}",
-                    entry.line
-                )));
-            }
+    for entry in session.command_log().entries() {
+        if let Kind::Refused(why) = &entry.kind {
+            print_error(&escaped(&format!(
+                "warning: `{}` was refused: {why}",
+                entry.line
+            )));
         }
     }
     let published = review.map(|review| {
         let is_brief = !options.verbose && Destination::stdout().is_terminal();
         let text = match request.format {
             Format::Text => is_brief.then(|| Page::brief(&review)),
-            Format::Json if mode.is_some() => Some(review.json()),
-            Format::Json => Some(review.debrief.json()),
+            Format::Json => Some(review.json()),
         };
-        // Without a mode, only the Markdown quotes and labels the inputs as a review does.
-        let markdown = match mode {
-            Some(_) => review.markdown(),
-            None => review.basic_markdown(),
-        };
+        let markdown = review.markdown();
         print(text.as_ref().unwrap_or(&markdown), &markdown, file)
     });
     let published = published.ok_or_else(|| refuse("error: no incident to rehearse"))?;
