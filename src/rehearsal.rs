@@ -383,11 +383,6 @@ impl Rehearsal {
             .map_or(AlertState::Inactive, |(_, state)| *state)
     }
 
-    /// The last value that the alert at this index evaluated.
-    pub fn alert_seen(&self, index: usize) -> Option<f64> {
-        self.alerts.get(index).and_then(|(watch, _)| watch.seen())
-    }
-
     /// All alert firings, oldest first.
     pub fn pages(&self) -> &[Page] {
         &self.pages

@@ -42,7 +42,7 @@ pub(super) fn score(
         .pages()
         .first()
         .filter(|_| solution.meanings.is_empty() || !solution.changes.is_empty());
-    let (_, mut costs) = score::of_win(&Costs {
+    let mut costs = score::deductions(&Costs {
         hints: hints.count() as u32,
         missed: rehearsal.step_states().filter(is_missed).count() as u32,
         budget,
@@ -58,8 +58,7 @@ pub(super) fn score(
             Some(it) => item(format!("wrong diagnosis: {it}"), DIAGNOSIS),
         });
     }
-    let lost = costs.iter().map(|it| it.points).sum();
-    (score::FULL.saturating_sub(lost), costs)
+    (score::of_win(&costs), costs)
 }
 
 /// Whether the diagnosis is correct; `None` if the scenario names no cause to compare it with.

@@ -17,7 +17,6 @@ use super::watch::Watch;
 
 /// One entry of `[[narration]]`.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Caption {
     /// The text, on one line.
     pub say: String,

@@ -7,7 +7,6 @@ use crate::text::strings::{listed, nearest};
 
 /// What the operator of a rehearsal can see and do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-#[non_exhaustive]
 pub enum Mode {
     /// Start at the page, with only metrics, logs, tools and real actions, which take time
     Operator,

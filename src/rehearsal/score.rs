@@ -1,4 +1,4 @@
-//! Computes a rehearsal's base score and its error budget.
+//! Computes the deductions from a rehearsal's score, and its error budget.
 //!
 //! A win scores [`FULL`] points, less deductions for hints, missed requirements, error budget used
 //! and time to mitigate. A loss scores 0.
@@ -13,15 +13,15 @@ use crate::text::number;
 use super::playbook::Objective;
 
 /// Points of a perfect win.
-pub const FULL: u32 = 100;
+pub(crate) const FULL: u32 = 100;
 /// Points deducted for each hint.
-pub const HINT: u32 = 5;
+const HINT: u32 = 5;
 /// Points deducted for each requirement whose time limit expired.
-pub const MISSED: u32 = 10;
+const MISSED: u32 = 10;
 /// Points deducted for using the whole error budget. Exceeding it costs no more.
-pub const BUDGET: u32 = 20;
+const BUDGET: u32 = 20;
 /// Points deducted for mitigating only at the deadline.
-pub const TIME: u32 = 20;
+const TIME: u32 = 20;
 
 /// The error budget of a service level objective, and its use.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -38,7 +38,7 @@ pub struct Budget {
 impl Budget {
     /// The budget of `account`, of which `late` records were acknowledged too late, or have waited
     /// for too long already.
-    pub fn of(objective: Objective, account: &Account, late: u64) -> Self {
+    pub(super) fn of(objective: Objective, account: &Account, late: u64) -> Self {
         let tally = &account.tally;
         let records = account.sent + tally.refused;
         let lost = tally.acknowledged_lost + tally.abandoned_absent;
@@ -71,15 +71,15 @@ impl Budget {
 
 /// The inputs from which deductions are computed.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Costs {
+pub(super) struct Costs {
     /// The number of hints taken.
-    pub hints: u32,
+    pub(super) hints: u32,
     /// The number of requirements whose time limit expired.
-    pub missed: u32,
+    pub(super) missed: u32,
     /// The error budget, if the scenario has an objective.
-    pub budget: Option<Budget>,
+    pub(super) budget: Option<Budget>,
     /// The times of the first page, the mitigation and the deadline.
-    pub times: Option<(SimTime, SimTime, SimTime)>,
+    pub(super) times: Option<(SimTime, SimTime, SimTime)>,
 }
 
 /// One deduction from the score.
@@ -91,8 +91,13 @@ pub struct Item {
     pub points: u32,
 }
 
-/// The score of a win, and its deductions.
-pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
+/// The score of a win with these deductions.
+pub(super) fn of_win(deductions: &[Item]) -> u32 {
+    FULL.saturating_sub(deductions.iter().map(|it| it.points).sum())
+}
+
+/// The deductions for hints, missed requirements, the error budget and time.
+pub(super) fn deductions(costs: &Costs) -> Vec<Item> {
     let mut deductions = Vec::new();
     let mut cost = |what: String, points: u32| {
         if 0 < points {
@@ -125,8 +130,7 @@ pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
         let taken = number::seconds(taken.as_seconds());
         cost(format!("{taken} from page to mitigation"), points);
     }
-    let sum: u32 = deductions.iter().map(|item| item.points).sum();
-    (FULL.saturating_sub(sum), deductions)
+    deductions
 }
 
 #[cfg(test)]
@@ -154,20 +158,20 @@ mod tests {
 
     #[test]
     fn the_score_of_a_win_drops_with_hints_misses_and_time() {
-        let perfect = of_win(&Costs::default());
-        assert_eq!(perfect, (FULL, Vec::new()));
+        assert_eq!(deductions(&Costs::default()), []);
+        assert_eq!(of_win(&[]), FULL);
         let page = SimTime::from_seconds(10);
-        let slow = of_win(&Costs {
+        let slow = deductions(&Costs {
             hints: 2,
             missed: 1,
             times: Some((page, SimTime::from_seconds(60), SimTime::from_seconds(110))),
             ..Costs::default()
         });
-        assert_eq!(slow.0, FULL - 2 * HINT - MISSED - TIME / 2);
-        let worst = of_win(&Costs {
+        assert_eq!(of_win(&slow), FULL - 2 * HINT - MISSED - TIME / 2);
+        let worst = deductions(&Costs {
             hints: 40,
             ..Costs::default()
         });
-        assert_eq!(worst.0, 0);
+        assert_eq!(of_win(&worst), 0);
     }
 }

@@ -24,7 +24,8 @@ pub(crate) type Trials = (Mode, Vec<(Outcome, Summary)>);
 
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
-    pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
+    #[doc(hidden)]
+    pub fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
         self.play_lines(lines)?;
         self.finish();
         Ok(())

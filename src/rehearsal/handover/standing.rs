@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::rehearsal::score;
 
-/// The judgement of a row, the worst first. Some keep the JSON name of a wider, released kind.
+/// The judgement of a row, the worst first. Some share the JSON name of a wider kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "lowercase")]

@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use kdrill::app::rehearse::{begin, play};
+use kdrill::app::rehearse::begin;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
@@ -81,7 +81,7 @@ fn on_call() -> Session {
 fn graded(scenario: &Scenario, lines: &[ScriptLine]) -> Debrief {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
-    play(&mut session, lines).unwrap();
+    session.play(lines).unwrap();
     session.debrief().unwrap()
 }
 

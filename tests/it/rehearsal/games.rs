@@ -1,6 +1,5 @@
 //! Tests `--twist`. Each game is replayed in full from its text, as a player would meet it.
 
-use kdrill::app::rehearse::play;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::ScriptLine;
@@ -39,7 +38,7 @@ fn at_page(game: &Scenario) -> Session {
 fn played(game: &Scenario, lines: &[ScriptLine]) -> Debrief {
     let mut session = Session::open(game.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
-    play(&mut session, lines).expect("valid commands");
+    session.play(lines).expect("valid commands");
     session.debrief().expect("a rehearsal")
 }
 

@@ -4,7 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use crossterm::event::KeyCode;
-use kdrill::app::rehearse::{begin, play};
+use kdrill::app::rehearse::begin;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
 use kdrill::rehearsal::{Mode, Verdict};
@@ -91,7 +91,7 @@ fn on_call() -> Session {
 fn graded(scenario: &Scenario, lines: &[ScriptLine]) -> Debrief {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
-    play(&mut session, lines).unwrap();
+    session.play(lines).unwrap();
     session.debrief().unwrap()
 }
 

@@ -6,7 +6,7 @@ mod mapping;
 
 use std::collections::BTreeSet;
 
-use kdrill::app::rehearse::{own_cluster, play};
+use kdrill::app::rehearse::own_cluster;
 use kdrill::rehearsal::Verdict;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::{Scenario, Source};
@@ -41,7 +41,7 @@ fn on(sandbox: &Sandbox, incident: &str, seed: u64) -> Result<Scenario, String> 
 
 fn wins(scenario: &Scenario, lines: &[ScriptLine]) -> bool {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
-    play(&mut session, lines).expect("valid commands");
+    session.play(lines).expect("valid commands");
     matches!(session.verdict(), Verdict::Won { .. })
 }
 

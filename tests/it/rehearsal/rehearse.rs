@@ -8,7 +8,7 @@ use crate::support::{messages, run_to, seconds, written};
 
 use std::time::Duration;
 
-use kdrill::app::rehearse::{open_rehearsal, play};
+use kdrill::app::rehearse::open_rehearsal;
 use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
 use kdrill::scenario::{Overrides, Paint, Source, open};
 use kdrill::session::{Memory, Session};
@@ -94,7 +94,7 @@ fn session(text: &str) -> Session {
 
 fn played(text: &str, lines: &str) -> Session {
     let mut session = session(text);
-    play(&mut session, &script::parse(lines).unwrap()).unwrap();
+    session.play(&script::parse(lines).unwrap()).unwrap();
     session
 }
 

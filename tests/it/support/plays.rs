@@ -3,7 +3,7 @@
 
 use std::sync::{Mutex, OnceLock};
 
-use kdrill::app::rehearse::{open_rehearsal, play};
+use kdrill::app::rehearse::open_rehearsal;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
@@ -69,7 +69,7 @@ impl Play {
         if self.way == Way::Operator {
             session.set_mode(Mode::Operator);
         }
-        play(&mut session, &self.lines).expect("valid commands");
+        session.play(&self.lines).expect("valid commands");
         session.debrief().expect("a rehearsal")
     }
 }

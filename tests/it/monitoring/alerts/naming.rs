@@ -1,6 +1,6 @@
 //! Tests alert rules under every metric naming profile, and with a team's own names and labels.
 
-use kdrill::app::rehearse::{open_rehearsal, own_cluster, play};
+use kdrill::app::rehearse::{open_rehearsal, own_cluster};
 use kdrill::rehearsal::{Mode, Verdict};
 use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};
@@ -126,7 +126,7 @@ fn an_incident_pages_on_a_cluster_that_is_scraped_once_a_minute() {
     let incident = Source::Embedded("one-lagging-reader".to_owned());
     let scenario = own_cluster::open(&incident, &sandbox.path("ours.toml"), Some(1), &[]).unwrap();
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
-    play(&mut session, &[]).unwrap();
+    session.play(&[]).unwrap();
     assert!(!session.rehearsal().unwrap().pages().is_empty());
 }
 
@@ -141,7 +141,7 @@ mod slow {
                 let scenario = open(&incident, profile);
                 let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
                 session.set_mode(Mode::Operator);
-                let played = play(&mut session, &scenario.playbook.solution.lines);
+                let played = session.play(&scenario.playbook.solution.lines);
                 let is_won = matches!(session.verdict(), Verdict::Won { .. });
                 assert!(played.is_ok() && is_won, "{incident}, {profile}");
                 let first = session.rehearsal().unwrap().pages()[0];

@@ -1,7 +1,7 @@
 //! Tests that every fix which an incident names wins, also in its variants, that a sound response
 //! is not penalized, and that the debrief's causal chain agrees with the timeline.
 
-use kdrill::app::rehearse::{open_rehearsal, play};
+use kdrill::app::rehearse::open_rehearsal;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::rehearsal::{Mode, Verdict};
@@ -72,7 +72,7 @@ fn variant_with_fixes(incident: &str, variant: u64) -> Scenario {
 fn played(scenario: &Scenario, lines: &[ScriptLine]) -> Session {
     let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
     session.set_mode(Mode::Operator);
-    play(&mut session, lines).expect("valid commands");
+    session.play(lines).expect("valid commands");
     session
 }
 

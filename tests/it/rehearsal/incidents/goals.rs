@@ -1,7 +1,6 @@
 //! Tests that a rehearsal's goal cannot be met by removing the client or the backlog that it
 //! measures.
 
-use kdrill::app::rehearse::play;
 use kdrill::rehearsal::{Verdict, script};
 use kdrill::session::Memory;
 
@@ -59,7 +58,7 @@ fn wins(metric: &str, solution: &[&str], commands: &[&str]) -> bool {
     let text = format!("{BEHIND}solution = {solution:?}\n{goal}");
     let mut session = open_text(&text, Memory::ForwardsOnly);
     let lines = script::parse(&timed(commands).join("\n")).expect("a script");
-    play(&mut session, &lines).expect("valid commands");
+    session.play(&lines).expect("valid commands");
     assert!(session.rehearsal().is_some_and(|it| !it.pages().is_empty()));
     matches!(session.verdict(), Verdict::Won { .. })
 }

@@ -1,6 +1,5 @@
 //! Tests, over all incidents, how one more command changes the score of the reference solution.
 
-use kdrill::app::rehearse::play;
 use kdrill::rehearsal::{Mode, script};
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
@@ -91,7 +90,7 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
             command: command.to_owned(),
         });
         let mut session = paged.clone();
-        let _invalid_after_a_deletion = play(&mut session, &lines);
+        let _invalid_after_a_deletion = session.play(&lines);
         session.debrief().expect("a rehearsal")
     };
     let reference = with("true").score;
@@ -138,7 +137,7 @@ fn check_pauses(tier: Tier, variant: u64) {
         let with = |more: &str| {
             let lines = [solution.clone(), script::parse(more).expect("a script")].concat();
             let mut session = paged.clone();
-            play(&mut session, &lines).expect("valid lines");
+            session.play(&lines).expect("valid lines");
             session.debrief().expect("a rehearsal")
         };
         let reference = with("at page+1s true").score;

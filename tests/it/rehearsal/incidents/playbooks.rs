@@ -1,6 +1,6 @@
 //! Tests that ordinary playbooks win, as scripts and as runbooks, and what a command costs.
 
-use kdrill::app::rehearse::{begin, play};
+use kdrill::app::rehearse::begin;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
@@ -65,7 +65,7 @@ fn scripted(sandbox: &Sandbox, arguments: &str, script: &str) -> Value {
 fn assert_undone_setting_is_free(incident: &str) {
     let scenario = game(incident, 0);
     let mut session = begin(&scenario, None).expect("a page");
-    play(&mut session, solution(&scenario)).expect("valid commands");
+    session.play(solution(&scenario)).expect("valid commands");
     let won = session.now().as_seconds() as u64;
     let alter = "kafka-configs.sh --alter --broker-defaults";
     let mut lines: Vec<_> = solution(&scenario)
