@@ -224,6 +224,23 @@ fn only_a_markdown_debrief_escapes_markup_and_its_cause_follows_the_score() {
 }
 
 #[test]
+fn a_script_gets_the_same_debrief_with_and_without_a_mode() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("night.toml", NIGHT);
+    sandbox.write("acts.txt", [START, DIAGNOSE].concat());
+    for (format, parts) in [
+        ("text", ["Diagnosis: broker-down", "## Comparison"]),
+        ("json", ["\"summary\"", "\"reference solution\""]),
+    ] {
+        let line = format!("rehearse night.toml --script acts.txt --format {format}");
+        let debrief = sandbox.run(&line, 0).out;
+        assert!(parts.iter().all(|it| debrief.contains(it)), "{debrief}");
+        let practice = sandbox.run(&format!("{line} --mode practice"), 0).out;
+        assert_eq!(debrief, practice);
+    }
+}
+
+#[test]
 fn stopping_the_client_that_the_fix_changes_is_containment() {
     let text = NIGHT.replace(
         "solution = [",

@@ -344,7 +344,7 @@ fn a_script_is_practice_unless_a_mode_is_given() {
     );
     let line = "rehearse night.toml --script acts.txt --format json";
     let practice = sandbox.run(line, 0).json();
-    assert!(practice.get("mode").is_none() && practice["deeds"][0]["kind"] == "acted");
+    assert!(practice["mode"] == "practice" && practice["deeds"][0]["kind"] == "acted");
     let operator = sandbox
         .run(&format!("{line} --mode operator"), 0)
         .has("was refused")
