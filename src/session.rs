@@ -517,7 +517,8 @@ impl Session {
                 .map(|()| String::new())
                 .map_err(|text| output::refusal(&text, line)),
             _ => Ok(completed(command, simulation.config())
-                .unwrap_or_else(|| action::words(command, simulation.config()))),
+                .or_else(|| action::words(command, simulation.config()))
+                .unwrap_or_else(|| line.to_owned())),
         }
     }
 

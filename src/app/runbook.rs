@@ -267,7 +267,13 @@ impl Stage {
 
     /// When a runbook begins unless it waits for a page: `at`, or soon after the last fault.
     fn start(&self, at: Option<SimSpan>) -> SimSpan {
-        let last_fault = self.scenario.setup.timeline.iter().map(|(at, _)| *at).max();
+        let last_fault = self
+            .scenario
+            .config
+            .timeline
+            .iter()
+            .map(|(at, _)| *at)
+            .max();
         let settled = last_fault.unwrap_or_default().since(SimTime::ZERO) + run::SETTLING;
         at.unwrap_or(settled).min(self.scenario.config.duration)
     }

@@ -11,7 +11,7 @@ use super::problem::{CommandProblem, Problem};
 use crate::secrets::masked;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::command::operation::{Deferred, Operation, Step};
+use crate::sim::command::operation::{Deferred, Operation};
 use crate::sim::config::Peer;
 
 impl Resolver<'_> {
@@ -30,9 +30,13 @@ impl Resolver<'_> {
                 return Err(Problem::new(message, 0..self.place.end));
             }
         };
-        let mut clients: Vec<_> = operation.steps.iter().flat_map(Step::endpoints).collect();
+        let mut clients: Vec<_> = operation
+            .commands
+            .iter()
+            .flat_map(Command::endpoints)
+            .collect();
         clients.retain(|peer| !matches!(peer, Peer::Broker(_)));
-        let step = Step::Deferred(Deferred {
+        let step = Command::Deferred(Deferred {
             resolve: resolve_now,
             clients,
         });

@@ -4,8 +4,9 @@
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
+use crate::sim::command::Command;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, Rollback, Target};
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -77,7 +78,7 @@ impl Resolver<'_> {
         deploy.rollback = Some(rollback);
         let operation = Operation {
             line,
-            steps: vec![Step::Deploy(deploy)],
+            commands: vec![Command::Deploy(deploy)],
             duration: None,
         };
         Ok(Parsed::Operation(operation, None))
@@ -87,7 +88,7 @@ impl Resolver<'_> {
         let (deploy, line) = self.deploy_with_line(name, changes)?;
         let operation = Operation {
             line,
-            steps: vec![Step::Deploy(deploy)],
+            commands: vec![Command::Deploy(deploy)],
             duration: None,
         };
         Ok(Parsed::Operation(operation, None))

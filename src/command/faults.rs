@@ -4,7 +4,7 @@
 use crate::kafka::acl;
 use crate::sim::command::deploy::Target;
 use crate::sim::command::operation::{
-    Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
+    Address, AddressFault, Credential, Operation, RequestDelay, Validity,
 };
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{DURATION_MAX, Peer};
@@ -38,8 +38,8 @@ pub(super) const PERMANENT: Lasting = Lasting { duration: None };
 
 impl Resolver<'_> {
     /// Wraps `steps` in an operation, or in a plain `Command` if one suffices.
-    pub(super) fn operation(&self, steps: Vec<Step>, Lasting { duration }: Lasting) -> Resolved {
-        if let ([Step::Command(command)], None) = (steps.as_slice(), duration) {
+    pub(super) fn operation(&self, steps: Vec<Command>, Lasting { duration }: Lasting) -> Resolved {
+        if let ([command], None) = (steps.as_slice(), duration) {
             return Ok(command.clone().into());
         }
         if duration.is_some_and(|it| it == SimSpan::ZERO || it > DURATION_MAX) {
@@ -65,14 +65,14 @@ impl Resolver<'_> {
         let line = kept.join(" ");
         let operation = Operation {
             line,
-            steps,
+            commands: steps,
             duration,
         };
         Ok(Parsed::Operation(operation, None))
     }
 
     pub(super) fn lasting(&self, command: Command, lasting: Lasting) -> Resolved {
-        self.operation(vec![Step::Command(command)], lasting)
+        self.operation(vec![command], lasting)
     }
 
     /// Gives a command to a producer, or to each instance of one with a `count`.
@@ -86,7 +86,7 @@ impl Resolver<'_> {
             Some(Target::Producers(instances)) => instances,
             _ => vec![self.producer(name)?],
         };
-        let steps = producers.into_iter().map(|it| Step::Command(command(it)));
+        let steps = producers.into_iter().map(|it| command(it));
         self.operation(steps.collect(), lasting)
     }
 
@@ -94,7 +94,7 @@ impl Resolver<'_> {
         &self,
         target: &str,
         lasting: Lasting,
-        step: impl Fn(BrokerIndex) -> Step,
+        step: impl Fn(BrokerIndex) -> Command,
     ) -> Resolved {
         self.operation(
             self.brokers(target)?.into_iter().map(step).collect(),
@@ -103,9 +103,7 @@ impl Resolver<'_> {
     }
 
     fn broker_fault(&self, target: &str, fault: BrokerFault, lasting: Lasting) -> Resolved {
-        self.on_brokers(target, lasting, |broker| {
-            Step::Command(Command::Broker(broker, fault))
-        })
+        self.on_brokers(target, lasting, |broker| Command::Broker(broker, fault))
     }
 
     pub(super) fn broker_verb(&self, verb: BrokerVerb) -> Resolved {
@@ -133,17 +131,17 @@ impl Resolver<'_> {
             BrokerVerb::Fence(target) => (target, BrokerFault::Fence, PERMANENT),
             BrokerVerb::Restart { target, roll } => {
                 let step = if roll {
-                    Step::RestartInTurn
+                    Command::RestartInTurn
                 } else {
-                    Step::Restart
+                    Command::RestartBroker
                 };
                 return self.on_brokers(&target.brokers, PERMANENT, step);
             }
             BrokerVerb::Heap { target, size, roll } => {
                 let steps = |it| {
                     [
-                        Some(Step::ResizeHeap(it, size)),
-                        roll.then_some(Step::Roll(it)),
+                        Some(Command::ResizeHeap(it, size)),
+                        roll.then_some(Command::Roll(it)),
                     ]
                 };
                 let brokers = self.brokers(&target.brokers)?.into_iter();
@@ -170,8 +168,9 @@ impl Resolver<'_> {
             DiskVerb::Full(it) => (it.target, BrokerFault::DiskFull, it.lasting),
             DiskVerb::Heal(target) => (target, BrokerFault::DiskHeal, PERMANENT),
             DiskVerb::Resize { target, size } => {
-                return self
-                    .on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeDisk(it, size));
+                return self.on_brokers(&target.brokers, PERMANENT, |it| {
+                    Command::ResizeDisk(it, size)
+                });
             }
         };
         self.broker_fault(&target.brokers, fault, lasting)
@@ -201,9 +200,13 @@ impl Resolver<'_> {
                 ends,
                 timeout,
                 lasting,
-            } => return self.on_links(&ends, lasting, |(a, b)| Step::IdleTimeout(a, b, timeout.0)),
+            } => {
+                return self.on_links(&ends, lasting, |(a, b)| {
+                    Command::IdleTimeout(a, b, timeout.0)
+                });
+            }
         };
-        let step = |(a, b)| Step::Command(Command::Link(a, b, fault));
+        let step = |(a, b)| Command::Link(a, b, fault);
         self.on_links(&ends, lasting, step)
     }
 
@@ -211,7 +214,7 @@ impl Resolver<'_> {
         &self,
         ends: &Ends,
         lasting: Lasting,
-        step: impl Fn((Peer, Peer)) -> Step,
+        step: impl Fn((Peer, Peer)) -> Command,
     ) -> Resolved {
         self.operation(self.links(ends)?.into_iter().map(step).collect(), lasting)
     }
@@ -224,7 +227,7 @@ impl Resolver<'_> {
         };
         let from = self.peer(&from)?;
         self.operation(
-            vec![Step::DelayRequest(RequestDelay { api, from, to, by })],
+            vec![Command::DelayRequest(RequestDelay { api, from, to, by })],
             PERMANENT,
         )
     }
@@ -274,14 +277,14 @@ impl Resolver<'_> {
         };
         let steps = addresses
             .into_iter()
-            .map(|it| Step::Address(it, clients, fault));
+            .map(|it| Command::Address(it, clients, fault));
         self.operation(steps.collect(), lasting)
     }
 
     pub(super) fn scrape_verb(&self, verb: ScrapeVerb) -> Resolved {
-        let (args, step, lasting): (_, fn(Peer) -> Step, _) = match verb {
-            ScrapeVerb::Fail(it) => (it.target, Step::FailScrapes, it.lasting),
-            ScrapeVerb::Heal(args) => (args, Step::HealScrapes, PERMANENT),
+        let (args, step, lasting): (_, fn(Peer) -> Command, _) = match verb {
+            ScrapeVerb::Fail(it) => (it.target, Command::FailScrapes, it.lasting),
+            ScrapeVerb::Heal(args) => (args, Command::HealScrapes, PERMANENT),
         };
         if let Some(brokers) = self.several_brokers(&args.process) {
             let steps = brokers?.into_iter().map(|it| step(Peer::Broker(it)));
@@ -304,7 +307,7 @@ impl Resolver<'_> {
             CredentialsVerb::Renew { principal } => (principal, Validity::Valid, PERMANENT),
         };
         self.operation(
-            vec![Step::Credential(
+            vec![Command::Credential(
                 Credential::Sasl(principal(&name)),
                 validity,
             )],
@@ -319,11 +322,11 @@ impl Resolver<'_> {
         };
         let are_ids = owner.split(',').all(|id| id.parse::<u32>().is_ok());
         if owner == "*" || owner.starts_with(RACK) || is_role(&owner) || are_ids {
-            let step = |it| Step::Credential(Credential::BrokerCertificate(it), validity);
+            let step = |it| Command::Credential(Credential::BrokerCertificate(it), validity);
             return self.on_brokers(&owner, lasting, step);
         }
         let credential = Credential::ClientCertificate(principal(&owner));
-        self.operation(vec![Step::Credential(credential, validity)], lasting)
+        self.operation(vec![Command::Credential(credential, validity)], lasting)
     }
 
     /// Broker ids, a role, `rack:NAME` or `*`.

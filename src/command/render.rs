@@ -12,10 +12,10 @@ use super::tools::topics::{self, create};
 use super::tools::{consumer_groups, get_offsets, leader_election, query, transactions};
 use super::units::{show_byte_rate, show_duration, show_millionths};
 
-/// The line that [`super::parse`] reads as this command.
+/// The canonical line of this command; `None` if only its operation has one.
 #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-pub fn render(command: &Command, names: &Names) -> String {
-    match command {
+pub fn render(command: &Command, names: &Names) -> Option<String> {
+    Some(match command {
         Command::Broker(broker, fault) => broker_line(&names.broker_name(*broker), *fault),
         Command::KillCoordinator(kill) => coordinator_line(kill),
         Command::Link(a, b, fault) => {
@@ -98,7 +98,8 @@ pub fn render(command: &Command, names: &Names) -> String {
             names.producer_name(*producer),
             show_millionths(*micro_records_per_second)
         ),
-    }
+        _ => return None,
+    })
 }
 
 fn follow_line(key: &str, record: Option<u32>) -> String {

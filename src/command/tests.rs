@@ -511,13 +511,13 @@ fn a_quota_parses_from_kafka_configs_syntax_and_renders_in_short_form() {
         }
     );
     let short = "kafka-configs.sh --alter --client shop --add-config producer_byte_rate=1048576";
-    assert_eq!(render(&command, &names()), short);
+    assert_eq!(render(&command, &names()).unwrap(), short);
 }
 
 proptest! {
     #[test]
     fn every_command_reads_back_from_its_line(command in any_command()) {
-        let line = render(&command, &names());
+        let line = render(&command, &names()).unwrap();
         prop_assert_eq!(parse(&line, &names()), Ok(command), "{}", line);
     }
 

@@ -33,7 +33,8 @@ pub(crate) mod topics;
 pub(super) mod transactions;
 
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 
 use super::faults::PERMANENT;
 use super::names::Names;
@@ -164,7 +165,7 @@ impl Resolver<'_> {
     /// A tool's change. If `output` fails, the steps are not applied.
     fn change(
         &self,
-        steps: Vec<Step>,
+        steps: Vec<Command>,
         output: impl Fn(&Simulation) -> Result<Reply, String> + 'static,
     ) -> Result<Parsed, Problem> {
         let mut parsed = self.operation(steps, PERMANENT)?;
@@ -178,5 +179,8 @@ impl Resolver<'_> {
 /// The line that parses to this action.
 pub fn render_action(action: &Operation, names: &Names) -> String {
     let line = || action.line.clone();
-    action.command().map_or_else(line, |it| render(it, names))
+    action
+        .command()
+        .and_then(|it| render(it, names))
+        .unwrap_or_else(line)
 }

@@ -11,7 +11,6 @@ use crate::insight::observation::real_clients::Contents;
 use crate::insight::verdict::expect::judge::Judge;
 use crate::insight::verdict::expect::judge::blind_spots::Circumstances;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::SimTime;
 
@@ -60,14 +59,12 @@ impl Insight {
         }
 
         self.with_judge(simulation, contents, |judge, records, insight| {
-            let stops_broker = |step: &Step| {
+            let stops_broker = |step: &Command| {
                 matches!(
                     step,
-                    Step::Command(Command::Broker(
-                        _,
-                        BrokerFault::Kill { .. } | BrokerFault::Stop
-                    )) | Step::Restart(_)
-                        | Step::RestartInTurn(_)
+                    Command::Broker(_, BrokerFault::Kill { .. } | BrokerFault::Stop)
+                        | Command::RestartBroker(_)
+                        | Command::RestartInTurn(_)
                 )
             };
             let circumstances = Circumstances {

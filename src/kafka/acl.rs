@@ -10,7 +10,7 @@ pub(crate) const CLUSTER: &str = "kafka-cluster";
 const WILDCARD: &str = "*";
 pub(crate) const ANY_USER: &str = "User:*";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display, Hash)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum ResourceType {
     Topic,
@@ -19,7 +19,7 @@ pub(crate) enum ResourceType {
     TransactionalId,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display, Hash)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum PatternType {
     Literal,
@@ -27,7 +27,7 @@ pub(crate) enum PatternType {
 }
 
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display, strum::VariantArray,
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display, strum::VariantArray, Hash,
 )]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum AclOperation {
@@ -44,7 +44,7 @@ pub(crate) enum AclOperation {
     IdempotentWrite,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display, Hash)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum Permission {
     Allow,
@@ -52,14 +52,14 @@ pub(crate) enum Permission {
 }
 
 /// The resources that an ACL applies to.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Pattern {
     pub(crate) resource: ResourceType,
     pub(crate) name: String,
     pub(crate) kind: PatternType,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Acl {
     pub(crate) pattern: Pattern,
     /// With its type: `User:app`.
@@ -257,12 +257,12 @@ impl Authorizer {
 }
 
 /// Selects ACLs to list or remove (`AclBindingFilter`). An empty list selects everything.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct AclFilter {
     pub(crate) patterns: Vec<PatternFilter>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PatternFilter {
     pub(crate) resource: ResourceType,
     pub(crate) name: String,
@@ -272,7 +272,7 @@ pub(crate) struct PatternFilter {
 }
 
 /// `--resource-pattern-type`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString, Hash)]
 #[strum(serialize_all = "UPPERCASE", ascii_case_insensitive)]
 pub(crate) enum Matching {
     Literal,

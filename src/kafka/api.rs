@@ -1,7 +1,7 @@
 //! The request types of Kafka's protocol that simulated clients send, such as Produce and Metadata.
 
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString, strum::VariantNames,
+    Clone, Copy, Debug, PartialEq, Hash, Eq, strum::Display, strum::EnumString, strum::VariantNames,
 )]
 #[strum(ascii_case_insensitive)]
 #[expect(

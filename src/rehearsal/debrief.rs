@@ -216,9 +216,11 @@ impl Debrief {
                 .timeline
                 .iter()
                 .filter(|(at, _)| *at <= now)
-                .map(|(at, command)| Moment {
-                    at: at.as_seconds(),
-                    text: action::words(command, config),
+                .filter_map(|(at, operation)| {
+                    Some(Moment {
+                        at: at.as_seconds(),
+                        text: action::words(operation.command()?, config)?,
+                    })
                 })
                 .collect(),
             warnings: insight

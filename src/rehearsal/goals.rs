@@ -14,7 +14,6 @@ use crate::insight::observation::metrics::MetricId;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
@@ -61,9 +60,13 @@ pub(super) struct Exemptions {
 
 impl Exemptions {
     pub(super) fn new(playbook: &Playbook) -> Self {
-        let steps = playbook.solution.operations.iter().flat_map(|it| &it.steps);
+        let steps = playbook
+            .solution
+            .operations
+            .iter()
+            .flat_map(|it| &it.commands);
         let stopped = steps.filter_map(|it| match *it {
-            Step::Command(Command::Producer(producer, ProducerFault::Crash)) => Some(producer),
+            Command::Producer(producer, ProducerFault::Crash) => Some(producer),
             _ => None,
         });
         Self {

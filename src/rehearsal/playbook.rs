@@ -9,7 +9,7 @@ use crate::insight::observation::monitor::RuleId;
 use crate::insight::verdict::expect::expectation::{Bound, EventCheck};
 use crate::insight::verdict::expect::spec::{Across, Options};
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
+use crate::sim::command::operation::{BROKER_START, Operation, Verb};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -44,7 +44,7 @@ pub struct Playbook {
     pub(crate) causes: Vec<(String, String)>,
     pub(crate) escalations: Vec<Escalation>,
     /// The steps of the timeline that are no part of the incident.
-    pub(crate) routine: Vec<Step>,
+    pub(crate) routine: Vec<Command>,
     /// The reference solution.
     pub solution: Script,
     /// A common fix that does not work.
@@ -104,13 +104,13 @@ impl Playbook {
     }
 
     /// The steps of the solution, and of the commands that the playbook requires.
-    pub(crate) fn prescribed(&self) -> impl Iterator<Item = &Step> {
+    pub(crate) fn prescribed(&self) -> impl Iterator<Item = &Command> {
         let required = self.steps.iter().flat_map(PlaybookStep::operations);
         self.solution
             .operations
             .iter()
             .chain(required)
-            .flat_map(|it| &it.steps)
+            .flat_map(|it| &it.commands)
     }
 
     /// Whether the solution or a step has a command with this meaning.
@@ -126,7 +126,7 @@ impl Playbook {
     /// [`Self::calls_for`] where the host has no fault. Starting a broker is no reason to restart
     /// it while it is healthy.
     pub(super) fn calls_for_on_healthy(&self, typed: &Meaning) -> bool {
-        let is_restart = |step: &Step| matches!(step, Step::Restart(_));
+        let is_restart = |step: &Command| matches!(step, Command::RestartBroker(_));
         self.calls_for(typed)
             && (typed.verb != Verb::RestartBroker || self.prescribed().any(is_restart))
     }
@@ -174,14 +174,11 @@ pub struct Script {
 }
 
 pub(crate) fn brokers_stopped(operation: &Operation) -> usize {
-    let stops = operation.steps.iter().filter(|step| {
+    let stops = operation.commands.iter().filter(|step| {
         matches!(
             step,
-            Step::Restart(_)
-                | Step::Command(Command::Broker(
-                    _,
-                    BrokerFault::Stop | BrokerFault::Kill { .. }
-                ))
+            Command::RestartBroker(_)
+                | Command::Broker(_, BrokerFault::Stop | BrokerFault::Kill { .. })
         )
     });
     stops.count()

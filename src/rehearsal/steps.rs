@@ -5,8 +5,8 @@ use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
 use super::{StepState, inspection};
 use crate::insight::Insight;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::SimTime;
 
@@ -93,10 +93,13 @@ pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
 
 fn has_any(entry: &Entry, operations: &[Operation]) -> bool {
     let commands: Vec<_> = operations.iter().filter_map(Operation::command).collect();
-    let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
+    let mut steps = entry.operation.iter().flat_map(|it| &it.commands);
     steps.any(|step| match *step {
-        Step::Command(ref command) => commands.contains(&command),
-        Step::Restart(broker) => commands.contains(&&Command::Broker(broker, BrokerFault::Stop)),
-        _ => false,
+        Command::RestartBroker(broker)
+            if commands.contains(&&Command::Broker(broker, BrokerFault::Stop)) =>
+        {
+            true
+        }
+        _ => commands.contains(&step),
     })
 }

@@ -112,7 +112,7 @@ impl<W: Write> Trace<W> {
         if let Event::Fact(Fact::CommandApplied(command) | Fact::CommandRefused { command, .. }) =
             event
         {
-            line = line.with("command", render(command, names));
+            line = line.maybe(render(command, names), |line, it| line.with("command", it));
         }
         writeln!(self.out, "{}", line.json())
     }

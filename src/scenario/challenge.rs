@@ -104,7 +104,7 @@ impl Challenge {
             let mut listed = self.commands.iter().flat_map(|it| &it.1);
             listed.any(|it| it.is_example_of(typed))
         };
-        (deploys.len() == operation.steps.len() && deploys.iter().all(is_of_settings))
+        (deploys.len() == operation.commands.len() && deploys.iter().all(is_of_settings))
             || meanings.iter().all(is_listed)
     }
 }

@@ -77,17 +77,20 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> 
         return false;
     }
     let mut wanted = essence(original);
-    wanted.timeline.extend(
+    let timeline = &mut Arc::make_mut(&mut wanted.config).timeline;
+    timeline.extend(
         typed
             .iter()
             .map(|it| (it.at, Operation::clone(&it.operation))),
     );
-    wanted.timeline.stable_sort_by_key(|(at, _)| *at);
+    timeline.stable_sort_by_key(|(at, _)| *at);
     // Commands after the end of the run never execute.
     let end = SimTime::ZERO + wanted.config.duration;
     let mut read = essence(read);
     for setup in [&mut wanted, &mut read] {
-        setup.timeline.retain(|(at, _)| *at <= end);
+        Arc::make_mut(&mut setup.config)
+            .timeline
+            .retain(|(at, _)| *at <= end);
     }
     read == wanted
 }
@@ -101,7 +104,6 @@ pub(crate) fn is_same_run(one: &Scenario, other: &Scenario) -> bool {
 fn essence(setup: &Setup) -> Setup {
     let mut setup = setup.clone();
     let config = Arc::make_mut(&mut setup.config);
-    config.timeline.clear();
     // The commands that add topics and producers already carry their indexes.
     config.forget_added();
 
@@ -132,7 +134,7 @@ impl Timeline {
         // Commands may name partitions that other commands add.
         let mut names = scenario.names();
         let end = SimTime::ZERO + scenario.config.duration;
-        let timeline = scenario.setup.timeline.iter();
+        let timeline = scenario.config.timeline.iter();
         let commands = timeline.clone().map(|(_, command)| command);
         for command in commands
             .chain(typed.iter().map(|it| &*it.operation))

@@ -192,7 +192,6 @@ impl Scenario {
     /// The same scenario without its faults and other commands.
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();
-        healthy.setup.timeline.clear();
         healthy.edit_config(|config| config.timeline.clear());
         healthy
     }

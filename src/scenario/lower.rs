@@ -55,7 +55,6 @@ use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
-use crate::sim::command::operation::commands_of;
 use crate::sim::config::environment::Environment;
 use crate::sim::config::focus::Focus;
 use crate::sim::config::{
@@ -198,23 +197,22 @@ fn lower_run(
     let timeline = timeline::timeline(&mut world, root, &mut config);
     environment::default_acls(&mut world, root, &config);
     environment::check_protocols(&mut world, root, &config);
-    config.timeline = commands_of(&timeline);
-    let bursts = timeline.iter().filter_map(|(_, it)| it.burst());
-    if let Err(why) = config.check_buffer_limit(bursts) {
+    config.timeline = timeline;
+    if let Err(why) = config.check_buffer_limit([]) {
         world.problem(Problem::new(why));
     }
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let mut translated = None;
     let (root, naming) = prometheus::lower(&mut world, root, &mut translated, config.sample);
-    let playbook = rehearsal::playbook(&mut world, root, &config, &timeline);
+    let playbook = rehearsal::playbook(&mut world, root, &config, &config.timeline);
     // A further warning could change the verdict of a rehearsal or a challenge.
     let is_watched = playbook.is_none() && root.table("challenge").is_none();
     let mut optional_history = topic::histories(&mut world, root, &mut config, declared);
     optional_history.retain(|_| is_watched);
     let moved = key_tracking::moved(
         &optional_history,
-        timeline.iter().map(|(_, it)| it),
+        config.timeline.iter().map(|(_, it)| it),
         &config,
     );
     key_tracking::track(&mut config, &moved);
@@ -225,7 +223,6 @@ fn lower_run(
     let shell = shell::lower(&mut world, root, &config);
     let mut setup = Setup {
         config: Arc::new(config),
-        timeline,
         initial_leaders: std::mem::take(&mut world.initial_leaders),
         environment: std::mem::take(&mut world.environment),
         groups: std::mem::take(&mut world.group_setup),

@@ -10,7 +10,6 @@ use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::scenario::document::short_time;
 use crate::secrets::masked;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log::segments::Retention;
@@ -106,14 +105,14 @@ impl Session {
         // Steps are counted, because the engine reports some of them in another form.
         let is_applied = |at| {
             let given = faults.iter().filter(|it| it.at == at);
-            let given = given.flat_map(|it| &it.commands[0].operation.steps);
+            let given = given.flat_map(|it| &it.commands[0].operation.commands);
             let refused = self
                 .insight
                 .commands
                 .refusals
                 .iter()
                 .filter(|it| it.at == at);
-            refused.flat_map(|it| &it.operation.steps).count() < given.count()
+            refused.flat_map(|it| &it.operation.commands).count() < given.count()
         };
         faults
             .iter()
@@ -132,7 +131,7 @@ impl Session {
         let mut faults = self.applied_faults();
         faults.retain(|fault| {
             is_late(fault.at)
-                && !matches!(fault.steps(), [Step::Command(Command::SetRate { .. })])
+                && !matches!(fault.steps(), [Command::SetRate { .. }])
                 && evidence.refusals.iter().all(|it| it.at != fault.at)
         });
         faults
@@ -169,14 +168,13 @@ impl Session {
             return Vec::new();
         }
 
-        let misses = |step: &Step| match *step {
-            Step::Command(
-                Command::Broker(broker, _) | Command::SwallowResponses { broker, .. },
-            )
-            | Step::Restart(broker)
-            | Step::RestartInTurn(broker)
-            | Step::ResizeDisk(broker, _)
-            | Step::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
+        let misses = |step: &Command| match *step {
+            Command::Broker(broker, _)
+            | Command::SwallowResponses { broker, .. }
+            | Command::RestartBroker(broker)
+            | Command::RestartInTurn(broker)
+            | Command::ResizeDisk(broker, _)
+            | Command::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
             _ => step.endpoints().iter().any(|it| idle.contains(it)),
         };
         // A client can still wait for such a broker's metadata.

@@ -16,8 +16,8 @@ use crate::remedy::repair::repair_of;
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy};
+use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Step};
 use crate::sim::command::{Command, Reassign};
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
@@ -52,8 +52,8 @@ pub(crate) enum Remainder {
 }
 
 impl Fault {
-    pub(super) fn steps(&self) -> &[Step] {
-        &self.commands[0].operation.steps
+    pub(super) fn steps(&self) -> &[Command] {
+        &self.commands[0].operation.commands
     }
 
     /// The remedy that a replay without it tests.
@@ -67,10 +67,11 @@ impl Fault {
         self.steps().iter().any(|step| {
             matches!(
                 step,
-                Step::Deploy(_)
-                    | Step::Command(
-                        SetClient { .. } | SetTopic { .. } | SetBroker { .. } | SetQuota { .. }
-                    )
+                Command::Deploy(_)
+                    | SetClient { .. }
+                    | SetTopic { .. }
+                    | SetBroker { .. }
+                    | SetQuota { .. }
             )
         })
     }
@@ -87,7 +88,7 @@ impl Fault {
     }
 
     pub(crate) fn is_roll(&self) -> bool {
-        matches!(self.steps(), [Step::RestartInTurn(_), ..])
+        matches!(self.steps(), [Command::RestartInTurn(_), ..])
     }
 
     /// How a sentence refers to it.
@@ -102,7 +103,7 @@ impl Fault {
     pub(crate) fn times(&self) -> usize {
         self.commands
             .iter()
-            .filter(|it| it.operation.steps == self.steps())
+            .filter(|it| it.operation.commands == self.steps())
             .count()
     }
 
@@ -115,7 +116,7 @@ impl Fault {
         self.end.is_some_and(|end| end < now)
             || matches!(
                 self.steps(),
-                [Step::Restart(_) | Step::RestartInTurn(_), ..]
+                [Command::RestartBroker(_) | Command::RestartInTurn(_), ..]
             )
     }
 
@@ -153,14 +154,14 @@ pub(crate) fn ended_at(faults: &[Fault], now: SimTime) -> Option<SimTime> {
 }
 
 /// The index of the fault that applied this step.
-pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Step)) -> Option<usize> {
+pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Command)) -> Option<usize> {
     // The engine reports some steps in another form, such as a restart as a stop.
     let is_exact = |fault: &Fault| fault.acts_at(at) && fault.steps().contains(step);
     let is_rewritten = |fault: &Fault| {
-        let is_indirect = |step: &Step| {
+        let is_indirect = |step: &Command| {
             matches!(
                 step,
-                Step::Restart(_) | Step::Command(Command::KillCoordinator(_))
+                Command::RestartBroker(_) | Command::KillCoordinator(_)
             )
         };
         fault.at == at && fault.steps().iter().any(is_indirect)
@@ -206,7 +207,7 @@ impl Session {
 
     /// The faults that are scheduled up to and including `end`, in time order.
     pub(crate) fn faults_until(&self, end: SimTime) -> Vec<Fault> {
-        let timeline = self.spec.scenario.setup.timeline.iter();
+        let timeline = self.spec.scenario.config.timeline.iter();
         let timeline = timeline.map(|(at, operation)| Scheduled {
             at: *at,
             line: render_action(operation, &self.names),
@@ -226,14 +227,14 @@ impl Session {
         for command in commands {
             let steps = self.resolved_steps(&command);
             let summary = match &steps[..] {
-                [Step::Command(it @ Command::Reassign(Reassign::Execute { .. }))] => {
-                    Some(action::words(it, config))
-                }
+                [it @ Command::Reassign(Reassign::Execute { .. })] => action::words(it, config),
                 _ => None,
             };
             let mut repairs = steps.iter().map(|step| match step {
                 // The rate of a consumer or pipeline is its speed, not its traffic.
-                Step::Deploy(it) if it.target.hosts().iter().any(|&host| self.consumes(host)) => {
+                Command::Deploy(it)
+                    if it.target.hosts().iter().any(|&host| self.consumes(host)) =>
+                {
                     Remedy::RollBack
                 }
                 _ => repair_of(step),
@@ -265,15 +266,15 @@ impl Session {
     /// Whether the simulation has refused its command, so that it did nothing.
     fn has_refused(&self, fault: &Fault) -> bool {
         let mut refusals = self.insight.commands.refusals.iter();
-        refusals.any(|it| it.at == fault.at && it.operation.steps == fault.steps())
+        refusals.any(|it| it.at == fault.at && it.operation.commands == fault.steps())
     }
 
     /// A command with a name such as `coordinator:GROUP` has its steps only once it is applied.
-    fn resolved_steps(&self, command: &Scheduled) -> Vec<Step> {
-        let is_kill = |it: &&Step| matches!(it, Step::Command(Command::KillCoordinator(_)));
+    fn resolved_steps(&self, command: &Scheduled) -> Vec<Command> {
+        let is_kill = |it: &&Command| matches!(it, Command::KillCoordinator(_));
         let mut applied = self.insight.steps_at(command.at);
-        match &command.operation.steps[..] {
-            [Step::Deferred(_)] => applied.cloned().collect(),
+        match &command.operation.commands[..] {
+            [Command::Deferred(_)] => applied.cloned().collect(),
             [step] if is_kill(&step) => vec![applied.find(is_kill).unwrap_or(step).clone()],
             steps => steps.to_vec(),
         }
@@ -299,7 +300,7 @@ impl Session {
                 .client_changes()
                 .into_iter()
                 .map(|deploy| {
-                    Step::Deploy(Deploy {
+                    Command::Deploy(Deploy {
                         target: deploy.target,
                         settings: Vec::new(),
                         application: ApplicationChanges::default(),
@@ -308,7 +309,7 @@ impl Session {
                 });
             let operation = Operation {
                 line: command.line.clone(),
-                steps: restarts.collect(),
+                commands: restarts.collect(),
                 duration: None,
             };
             self.simulation.submit(command.at, operation);

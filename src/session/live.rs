@@ -115,7 +115,7 @@ impl Session {
         let commands = self
             .spec
             .scenario
-            .setup
+            .config
             .timeline
             .iter()
             .filter_map(|(at, operation)| {

@@ -173,7 +173,7 @@ impl Session {
         let config = self.simulation.config();
         let describe = |operation: &Operation| {
             let release = operation
-                .steps
+                .commands
                 .iter()
                 .find_map(|it| release::words(it, config));
             release.unwrap_or_else(|| operation.line.clone())
@@ -196,9 +196,8 @@ impl Session {
             &self.insight,
             &self.simulation,
         );
-        // `Config::timeline` has only the released commands.
-        let operations = self.spec.scenario.setup.timeline.iter();
-        let operations = operations.filter(|it| it.1.command().is_none());
+        let operations = self.spec.scenario.config.timeline.iter();
+        let operations = operations.filter(|it| !it.1.command().is_some_and(Command::has_own_fact));
         let operations = operations.map(|(at, it)| (*at, describe(it)));
         for (at, text) in operations.chain(self.late_starts()) {
             if at <= self.now() {

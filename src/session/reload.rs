@@ -114,7 +114,9 @@ fn retyped<'a>(commands: &'a [Scheduled], config: &Config) -> (CommandLog, Vec<&
         let growth = operation.command().filter(|it| it.growth().is_some());
         if growth.is_some() || config.lacks_slot_for(&operation) {
             config.admit_action(&operation);
-            config.timeline.extend(growth.map(|it| (*at, it.clone())));
+            config
+                .timeline
+                .extend(growth.map(|it| (*at, it.clone().into())));
             names = Names::planned(&config);
         }
         names.follow_action(&operation);

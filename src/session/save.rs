@@ -75,10 +75,7 @@ impl Session {
     /// A temporary file beside `path` that was read back and reproduces the run.
     fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
         let mut scenario = Scenario::clone(&self.spec.scenario);
-        scenario
-            .setup
-            .timeline
-            .retain(|(at, operation)| !self.spec.omits(*at, operation));
+        scenario.edit_config(|config| config.timeline.retain(|(at, it)| !self.spec.omits(*at, it)));
         let overrides = &mut scenario.origin.overrides;
         overrides.set.extend(self.detail_overrides());
         let typed: Vec<_> = self.spec.typed().cloned().collect();

@@ -169,7 +169,7 @@ impl Backend for Session {
         let meaning = Meaning::change(Verb::ResizeDisk).on([Peer::Broker(broker)]);
         let on_disk = |fault| Operation::from(Command::Broker(broker, fault));
         let no_steps = Operation {
-            steps: Vec::new(),
+            commands: Vec::new(),
             ..on_disk(BrokerFault::DiskHeal)
         };
         self.check_real(&no_steps, line)?;

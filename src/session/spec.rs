@@ -92,7 +92,7 @@ impl RunSpec {
 impl Session {
     /// The times of the timeline's commands that are not left out.
     pub(crate) fn timeline_times(&self) -> impl Iterator<Item = SimTime> {
-        let timeline = self.spec.scenario.setup.timeline.iter();
+        let timeline = self.spec.scenario.config.timeline.iter();
         timeline
             .filter(|(at, operation)| !self.spec.omits(*at, operation))
             .map(|(at, _)| *at)
@@ -103,7 +103,7 @@ impl Session {
     pub(super) fn detail_overrides(&self) -> Vec<String> {
         let scenario = &self.spec.scenario;
         let timeline = scenario
-            .setup
+            .config
             .timeline
             .iter()
             .filter(|(at, it)| *at <= self.end() && !self.spec.omits(*at, it));

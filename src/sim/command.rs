@@ -10,6 +10,7 @@ pub(crate) mod property;
 pub(crate) mod tool;
 mod topics;
 
+use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::listeners;
@@ -22,6 +23,10 @@ use crate::sim::ids::{
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 
+use deploy::Deploy;
+use operation::{Address, AddressFault, Credential, Deferred, RequestDelay, Validity};
+use tool::{GroupReset, ToolProducer};
+
 pub use groups::{
     DryRun, GroupDetail, GroupScope, GroupsInquiry, OffsetTime, OffsetsInquiry, ResetOffsets,
     ResetTo, TopicFilter,
@@ -29,7 +34,8 @@ pub use groups::{
 pub use inspect::{DumpDepth, Inspection, LogPath};
 pub use topics::{IfNeedless, Layout, NewTopic};
 
-/// One action applied to the simulation at one instant.
+/// One action applied to the simulation at one instant. Add new variants last: a variant's index is
+/// part of the digest.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command {
     /// Injects or clears a fault at a broker.
@@ -170,9 +176,85 @@ pub enum Command {
     CreateTopic(NewTopic),
     /// Deletes the named topic with all its records (`kafka-topics.sh --delete`).
     DeleteTopic(String, IfNeedless),
+
+    // The following are described by the line of their operation.
+    /// A controlled shutdown, if the broker is running, and a start.
+    RestartBroker(BrokerIndex),
+    /// Starts a broker, as soon as it has stopped.
+    StartWhenDown(BrokerIndex),
+    /// Clears one fault of a link and keeps the others.
+    RevertLink(Peer, Peer, LinkFault),
+    /// Returns a disk to its configured `append-rate`.
+    RevertDiskRate(BrokerIndex),
+    /// Gives a disk this many bytes.
+    ResizeDisk(BrokerIndex, u64),
+    /// Gives a heap this many bytes, from the next start on.
+    ResizeHeap(BrokerIndex, u64),
+    /// Adds a broker to the rolling restart that follows a change of its heap.
+    Roll(BrokerIndex),
+    /// A [`Command::RestartBroker`] that waits for earlier ones of its kind, and for every ISR to be full.
+    RestartInTurn(BrokerIndex),
+    /// Ends a producer's burst, and returns it to its previous rate.
+    RevertRate(ProducerIndex),
+    DelayRequest(RequestDelay),
+    /// Sets or removes the middlebox between two endpoints.
+    IdleTimeout(Peer, Peer, Option<SimSpan>),
+    /// Returns a link to its configured middlebox.
+    RevertIdleTimeout(Peer, Peer),
+    /// Breaks or restores an address, for the clients that the peer stands for.
+    Address(Address, Peer, Option<AddressFault>),
+    /// Breaks the metrics endpoint of a broker or a producer.
+    FailScrapes(Peer),
+    HealScrapes(Peer),
+    Credential(Credential, Validity),
+    AddAcls(Vec<Acl>),
+    RemoveAcls(AclFilter),
+    Deploy(Deploy),
+    Produce(Box<ToolProducer>),
+    ResetGroups(GroupReset),
+    /// Sets a quota that is not simulated to the bits of an `f64`, or deletes it.
+    StoreQuota(QuotaEntity, &'static str, Option<u64>),
+    /// The only command of a line whose names are resolved when it is due.
+    Deferred(Deferred),
 }
 
 impl Command {
+    /// Whether it is reported on its own, in words, as a fact of the digest. Every other command is
+    /// reported by the line of its operation, and only its effects enter the digest.
+    pub(crate) const fn has_own_fact(&self) -> bool {
+        matches!(
+            self,
+            Self::Broker(..)
+                | Self::Link(..)
+                | Self::SwallowResponses { .. }
+                | Self::Inject { .. }
+                | Self::AddPartitions { .. }
+                | Self::Inquire(_)
+                | Self::Producer(..)
+                | Self::SetClient { .. }
+                | Self::SetRate { .. }
+                | Self::Consumer(..)
+                | Self::Group(..)
+                | Self::SetConsumerRate { .. }
+                | Self::SetQuota { .. }
+                | Self::SetTopic { .. }
+                | Self::Follow { .. }
+                | Self::ElectLeaders { .. }
+                | Self::Reassign(_)
+                | Self::AbortTransaction(_)
+                | Self::ResetOffsets(_)
+                | Self::DeleteOffsets { .. }
+                | Self::DeleteGroup(_)
+                | Self::ForceTerminate(_)
+                | Self::PlacePartitions { .. }
+                | Self::KillCoordinator(_)
+                | Self::CloneProducer { .. }
+                | Self::SetBroker { .. }
+                | Self::CreateTopic(_)
+                | Self::DeleteTopic(..)
+        )
+    }
+
     /// The configuration keys that this command sets without effect on the simulation.
     pub(crate) fn unsimulated_keys(&self, config: &Config) -> Vec<&String> {
         let (component, mut keys) = match self {

@@ -19,6 +19,7 @@ use crate::kafka::quota::Quota;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, TopicSettings};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::payload::KnownCurve;
@@ -78,8 +79,8 @@ pub struct Config {
     pub consumers: Vec<ConsumerConfig>,
     /// The initial client quotas.
     pub quotas: Vec<Quota>,
-    /// Commands with their times, in time order.
-    pub timeline: Vec<(SimTime, Command)>,
+    /// Command lines with their times, in time order.
+    pub timeline: Vec<(SimTime, Operation)>,
     /// Cluster-wide transaction settings.
     pub transactions: TransactionConfig,
     /// The brokers that are also controllers; the first is active at time zero. Empty with
@@ -97,6 +98,12 @@ impl Config {
         let mut links = self.links.iter();
         let own = links.rfind(|it| super::command::property::joins((it.a, it.b), ends));
         own.map_or(self.link, |it| it.link)
+    }
+
+    /// Each command of the timeline, with its time.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = (SimTime, &Command)> {
+        let timeline = self.timeline.iter();
+        timeline.flat_map(|(at, it)| it.commands.iter().map(|command| (*at, command)))
     }
 
     /// Whether any producer is transactional.
@@ -126,7 +133,7 @@ impl Config {
 
     /// A topic's highest partition count, initially or by any command in the timeline.
     pub fn partitions_planned(&self, topic: TopicIndex) -> u32 {
-        let growths = self.timeline.iter().filter_map(|(_, c)| c.growth());
+        let growths = self.commands().filter_map(|(_, it)| it.growth());
         let of_topic = growths.filter(|(grown, _)| *grown == topic);
         let planned = of_topic.map(|(_, partitions)| partitions).max();
         self.partitions_of(topic).max(planned.unwrap_or(0))

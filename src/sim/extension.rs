@@ -17,7 +17,6 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex,
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
 
-use crate::sim::command::operation::Operation;
 use crate::sim::fact::symptom::Symptom;
 
 /// Everything that a simulation is built from.
@@ -25,8 +24,6 @@ use crate::sim::fact::symptom::Symptom;
 #[non_exhaustive]
 pub struct Setup {
     pub(crate) config: Arc<Config>,
-    /// The full timeline, in time order. `Config::timeline` lists only its commands.
-    pub(crate) timeline: Vec<(SimTime, Operation)>,
     /// Each partition's leader at time zero, for topics that override the preferred leaders.
     pub(crate) initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     pub(crate) environment: Environment,
@@ -38,9 +35,7 @@ pub struct Setup {
 
 impl From<Arc<Config>> for Setup {
     fn from(config: Arc<Config>) -> Self {
-        let commands = config.timeline.iter().cloned();
         Self {
-            timeline: commands.map(|(at, command)| (at, command.into())).collect(),
             initial_leaders: SortedMap::new(),
             environment: Environment::default(),
             groups: groups::GroupSetup::default(),

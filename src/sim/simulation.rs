@@ -204,8 +204,8 @@ impl Simulation {
 
         simulation.apply_group_setup(&setup.groups);
         match setup.external {
-            Some(producer) => simulation.admit_real_clients(producer, &setup.timeline),
-            None => simulation.submit_timeline(&setup.timeline, SimSpan::ZERO),
+            Some(producer) => simulation.admit_real_clients(producer, &setup.config.timeline),
+            None => simulation.submit_timeline(&setup.config.timeline, SimSpan::ZERO),
         }
         simulation.start_clients();
         simulation
@@ -304,7 +304,7 @@ impl Simulation {
     pub(crate) fn cancel(&mut self, at: SimTime, operation: &Operation) {
         for (due, submitted) in &mut self.actions {
             if *due == at && **submitted == *operation {
-                Arc::make_mut(submitted).steps.clear();
+                Arc::make_mut(submitted).commands.clear();
             }
         }
     }

@@ -44,7 +44,7 @@ pub(super) struct Outcome {
 impl Drill {
     /// The runs of a scenario whose own duration is `length`.
     pub(super) fn of(scenario: &Scenario, length: SimSpan, max_time: SimSpan) -> Vec<Self> {
-        let first_command = scenario.setup.timeline.iter().map(|(at, _)| *at).min();
+        let first_command = scenario.config.timeline.iter().map(|(at, _)| *at).min();
         // A rehearsal without a timeline has its fault in its configuration.
         let rehearsal = Some(&scenario.playbook).filter(|it| !it.victory.is_empty());
         let fault = first_command.or(rehearsal.map(|it| it.begins));

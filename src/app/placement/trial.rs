@@ -89,7 +89,7 @@ impl<'a> Trial<'a> {
             format!("it is invalid there: {first}")
         })?;
         let mut session = Session::open(loaded.clone(), Memory::ForwardsOnly);
-        for (at, _) in &loaded.setup.timeline {
+        for (at, _) in &loaded.config.timeline {
             let _never_stopped = session.run_to("trying the faults", *at);
             check_timeline(&session)?;
         }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::scenario::Scenario;
-use crate::sim::command::operation::commands_of;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -23,20 +22,19 @@ pub(super) fn split(
     let config = Arc::make_mut(&mut saved.config);
     let end = SimTime::ZERO + config.duration;
     let mut planned = original
-        .setup
+        .config
         .timeline
         .iter()
         .filter(|(at, _)| *at <= end)
         .peekable();
     let mut journal = Journal::new();
-    saved.setup.timeline.retain(|entry| {
+    config.timeline.retain(|entry| {
         let stays = planned.next_if_eq(&entry).is_some();
         if !stays {
             journal.push_back((entry.0, render_action(&entry.1, &names)));
         }
         stays
     });
-    config.timeline = commands_of(&saved.setup.timeline);
     if planned.next().is_some()
         || saved.title != original.title
         || config.first_producers().len() != original.config.first_producers().len()
@@ -53,7 +51,7 @@ pub(super) fn split(
     consumers.truncate(original.config.consumers.len());
     config.forget_added();
     config.consumers = consumers;
-    let timeline = &original.setup.timeline;
+    let timeline = &original.config.timeline;
     while let Some((_, action)) = timeline.iter().find(|(_, one)| config.lacks_slot_for(one)) {
         config.admit_action(action);
     }

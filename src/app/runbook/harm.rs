@@ -18,7 +18,7 @@ use crate::rehearsal::script::ScriptLine;
 use crate::report::summary::{Mark, SummaryTable};
 use crate::scenario::{Overrides, Scenario};
 use crate::session::{Memory, Session};
-use crate::sim::command::operation::Step;
+use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -51,14 +51,13 @@ const fn exceeds(records: u64, anyway: u64) -> bool {
 fn unsimulated(session: &Session) -> Vec<String> {
     let mut keys = SortedSet::<&str>::new();
     let commands = session.journal().iter();
-    for step in commands.flat_map(|it| &it.operation.steps) {
+    for step in commands.flat_map(|it| &it.operation.commands) {
         match step {
-            Step::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
-            Step::Command(command) => {
-                let own = command.unsimulated_keys(session.simulation().config());
+            Command::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
+            _ => {
+                let own = step.unsimulated_keys(session.simulation().config());
                 keys.extend(own.into_iter().map(String::as_str));
             }
-            _ => {}
         }
     }
 
@@ -138,7 +137,7 @@ impl Comparison<'_> {
 
     /// An incident can hide what is wrong with a cluster at all times, such as a disk that fills.
     fn healthy(&self) -> Option<&Run> {
-        self.scenario.setup.timeline.first()?;
+        self.scenario.config.timeline.first()?;
         let replay = || self.replay(&self.scenario.without_timeline(), &[]);
         self.healthy.get_or_init(replay).as_ref()
     }

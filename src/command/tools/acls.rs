@@ -16,7 +16,8 @@ use crate::kafka::acl::{
     PatternType, Permission, ResourceType,
 };
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::simulation::health::NO_AUTHORIZER;
 
 const USAGE: &str =
@@ -273,7 +274,7 @@ impl Resolver<'_> {
             .into());
         }
         if flags.remove {
-            let steps = vec![Step::RemoveAcls(filter)];
+            let steps = vec![Command::RemoveAcls(filter)];
             return self.change(steps, |it| authorizer(it).map(|_| Reply::default()));
         }
         let acls = filter.patterns.into_iter().flat_map(|it| {
@@ -297,7 +298,7 @@ impl Resolver<'_> {
                 })
         });
         let acls: Vec<_> = acls.collect();
-        let steps = vec![Step::AddAcls(acls.clone())];
+        let steps = vec![Command::AddAcls(acls.clone())];
         self.change(steps, move |it| added(&acls, it).map(Reply::from))
     }
 }
@@ -306,7 +307,7 @@ impl Resolver<'_> {
 pub(crate) fn addition(acl: Acl) -> Operation {
     Operation {
         line: line("--add", &acl),
-        steps: vec![Step::AddAcls(vec![acl])],
+        commands: vec![Command::AddAcls(vec![acl])],
         duration: None,
     }
 }
@@ -325,7 +326,7 @@ pub(crate) fn removal(acl: Acl) -> Operation {
     }];
     Operation {
         line,
-        steps: vec![Step::RemoveAcls(AclFilter { patterns })],
+        commands: vec![Command::RemoveAcls(AclFilter { patterns })],
         duration: None,
     }
 }

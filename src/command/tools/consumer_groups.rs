@@ -7,7 +7,6 @@ pub(super) mod several;
 mod tests;
 
 use crate::compact::SortedSet;
-use crate::sim::command::operation::Step;
 use crate::sim::command::tool::{GroupReset, ResetTarget};
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
@@ -202,7 +201,7 @@ impl Resolver<'_> {
             });
         }
         match dry_run {
-            None => self.change(vec![Step::ResetGroups(reset.clone())], move |it| {
+            None => self.change(vec![Command::ResetGroups(reset.clone())], move |it| {
                 several::planned(&reset, it)
             }),
             Some(dry_run) => Ok(several::PlanReset { reset, dry_run }.into()),

@@ -6,7 +6,6 @@
 use crate::compact::Sort;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ElectionType};
 use crate::sim::ids::TopicPartition;
 use crate::sim::view::ElectionOutcome;
@@ -119,7 +118,7 @@ impl Resolver<'_> {
             election,
             partition,
         });
-        let steps = elections.map(Step::Command).collect();
+        let steps = elections.collect();
         self.change(steps, move |it| {
             outcome(election, &partitions, it).map(Into::into)
         })

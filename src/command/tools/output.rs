@@ -2,7 +2,7 @@
 
 use crate::command::{Bootstrap, CommandProblem, Reply};
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
 use crate::sim::command::{Command, Inquiry};
 
@@ -40,14 +40,14 @@ pub(crate) fn of_operation(
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<Reply, CommandProblem>> {
-    let result = match (output, operation.steps.first()?) {
+    let result = match (output, operation.commands.first()?) {
         (Some(output), _) => {
             check_reachable(bootstrap, simulation).and_then(|()| output(simulation))
         }
         // A producer reports an unreachable cluster in its own way.
-        (_, Step::Produce(tool)) => writer::output(operation, tool, simulation),
-        (_, Step::Deploy(deploy)) => Err(simulation.deployed(deploy).err()?),
-        (_, Step::Credential(it, _)) => Err(simulation.check_credential(it).err()?),
+        (_, Command::Produce(tool)) => writer::output(operation, tool, simulation),
+        (_, Command::Deploy(deploy)) => Err(simulation.deployed(deploy).err()?),
+        (_, Command::Credential(it, _)) => Err(simulation.check_credential(it).err()?),
         _ => return command_outcome(operation.command()?, bootstrap, line, simulation),
     };
     Some(result.map_err(|text| failure(&text, line)))
@@ -134,23 +134,7 @@ fn command_result(command: &Command, simulation: &Simulation) -> Option<Result<S
             | Inquiry::ProposeMoves { .. }
             | Inquiry::DescribeBrokerConfigs(_)),
         ) => inquiry_result(inquiry, simulation),
-        Command::Inquire(..)
-        | Command::Broker(..)
-        | Command::KillCoordinator(..)
-        | Command::Link(..)
-        | Command::Producer(..)
-        | Command::Consumer(..)
-        | Command::Group(..)
-        | Command::SwallowResponses { .. }
-        | Command::Inject { .. }
-        | Command::AddPartitions { .. }
-        | Command::PlacePartitions { .. }
-        | Command::SetQuota { .. }
-        | Command::CloneProducer { .. }
-        | Command::Follow { .. }
-        | Command::SetConsumerRate { .. }
-        | Command::SetClient { .. }
-        | Command::SetRate { .. } => return None,
+        _ => return None,
     })
 }
 

@@ -19,7 +19,8 @@ use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::os::interrupt::{self, Status};
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::tool::{Report, ToolProducer};
 use crate::sim::config::{
     Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
@@ -107,7 +108,7 @@ impl Resolver<'_> {
             script: calls.into_iter().map(step).collect(),
             report,
         };
-        self.operation(vec![Step::Produce(Box::new(tool))], PERMANENT)
+        self.operation(vec![Command::Produce(Box::new(tool))], PERMANENT)
     }
 
     fn tool_client(

@@ -17,7 +17,6 @@ use crate::insight::observation::names;
 use crate::insight::observation::subject::Subject;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::{LoadConfig, Rate, RateStep};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -167,15 +166,11 @@ impl Ending {
 /// `steps` are those that have been applied.
 pub(crate) fn calm<'a>(
     simulation: &Simulation,
-    steps: impl Iterator<Item = (SimTime, &'a Step)> + Clone,
+    steps: impl Iterator<Item = (SimTime, &'a Command)> + Clone,
 ) -> Calm {
     let changed = last_change(simulation, steps.clone().map(|(at, _)| at));
-    let commands = steps.filter(|(_, step)| {
-        !matches!(
-            step,
-            Step::Command(Command::SetRate { .. }) | Step::RevertRate(_)
-        )
-    });
+    let commands =
+        steps.filter(|(_, step)| !matches!(step, Command::SetRate { .. } | Command::RevertRate(_)));
     Calm {
         unchanged: simulation.now().since(changed),
         undisturbed: simulation

@@ -198,7 +198,11 @@ pub(crate) fn scheduled_rate(load: &LoadConfig, is_first: bool) -> Option<f64> {
 /// The highest rate that the timeline gives each producer.
 fn commanded_rates(setup: &Setup) -> SortedMap<ProducerIndex, f64> {
     let mut rates = SortedMap::new();
-    let steps = setup.timeline.iter().flat_map(|(_, it)| it.steps.iter());
+    let steps = setup
+        .config
+        .timeline
+        .iter()
+        .flat_map(|(_, it)| it.commands.iter());
     for assignment in steps.flat_map(|it| it.effects(&setup.config).assignments) {
         if let Property::Setting(PropertyOwner::Host(Peer::Producer(producer)), key) =
             assignment.property

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::Change;
 use crate::sim::command::Command;
 use crate::sim::command::deploy::Target;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
@@ -75,7 +75,7 @@ impl Audit {
         let mut since = since.take_while(|it| started < it.0 || at <= it.0);
         since.any(|(applied, operation)| {
             // Scaling acts at once, but a release waits for the old process to close.
-            matches!(&operation.steps[..], [Step::Deploy(it)] if is_target(&it.target)
+            matches!(&operation.commands[..], [Command::Deploy(it)] if is_target(&it.target)
                 && (*applied == at || *applied < at && !it.only_scales()))
         })
     }

@@ -3,7 +3,6 @@
 
 use super::state::State;
 use crate::sim::command::effects::{Aspect, Assignment};
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::command::{AbortTransaction, Command, ConsumerFault};
 use crate::sim::config::{Config, Peer};
@@ -21,7 +20,7 @@ pub(crate) struct Effect {
 }
 
 /// The effects of a step on `state`. Some may leave a value as it is.
-pub(super) fn of(step: &Step, state: &State, healthy: &State, config: &Config) -> Vec<Effect> {
+pub(super) fn of(step: &Command, state: &State, healthy: &State, config: &Config) -> Vec<Effect> {
     let mut effects = Effects {
         state,
         healthy,
@@ -60,21 +59,20 @@ impl Effects<'_> {
         }
     }
 
-    fn step(&mut self, step: &Step) {
+    fn step(&mut self, step: &Command) {
         for assignment in step.effects(self.config).assignments {
             self.assign(assignment, step);
         }
         match *step {
-            Step::RemoveAcls(ref filter) => self.each(
+            Command::RemoveAcls(ref filter) => self.each(
                 |it| matches!(it, Property::Acl(acl) if filter.selects(acl)),
                 &Value::Unset,
             ),
-            Step::Command(Command::AbortTransaction(AbortTransaction { partition, .. })) => self
-                .each(
-                    |it| matches!(*it, Property::Hanging(own, _) if own == partition),
-                    &Value::Unset,
-                ),
-            Step::Deploy(ref deploy) if deploy.rollback.is_some() => {
+            Command::AbortTransaction(AbortTransaction { partition, .. }) => self.each(
+                |it| matches!(*it, Property::Hanging(own, _) if own == partition),
+                &Value::Unset,
+            ),
+            Command::Deploy(ref deploy) if deploy.rollback.is_some() => {
                 let hosts = deploy.target.hosts();
                 for property in self.state.properties(self.healthy) {
                     if let Property::Setting(PropertyOwner::Host(host), _) = property
@@ -89,7 +87,7 @@ impl Effects<'_> {
     }
 
     /// Adds an assignment in the form that a [`State`] has.
-    fn assign(&mut self, assignment: Assignment, step: &Step) {
+    fn assign(&mut self, assignment: Assignment, step: &Command) {
         let Assignment {
             property,
             aspect,
@@ -98,12 +96,12 @@ impl Effects<'_> {
         match (&property, step) {
             (
                 &Property::Process(Peer::Group(group)),
-                &Step::Command(Command::Group(_, fault) | Command::Consumer(_, fault)),
+                &(Command::Group(_, fault) | Command::Consumer(_, fault)),
             ) => {
                 let count = if aspect == Aspect::Whole { u64::MAX } else { 1 };
                 self.members(group, fault, count);
             }
-            (_, &Step::IdleTimeout(_, _, timeout)) => {
+            (_, &Command::IdleTimeout(_, _, timeout)) => {
                 self.add(property, Value::of_idle_timeout(timeout));
             }
             (Property::Credential(_), _) => {

@@ -11,7 +11,6 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::rehearsal::log::Entry;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::command::tool::ResetTarget;
 use crate::sim::command::{BrokerFault, Command, ElectionType, ResetTo};
@@ -67,7 +66,7 @@ pub(crate) struct Harm {
 impl Risk {
     /// The risks of a step that has these effects.
     pub(super) fn of(
-        step: &Step,
+        step: &Command,
         effects: &[Effect],
         healthy: &State,
         config: &Config,
@@ -79,7 +78,7 @@ impl Risk {
             _ => vec![Self::Skipped(group), Self::Repeated(group)],
         };
         let mut risks = match *step {
-            Step::ResetGroups(ref reset) => {
+            Command::ResetGroups(ref reset) => {
                 let to = match reset.to {
                     ResetTarget::Position(to) => Some(to),
                     _ => None,
@@ -90,26 +89,24 @@ impl Risk {
                     .flat_map(|&it| of_reset(it, to))
                     .collect()
             }
-            Step::Command(Command::ResetOffsets(ref reset)) => {
-                of_reset(reset.group, Some(reset.to))
-            }
-            Step::Command(Command::DeleteOffsets { group, .. } | Command::DeleteGroup(group)) => {
+            Command::ResetOffsets(ref reset) => of_reset(reset.group, Some(reset.to)),
+            Command::DeleteOffsets { group, .. } | Command::DeleteGroup(group) => {
                 of_reset(group, None)
             }
-            Step::Command(
-                Command::AddPartitions { topic, .. } | Command::PlacePartitions { topic, .. },
-            ) => {
+            Command::AddPartitions { topic, .. } | Command::PlacePartitions { topic, .. } => {
                 let reads = |&it: &GroupIndex| topics_of(Peer::Group(it), config).contains(&topic);
                 let groups = config.group_indices().filter(reads);
                 groups.map(Self::SkippedAtStart).collect()
             }
-            Step::Command(
-                Command::ElectLeaders {
-                    election: ElectionType::Unclean,
-                    ..
-                }
-                | Command::Broker(_, BrokerFault::Kill { .. }),
-            ) if effects.iter().all(|it| !it.before.is_fault()) => vec![Self::Lost],
+            Command::ElectLeaders {
+                election: ElectionType::Unclean,
+                ..
+            }
+            | Command::Broker(_, BrokerFault::Kill { .. })
+                if effects.iter().all(|it| !it.before.is_fault()) =>
+            {
+                vec![Self::Lost]
+            }
             _ => Vec::new(),
         };
         for Effect {
@@ -303,11 +300,11 @@ impl Harm {
     /// Sentences on how to avoid it, where its command does not make that obvious.
     pub(super) fn advice(&self, entry: &Entry, simulation: &Simulation) -> Option<&'static str> {
         let now = simulation.epoch_ms(entry.at);
-        let is_future = |step: &Step| match step {
-            Step::ResetGroups(it) => matches!(it.to, ResetTarget::Datetime(ms) if now < ms),
+        let is_future = |step: &Command| match step {
+            Command::ResetGroups(it) => matches!(it.to, ResetTarget::Datetime(ms) if now < ms),
             _ => false,
         };
-        let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
+        let mut steps = entry.operation.iter().flat_map(|it| &it.commands);
         match self.risk {
             Risk::SkippedAtStart(_) => Some(NEW_PARTITIONS_ADVICE),
             Risk::Skipped(_) if steps.any(is_future) => Some(

@@ -11,8 +11,9 @@ use super::{Handover, Row, Standing, Survey, code, wording};
 use crate::compact::push_new;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
+use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::Meaning;
-use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
@@ -47,7 +48,7 @@ impl Survey<'_> {
         let harms = Harm::of(self.entries, self.simulation, self.insight, |_, _| true);
         builder.add_harms(&harms);
         for (index, entry) in self.entries.iter().enumerate() {
-            let steps = entry.operation.iter().flat_map(|it| &it.steps);
+            let steps = entry.operation.iter().flat_map(|it| &it.commands);
             for (step, effects) in steps.zip(&entry.impact.effects) {
                 builder.add_step(index, step, effects);
             }
@@ -201,7 +202,7 @@ impl Builder<'_> {
         }
     }
 
-    fn add_step(&mut self, index: usize, step: &Step, effects: &[Effect]) {
+    fn add_step(&mut self, index: usize, step: &Command, effects: &[Effect]) {
         let survey = self.survey;
         let entry = &survey.entries[index];
         let mut is_judged = self.add_kill(index, step);
@@ -250,7 +251,7 @@ impl Builder<'_> {
                 is_judged |= is_setting || !standing.is_needless();
             }
         }
-        if let Step::Produce(tool) = step {
+        if let Command::Produce(tool) = step {
             self.add_test_records(index, tool);
         } else if !is_judged {
             for meaning in step.meanings(survey.config()) {
@@ -260,7 +261,7 @@ impl Builder<'_> {
     }
 
     /// Charges for killing a broker that could have shut down, and returns whether the step does.
-    fn add_kill(&mut self, index: usize, step: &Step) -> bool {
+    fn add_kill(&mut self, index: usize, step: &Command) -> bool {
         let Some(broker) = self.rule.needless_kill(step, &self.survey.entries[index]) else {
             return false;
         };
@@ -441,7 +442,7 @@ impl Builder<'_> {
         let changes = |operations: &[Operation]| {
             operations
                 .iter()
-                .flat_map(|it| &it.steps)
+                .flat_map(|it| &it.commands)
                 .flat_map(|it| survey.effects(it))
                 .any(|it| it.property == *fault)
         };

@@ -10,7 +10,7 @@ use super::{Standing, Survey, safety};
 use crate::compact::SortedSet;
 use crate::kafka::acl::{Acl, AclOperation, Permission, ResourceType};
 use crate::rehearsal::log::Entry;
-use crate::sim::command::operation::{Step, Verb};
+use crate::sim::command::operation::Verb;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
@@ -86,7 +86,7 @@ impl<'a> Rule<'a> {
         &self,
         property: &Property,
         value: &Value,
-        step: &Step,
+        step: &Command,
         entry: &Entry,
     ) -> Standing {
         if let Some(weakness) = self.weakness(property, value) {
@@ -205,8 +205,8 @@ impl<'a> Rule<'a> {
 
     /// The broker that a step kills although it could have shut down in a controlled way, because
     /// at most its links to clients have a fault.
-    pub(super) fn needless_kill(&self, step: &Step, entry: &Entry) -> Option<BrokerIndex> {
-        let &Step::Command(Command::Broker(broker, BrokerFault::Kill { .. })) = step else {
+    pub(super) fn needless_kill(&self, step: &Command, entry: &Entry) -> Option<BrokerIndex> {
+        let &Command::Broker(broker, BrokerFault::Kill { .. }) = step else {
             return None;
         };
         let is_client = |host| matches!(whole(host), Peer::Producer(_) | Peer::Group(_));
@@ -258,7 +258,7 @@ impl<'a> Rule<'a> {
         &self,
         property: &Property,
         value: &Value,
-        step: &Step,
+        step: &Command,
         entry: &Entry,
     ) -> bool {
         let is_limit = match (property, value, self.survey.healthy.get(property)) {
@@ -274,7 +274,7 @@ impl<'a> Rule<'a> {
             }
 
             (Property::Setting(_, key), ..) => {
-                key == RATE || matches!(step, Step::Deploy(it) if it.rollback.is_some())
+                key == RATE || matches!(step, Command::Deploy(it) if it.rollback.is_some())
             }
             (Property::Acl(acl), ..) => {
                 (acl.permission == Permission::Deny) == (*value == Value::Set)

@@ -7,7 +7,7 @@ use crate::kafka::acl;
 use crate::kafka::quota::QuotaName;
 use crate::kafka::settings::{Acks, IsolationLevel};
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Address, Credential, Step, Validity};
+use crate::sim::command::operation::{Address, Credential, Validity};
 use crate::sim::command::property::{
     CALLBACK_TIME, PRODUCER_BYTE_RATE, Property, PropertyOwner, RATE, RECORD_SIZE,
     RECORDS_PER_CLIENT, Value,
@@ -468,11 +468,9 @@ impl State {
     }
 
     /// Reads the part of the network that a step has named. A fleet has too many links to list.
-    fn add_network(&mut self, step: &Step, simulation: &Simulation) {
+    fn add_network(&mut self, step: &Command, simulation: &Simulation) {
         match *step {
-            Step::Command(Command::Link(a, b, fault))
-                if !matches!(fault, LinkFault::Heal | LinkFault::Reset) =>
-            {
+            Command::Link(a, b, fault) if !matches!(fault, LinkFault::Heal | LinkFault::Reset) => {
                 let value = match simulation.link_state(a, b) {
                     LinkState::Up => Value::Unset,
                     LinkState::Degraded => Value::Slow,
@@ -480,41 +478,19 @@ impl State {
                 };
                 self.set(Property::Link(a, b), value);
             }
-            Step::IdleTimeout(a, b, _) => self.set(
+            Command::IdleTimeout(a, b, _) => self.set(
                 Property::IdleTimeout(a, b),
                 Value::of_idle_timeout(simulation.idle_timeout(a)),
             ),
-            Step::Address(address, clients, Some(_)) => self.set(
+            Command::Address(address, clients, Some(_)) => self.set(
                 Property::Address(address, clients),
                 Value::Broken.when(simulation.address_fault(clients, address).is_some()),
             ),
-            Step::FailScrapes(host) => self.set(
+            Command::FailScrapes(host) => self.set(
                 Property::Scrapes(host),
                 Value::Broken.when(simulation.fails_scrapes(host)),
             ),
-            // These leave no lasting network fault.
-            Step::Command(_)
-            | Step::Restart(_)
-            | Step::Start(_)
-            | Step::RevertLink(..)
-            | Step::RevertDiskRate(_)
-            | Step::ResizeDisk(..)
-            | Step::ResizeHeap(..)
-            | Step::Roll(_)
-            | Step::RestartInTurn(_)
-            | Step::RevertRate(_)
-            | Step::DelayRequest(_)
-            | Step::RevertIdleTimeout(..)
-            | Step::Address(_, _, None)
-            | Step::HealScrapes(_)
-            | Step::Credential(..)
-            | Step::AddAcls(_)
-            | Step::RemoveAcls(_)
-            | Step::Deploy(_)
-            | Step::Produce(_)
-            | Step::ResetGroups(_)
-            | Step::StoreQuota(..)
-            | Step::Deferred(_) => {}
+            _ => {}
         }
     }
 }

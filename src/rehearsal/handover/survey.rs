@@ -15,7 +15,8 @@ use crate::rehearsal::Rehearsal;
 use crate::rehearsal::log::{CommandLog, Entry};
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
@@ -166,7 +167,7 @@ impl<'a> Survey<'a> {
             if !log
                 .schedule()
                 .iter()
-                .any(|it| it.at == at && it.operation.steps.contains(step))
+                .any(|it| it.at == at && it.operation.commands.contains(step))
             {
                 survey.add_timeline_step(at, step);
             }
@@ -187,7 +188,7 @@ impl<'a> Survey<'a> {
         survey
     }
 
-    fn add_timeline_step(&mut self, at: SimTime, step: &Step) {
+    fn add_timeline_step(&mut self, at: SimTime, step: &Command) {
         let playbook = self.playbook();
         for Effect {
             property, after, ..
@@ -209,22 +210,22 @@ impl<'a> Survey<'a> {
         self.simulation.config()
     }
 
-    pub(super) fn effects(&self, step: &Step) -> Vec<Effect> {
+    pub(super) fn effects(&self, step: &Command) -> Vec<Effect> {
         effects::of(step, &self.state, &self.healthy, self.config())
     }
 
     /// The impact of steps that an operator or a team starts now.
-    pub(crate) fn impact<'s>(&self, steps: impl IntoIterator<Item = &'s Step>) -> Impact {
+    pub(crate) fn impact<'s>(&self, steps: impl IntoIterator<Item = &'s Command>) -> Impact {
         let is_out_of_sync = |broker: &BrokerIndex| {
             let mut partitions = self.insight.partitions().iter();
-            let restart = Step::Restart(*broker);
+            let restart = Command::RestartBroker(*broker);
             let mut pending = self
                 .entries
                 .iter()
                 .filter(|it| it.is_in_progress(self.state.at) && it.team().is_none())
                 .flat_map(|it| &it.scheduled);
             self.simulation.is_stopping_or_down(*broker)
-                || pending.any(|it| it.operation.steps.contains(&restart))
+                || pending.any(|it| it.operation.commands.contains(&restart))
                 || partitions.any(|it| it.replicas.contains(broker) && !it.isr.contains(broker))
         };
         let mut impact = Impact {
@@ -337,22 +338,18 @@ impl<'a> Survey<'a> {
     /// Whether the incident has changed a property that a command has
     /// since repaired, or is repairing.
     pub(crate) fn is_repaired(&self, property: &Property) -> bool {
-        let mut timeline = self
+        let mut later = self
             .config()
-            .timeline
-            .iter()
+            .commands()
             .filter(|(at, _)| self.state.at < *at);
-        let recurs = timeline.any(|(_, it)| {
-            self.effects(&Step::Command(it.clone()))
-                .iter()
-                .any(|it| it.property == *property)
-        });
+        let recurs =
+            later.any(|(_, it)| self.effects(it).iter().any(|it| it.property == *property));
         self.struck.contains(property) && !recurs && !self.is_different(property)
     }
 
     /// Whether the fault that these operations repair is over, and they would change nothing else.
     pub(crate) fn has_repaired(&self, operations: &[Operation]) -> bool {
-        let impact = self.impact(operations.iter().flat_map(|it| &it.steps));
+        let impact = self.impact(operations.iter().flat_map(|it| &it.commands));
         impact.effects.iter().all(|it| !it.is_empty())
             && impact.all().any(|it| self.is_repaired(&it.property))
             && impact.changes().all(|it| self.is_repaired(&it.property))
@@ -366,7 +363,7 @@ impl<'a> Survey<'a> {
             .solution
             .operations
             .iter()
-            .flat_map(|it| &it.steps);
+            .flat_map(|it| &it.commands);
         let fixed = solution
             .flat_map(|it| self.effects(it))
             .map(|it| it.property);

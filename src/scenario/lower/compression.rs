@@ -60,7 +60,7 @@ fn codecs_sent(config: &Config, me: ProducerIndex) -> Vec<Codec> {
     let producer = &config.producers[me.index()];
     let mut given = producer.given.clone();
     let mut codecs = vec![producer.client.codec()];
-    for (_, command) in &config.timeline {
+    for (_, command) in config.commands() {
         let Command::SetClient {
             producer: changed,
             key,

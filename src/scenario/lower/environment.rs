@@ -8,7 +8,7 @@ use crate::kafka::listeners::Listeners;
 use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::sim::command::operation::Step;
+use crate::sim::command::Command;
 use crate::sim::config::environment::{
     BrokerHost, Capacity, ClientHost, ClientIndex, FailedSend, LoadWork,
 };
@@ -236,21 +236,21 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
 pub(super) fn check_step(
     world: &mut World<'_>,
     config: &Config,
-    step: &Step,
+    step: &Command,
 ) -> Result<(), String> {
     let environment = &world.environment;
-    if let Step::AddAcls(acls) = step {
+    if let Command::AddAcls(acls) = step {
         world.adds_acls |= acls.iter().any(|it| it.permission == Permission::Allow);
     }
     match step {
-        Step::Credential(credential, _) => {
+        Command::Credential(credential, _) => {
             crate::sim::simulation::health::check_credential(config, environment, credential)
         }
-        Step::AddAcls(_) | Step::RemoveAcls(_) if environment.acls.is_none() => Err(
+        Command::AddAcls(_) | Command::RemoveAcls(_) if environment.acls.is_none() => Err(
             "brokers have no authorizer; add [[acl]] tables or set authorizer.class.name"
                 .to_owned(),
         ),
-        Step::ResizeHeap(broker, _) if environment.broker(*broker).heap.size.is_none() => {
+        Command::ResizeHeap(broker, _) if environment.broker(*broker).heap.size.is_none() => {
             Err("the broker's heap is unlimited; set `heap-size`".to_owned())
         }
         _ => Ok(()),

@@ -13,8 +13,9 @@ use crate::rehearsal::{inspection, operator, script};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
+use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::{Meaning, Target};
-use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::config::Config;
 use crate::text::strings::nearest;
 
@@ -258,9 +259,8 @@ fn team_operation(
         Some(command) if config.lacks_place_for(command) => {
             Err("a team cannot clone a producer or create a topic".into())
         }
-        Some(_) => Ok(()),
-        None => operation
-            .steps
+        _ => operation
+            .commands
             .iter()
             .try_for_each(|step| environment::check_step(world, config, step)),
     };
@@ -313,7 +313,7 @@ fn reported<T>(
 }
 
 /// The steps of the timeline entries with `routine = true`. Their errors are reported elsewhere.
-pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Step> {
+pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Command> {
     let names = Names::planned(config);
     let marked = root
         .tables("timeline")
@@ -321,6 +321,6 @@ pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Step> {
         .filter(|it| it.flag("routine"));
     marked
         .filter_map(|it| command::parse_action(it.text("do")?, &names).ok())
-        .flat_map(|it| it.steps)
+        .flat_map(|it| it.commands)
         .collect()
 }

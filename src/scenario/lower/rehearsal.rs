@@ -58,7 +58,7 @@ pub(super) fn playbook(
     let routine = playbook::routine(root, config);
     let mut faults = timeline
         .iter()
-        .filter(|(_, it)| !it.steps.iter().all(|step| routine.contains(step)));
+        .filter(|(_, it)| !it.commands.iter().all(|step| routine.contains(step)));
     let first = faults.next().or(timeline.first());
     let mut plan = Playbook {
         purpose: Purpose::Rehearsal,

@@ -86,9 +86,8 @@ fn check(
             let problem = Problem::new("this read-only command cannot be used in the timeline");
             Err(problem.at(span, "").hint("type it at the prompt"))
         }
-        Some(_) => Ok(()),
-        None => operation
-            .steps
+        _ => operation
+            .commands
             .iter()
             .try_for_each(|step| environment::check_step(world, config, step))
             .map_err(|why| Problem::new(why).at(span, "")),
@@ -102,7 +101,8 @@ fn check_deploys(
     mut actions: Vec<(SimTime, Operation, Span)>,
 ) {
     actions.retain(|(_, action, _)| !action.client_changes().is_empty());
-    let is_deploy = |action: &Operation| action.command().is_none();
+    let is_deploy =
+        |action: &Operation| !matches!(action.command(), Some(Command::SetClient { .. }));
     if !actions.iter().any(|(_, action, _)| is_deploy(action)) {
         return;
     }

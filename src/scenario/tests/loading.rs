@@ -43,7 +43,7 @@ fn the_embedded_full_buffer_scenario_loads_with_the_values_of_its_file() {
     assert_eq!(load.keys.keys[4999], b"rider-5000");
     assert_eq!(load.values, ValueConfig::Fixed(1024));
     let cut = Command::Link(Peer::Producer(ProducerIndex(0)), Peer::Any, LinkFault::Cut);
-    assert_eq!(config.timeline, [(SimTime::from_seconds(60), cut)]);
+    assert_eq!(config.timeline, [(SimTime::from_seconds(60), cut.into())]);
     assert!(!scenario.expectations.is_empty());
     assert!(scenario.notes.is_empty(), "{:?}", scenario.notes);
 }

@@ -8,7 +8,6 @@ use super::game::routine;
 use super::{Host, Incident, Victims, extend, generated};
 use crate::scenario::vary::Draws;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::{Peer, ValueConfig};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -75,17 +74,18 @@ impl<'a> Decoys<'a> {
     ) -> Self {
         let mut steps = incident
             .loaded
-            .setup
+            .config
             .timeline
             .iter()
-            .flat_map(|(_, it)| &it.steps);
+            .flat_map(|(_, it)| &it.commands);
         let is_widespread = steps.any(|it| {
             matches!(
                 it,
-                Step::Command(Command::Broker(..) | Command::Link(Peer::Broker(_) | Peer::Any, ..))
-                    | Step::Restart(_)
-                    | Step::RestartInTurn(_)
-                    | Step::Address(..)
+                Command::Broker(..)
+                    | Command::Link(Peer::Broker(_) | Peer::Any, ..)
+                    | Command::RestartBroker(_)
+                    | Command::RestartInTurn(_)
+                    | Command::Address(..)
             )
         });
         Self {
@@ -191,7 +191,7 @@ impl<'a> Decoys<'a> {
             &format!("later changes {}", self.victims.partition),
         );
         let offsets = loaded
-            .setup
+            .config
             .timeline
             .iter()
             .map(|(at, _)| at.since(loaded.playbook.begins));
@@ -233,17 +233,16 @@ impl<'a> Decoys<'a> {
     /// Whether the incident is a limit, a surge or a slow callback. Any other may depend on the
     /// producer ids and connections that a bystander's restart changes.
     fn tolerates_restart(&self) -> bool {
-        let timeline = &self.incident.loaded.setup.timeline;
+        let timeline = &self.incident.loaded.config.timeline;
         !timeline.is_empty()
             && timeline
                 .iter()
-                .flat_map(|(_, it)| &it.steps)
+                .flat_map(|(_, it)| &it.commands)
                 .all(|step| match step {
-                    Step::Deploy(it) => it.application.callback_time.is_some(),
+                    Command::Deploy(it) => it.application.callback_time.is_some(),
                     _ => matches!(
                         step,
-                        Step::RemoveAcls(_)
-                            | Step::Command(Command::SetQuota { .. } | Command::SetRate { .. })
+                        Command::RemoveAcls(_) | Command::SetQuota { .. } | Command::SetRate { .. }
                     ),
                 })
     }

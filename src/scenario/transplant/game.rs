@@ -334,8 +334,7 @@ impl Game {
         let drains = self
             .variant
             .config
-            .timeline
-            .iter()
+            .commands()
             .any(|(_, it)| matches!(it, Command::Broker(_, BrokerFault::DiskRate(_))));
         let at = earlier(page, SimSpan::from_millis(if drains { 1 } else { 1_000 }));
         extend(root, "timeline", commands.iter().map(|it| routine(at, it)));

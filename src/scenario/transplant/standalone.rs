@@ -10,7 +10,6 @@ use crate::scenario::merged::{document, overrides};
 use crate::scenario::{Overrides, Scenario, Source, open, secrets};
 use crate::secrets::masked;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use strum::VariantArray;
 
 use super::{Host, items};
@@ -122,8 +121,8 @@ pub(crate) fn refitted(moved: &Source, unchanged: &Source) -> Option<Caveat> {
 /// and that leaves out some brokers of a larger host.
 pub(crate) fn spared_brokers(original: &Scenario, host: &Host) -> Option<Caveat> {
     let mut named = Vec::new();
-    for (_, operation) in &original.setup.timeline {
-        if let [Step::Command(Command::Broker(broker, _))] = &operation.steps[..] {
+    for (_, operation) in &original.config.timeline {
+        if let [Command::Broker(broker, _)] = &operation.commands[..] {
             push_new(&mut named, *broker);
         }
     }

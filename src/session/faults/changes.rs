@@ -8,7 +8,6 @@ use crate::rehearsal::log::Entry;
 use crate::remedy::Remedy;
 use crate::secrets::masked;
 use crate::session::Session;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::{Config, LoadConfig, Peer, ProducerConfig, RATE_MAX, Rate, RateStep};
 use crate::sim::time::{SimSpan, SimTime};
@@ -61,7 +60,7 @@ impl Session {
     pub(crate) fn kills_coordinator(&self) -> bool {
         let faults = self.faults_until(SimTime::NEVER);
         let mut steps = faults.iter().flat_map(Fault::steps);
-        steps.any(|it| matches!(it, Step::Command(Command::KillCoordinator(_))))
+        steps.any(|it| matches!(it, Command::KillCoordinator(_)))
     }
 
     /// Only what the user has typed, for a rehearsal that hides its faults.
@@ -70,7 +69,7 @@ impl Session {
         let entries = self.command_log().entries().iter();
         let own = entries.filter(|it| it.team().is_none() && !it.scheduled.is_empty());
         let change = |entry: &Entry| {
-            let labels = match entry.operation.as_ref().map(|it| &it.steps[..]) {
+            let labels = match entry.operation.as_ref().map(|it| &it.commands[..]) {
                 Some([step]) => labels(step, config),
                 _ => None,
             };
@@ -251,32 +250,30 @@ fn gist(arguments: &[&str]) -> String {
 }
 
 /// A subject with its state, such as `broker 2 down`, and the state alone.
-fn labels(step: &Step, config: &Config) -> Option<Vec<String>> {
+fn labels(step: &Command, config: &Config) -> Option<Vec<String>> {
     let broker = |index| format!("broker {}", names::broker(config, index));
     let producer = |index| names::producer(config, index).to_owned();
     let group = |index| names::group(config, index).to_owned();
     let (subject, state) = match *step {
-        Step::Restart(index) | Step::Roll(index) | Step::RestartInTurn(index) => {
+        Command::RestartBroker(index) | Command::Roll(index) | Command::RestartInTurn(index) => {
             (broker(index), "restart".to_owned())
         }
-        Step::Command(Command::Broker(index, fault)) => (broker(index), broker_state(fault)?),
-        Step::Command(Command::Link(a, b, fault)) => {
+        Command::Broker(index, fault) => (broker(index), broker_state(fault)?),
+        Command::Link(a, b, fault) => {
             return Some(link(a, b, &link_state(fault)?, config));
         }
-        Step::Command(Command::Producer(index, fault)) => (producer(index), producer_state(fault)),
-        Step::Command(Command::Group(index, fault)) => (group(index), consumer_state(fault)),
-        Step::Command(Command::Consumer(index, fault)) => {
-            (names::consumer(config, index), consumer_state(fault))
-        }
-        Step::Command(Command::SetRate {
+        Command::Producer(index, fault) => (producer(index), producer_state(fault)),
+        Command::Group(index, fault) => (group(index), consumer_state(fault)),
+        Command::Consumer(index, fault) => (names::consumer(config, index), consumer_state(fault)),
+        Command::SetRate {
             producer: index,
             micro_records_per_second,
-        }) => (producer(index), rate(micro_records_per_second)),
-        Step::Command(Command::SetQuota {
+        } => (producer(index), rate(micro_records_per_second)),
+        Command::SetQuota {
             producer_byte_rate: Some(limit),
             ..
-        }) => ("quota".to_owned(), number::byte_rate(limit as f64)),
-        Step::Command(Command::AddPartitions { topic, partitions }) => (
+        } => ("quota".to_owned(), number::byte_rate(limit as f64)),
+        Command::AddPartitions { topic, partitions } => (
             names::topic(config, topic).to_owned(),
             format!("{partitions} partitions"),
         ),

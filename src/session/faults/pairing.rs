@@ -4,9 +4,9 @@
 use super::{Fault, Remainder};
 use crate::compact::Sort;
 use crate::kafka::acl::Permission;
+use crate::sim::command::Command;
 use crate::sim::command::deploy::{Deploy, Rollback};
 use crate::sim::command::effects::{Assignment, Effects};
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, RATE};
 use crate::sim::config::Config;
 
@@ -19,7 +19,7 @@ pub(super) struct Pairing<'a> {
 
 struct Entry {
     fault: Fault,
-    steps: Vec<Step>,
+    steps: Vec<Command>,
     /// Its changes that are still in force.
     changes: Vec<Assignment>,
 }
@@ -51,7 +51,7 @@ impl<'a> Pairing<'a> {
     }
 
     /// Adds the next command in time order, as a fault of its own unless it is a repair.
-    pub(super) fn add(&mut self, fault: Fault, steps: Vec<Step>) {
+    pub(super) fn add(&mut self, fault: Fault, steps: Vec<Command>) {
         let at = fault.at;
         let effects: Vec<_> = steps.iter().map(|it| it.effects(self.config)).collect();
         let only_clears = !effects.is_empty() && effects.iter().all(Effects::only_clears);
@@ -118,10 +118,10 @@ impl Entry {
 
     /// Applies a step whose effect depends on the state, and returns whether it undoes this fault.
     /// `has_undone` tells whether it has already undone a later one.
-    fn undo(&mut self, step: &Step, has_undone: bool) -> bool {
+    fn undo(&mut self, step: &Command, has_undone: bool) -> bool {
         let before = self.changes.len();
         match step {
-            Step::Deploy(Deploy {
+            Command::Deploy(Deploy {
                 target,
                 rollback: Some(to),
                 ..
@@ -134,13 +134,13 @@ impl Entry {
                     _ => true,
                 });
             }
-            Step::RemoveAcls(filter) => self.changes.retain(|it| match &it.property {
+            Command::RemoveAcls(filter) => self.changes.retain(|it| match &it.property {
                 Property::Acl(acl) => !(acl.permission == Permission::Deny && filter.selects(acl)),
                 _ => true,
             }),
-            Step::AddAcls(acls) => {
+            Command::AddAcls(acls) => {
                 return self.steps.iter().any(|own| match own {
-                    Step::RemoveAcls(filter) => acls.iter().any(|it| filter.selects(it)),
+                    Command::RemoveAcls(filter) => acls.iter().any(|it| filter.selects(it)),
                     _ => false,
                 });
             }

@@ -10,7 +10,6 @@ use crate::insight::observation::load_scale::scheduled_rate;
 use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::{Config, RATE_MAX};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
@@ -69,7 +68,7 @@ impl Session {
         let steps = self.resolved_steps(&fault.commands[0]);
         let kind = match steps[..] {
             _ if self.change_of(fault).is_fault => Kind::Fault,
-            [Step::Command(Command::SetRate { .. }), ..] => Kind::Load,
+            [Command::SetRate { .. }, ..] => Kind::Load,
             _ if fault.is_deploy() => Kind::Deploy,
             _ => Kind::Change,
         };

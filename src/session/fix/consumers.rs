@@ -71,8 +71,7 @@ impl Workload {
 fn processing_rate(draft: &Draft<'_>, member: &ConsumerConfig) -> Option<f64> {
     let changed = draft
         .config
-        .timeline
-        .iter()
+        .commands()
         .filter_map(|(_, command)| match *command {
             Command::SetConsumerRate {
                 group,

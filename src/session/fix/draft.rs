@@ -198,7 +198,7 @@ impl<'a> Draft<'a> {
             .run
             .spec
             .scenario
-            .setup
+            .config
             .timeline
             .iter()
             .filter(|(at, it)| !self.run.spec.omits(*at, it));
@@ -454,8 +454,7 @@ pub(super) fn services_of(
     let original = |producer| {
         let found = setup
             .config
-            .timeline
-            .iter()
+            .commands()
             .find_map(|(_, command)| match *command {
                 Command::CloneProducer { original, clone } if clone == producer => Some(original),
                 _ => None,

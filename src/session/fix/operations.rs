@@ -14,7 +14,7 @@ use crate::scenario::quoted;
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::session::faults::{Fault, ended_at};
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{BrokerFault, Command, Placement, Reassign};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
@@ -46,7 +46,7 @@ fn entries(run: &Session) -> Vec<Entry<'_>> {
     let scenario = &run.spec.scenario;
     let mut written: Vec<_> = (1..).zip(scenario.document.timeline()).collect();
     written.stable_sort_by_key(|&(_, (at, _))| at);
-    let all = written.into_iter().zip(&scenario.setup.timeline).map(
+    let all = written.into_iter().zip(&scenario.config.timeline).map(
         |((number, (at, line)), (_, operation))| Entry {
             path: format!("timeline.{number}"),
             at,
@@ -116,14 +116,14 @@ pub(super) fn keep_running(draft: &mut Draft<'_>) {
 /// other restart is rolled too, because one that stays could overlap with them.
 pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
     let brokers_of = |operation: &Operation| -> Option<Vec<String>> {
-        let is_group_stop = operation.duration.is_some() && operation.steps.len() > 1;
-        let id_of = |step: &Step| match *step {
-            Step::Restart(it) => Some(it),
-            Step::Command(Command::Broker(it, BrokerFault::Stop)) if is_group_stop => Some(it),
+        let is_group_stop = operation.duration.is_some() && operation.commands.len() > 1;
+        let id_of = |step: &Command| match *step {
+            Command::RestartBroker(it) => Some(it),
+            Command::Broker(it, BrokerFault::Stop) if is_group_stop => Some(it),
             _ => None,
         };
         let ids = operation
-            .steps
+            .commands
             .iter()
             .map(|it| Some(names::broker(run.simulation.config(), id_of(it)?)));
         ids.collect()
@@ -163,10 +163,10 @@ pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
 fn restarts(draft: &Draft<'_>) -> Vec<Fault> {
     let mut faults = draft.run.applied_faults();
     faults.retain(|fault| match fault.steps() {
-        [Step::Command(Command::Broker(_, BrokerFault::Stop | BrokerFault::Kill { .. }))] => {
+        [Command::Broker(_, BrokerFault::Stop | BrokerFault::Kill { .. })] => {
             fault.duration().is_some()
         }
-        steps => matches!(steps, [Step::Restart(_)]),
+        steps => matches!(steps, [Command::RestartBroker(_)]),
     });
     if faults.len() < 2 {
         faults.clear();
@@ -181,12 +181,7 @@ pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
         return draft.brokers("controlled.shutdown.enable", true);
     }
     let mut faults = restarts(draft);
-    faults.retain(|it| {
-        matches!(
-            it.steps(),
-            [Step::Command(Command::Broker(_, BrokerFault::Kill { .. }))]
-        )
-    });
+    faults.retain(|it| matches!(it.steps(), [Command::Broker(_, BrokerFault::Kill { .. })]));
     if faults.len() < draft.config.brokers.len().max(2) {
         return;
     }
@@ -204,9 +199,7 @@ pub(super) fn controlled_shutdown(draft: &mut Draft<'_>) {
         .iter()
         .filter(|it| faults.iter().any(|fault| it.is_in(fault)))
     {
-        if let [Step::Command(Command::Broker(broker, BrokerFault::Kill { .. }))] =
-            entry.operation.steps[..]
-        {
+        if let [Command::Broker(broker, BrokerFault::Kill { .. })] = entry.operation.commands[..] {
             let line = format!("broker stop {}", draft.config.brokers[broker.index()].id);
             let line = match entry.operation.duration {
                 Some(it) => format!("{line} --for {}", show_duration(it)),
@@ -232,12 +225,7 @@ pub(super) fn stagger_restarts(draft: &mut Draft<'_>) {
         .as_millis()
         / 1_000
         / (faults.len() as u64 - 1);
-    let is_stop = |it: &Fault| {
-        matches!(
-            it.steps(),
-            [Step::Command(Command::Broker(_, BrokerFault::Stop))]
-        )
-    };
+    let is_stop = |it: &Fault| matches!(it.steps(), [Command::Broker(_, BrokerFault::Stop)]);
     if faults
         .windows(2)
         .any(|it| it[1].at < it[0].at + down(&it[0]) && is_stop(&it[1]))

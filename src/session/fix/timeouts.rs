@@ -6,7 +6,6 @@ use crate::explain::client::Library;
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::remedy::Remedy;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::Fact;
@@ -57,7 +56,7 @@ fn backoff_ms_max(draft: &Draft<'_>) -> u64 {
         Library::Python(it) => it.expires_with_request(),
         _ => false,
     };
-    if !steps.any(|it| matches!(it, Step::Command(Command::Link(_, _, LinkFault::Cut)))) {
+    if !steps.any(|it| matches!(it, Command::Link(_, _, LinkFault::Cut))) {
         0
     } else if draft.services.iter().any(has_one_timeout) {
         RETRANSMISSION_MS_MAX
@@ -221,9 +220,13 @@ pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
     let setup = &draft.run.spec.scenario.setup;
-    let steps = setup.timeline.iter().flat_map(|(_, it)| &it.steps);
+    let steps = setup
+        .config
+        .timeline
+        .iter()
+        .flat_map(|(_, it)| &it.commands);
     let added = steps.filter_map(|step| match *step {
-        Step::IdleTimeout(_, _, timeout) => timeout,
+        Command::IdleTimeout(_, _, timeout) => timeout,
         _ => None,
     });
     let configured = setup

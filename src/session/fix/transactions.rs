@@ -7,7 +7,6 @@ use crate::compact::SortedSet;
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::kafka::settings::IsolationLevel;
 use crate::scenario::set_value;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::{Call, OnFenced, TransactionEnd};
 use crate::sim::ids::ProducerIndex;
@@ -58,8 +57,8 @@ pub(super) fn exactly_once(draft: &mut Draft<'_>) {
 /// Gives an instance that has no table of its own its name as its id, from its start.
 fn deploy_id(draft: &mut Draft<'_>, producer: ProducerIndex) {
     let config = &draft.config.producers[producer.index()];
-    let cloned = draft.config.timeline.iter().find_map(|(at, command)| {
-        matches!(*command, Command::CloneProducer { clone, .. } if clone == producer).then_some(*at)
+    let cloned = draft.config.commands().find_map(|(at, command)| {
+        matches!(*command, Command::CloneProducer { clone, .. } if clone == producer).then_some(at)
     });
     let id = format!("transactional.id={}", config.name);
     draft.append(
@@ -165,12 +164,7 @@ pub(super) fn larger_transactions(draft: &mut Draft<'_>) {
 
 /// It cannot help a producer that has crashed.
 pub(super) fn longer_transactions(draft: &mut Draft<'_>) {
-    let is_crash = |it: &Step| {
-        matches!(
-            it,
-            Step::Command(Command::Producer(_, ProducerFault::Crash))
-        )
-    };
+    let is_crash = |it: &Command| matches!(it, Command::Producer(_, ProducerFault::Crash));
     if draft.causes.iter().flat_map(|it| it.steps()).any(is_crash) {
         return;
     }
@@ -210,7 +204,7 @@ pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
         .iter()
         .flat_map(|it| it.steps())
         .filter_map(|step| match *step {
-            Step::Command(Command::Producer(producer, _)) if is_about_transaction => Some(producer),
+            Command::Producer(producer, _) if is_about_transaction => Some(producer),
             _ => None,
         });
 

@@ -4,7 +4,7 @@
 use crate::command::{CommandProblem, Problem};
 use crate::session::Session;
 use crate::sim::command::Command;
-use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::simulation::settling::Unsettled;
 
 impl Session {
@@ -55,11 +55,11 @@ impl Session {
     /// The transactional ids that the commands from index `first` of the log terminate.
     pub(crate) fn terminated_ids(&self, first: usize) -> Vec<String> {
         let added = self.journal().iter().skip(first);
-        let id = |step: &Step| match step {
-            Step::Command(Command::ForceTerminate(id)) => Some(id.clone()),
+        let id = |step: &Command| match step {
+            Command::ForceTerminate(id) => Some(id.clone()),
             _ => None,
         };
-        let steps = added.flat_map(|command| &command.operation.steps);
+        let steps = added.flat_map(|command| &command.operation.commands);
         steps.filter_map(id).collect()
     }
 

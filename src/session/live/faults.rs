@@ -9,7 +9,7 @@ use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::{Meaning, Subject};
-use crate::sim::command::operation::{Operation, Step, Verb};
+use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -27,7 +27,7 @@ impl Session {
     /// The timeline's commands that change something, each with its time in the run. A deferred
     /// one that has run is there twice: as it is written, and resolved.
     fn faults(&self) -> impl Iterator<Item = (SimTime, &Operation)> {
-        let timeline = self.spec.scenario.setup.timeline.iter();
+        let timeline = self.spec.scenario.config.timeline.iter();
         let timeline = timeline.map(|(at, operation)| (self.after_start(*at), operation));
         let resolved = self.simulation.resolved_operations();
         let all = timeline.chain(resolved.map(|(at, operation)| (*at, operation)));
@@ -77,17 +77,17 @@ impl Session {
             return None;
         }
         let mut has_hit = real.requested_faults.iter().any(|(at, operation)| {
-            usage.is_active_at(*at) && operation.steps.iter().any(|step| reach.of_step(step))
+            usage.is_active_at(*at) && operation.commands.iter().any(|step| reach.of_step(step))
         });
         let mut late = None;
         for (at, operation) in self.faults() {
             let is_simulated = simulation.check_operation_is_simulated(operation).is_ok();
             for step in operation
-                .steps
+                .commands
                 .iter()
                 .filter(|it| is_simulated && reach.of_step(it))
             {
-                if usage.is_active_at(at) || matches!(step, Step::Command(Command::Producer(..))) {
+                if usage.is_active_at(at) || matches!(step, Command::Producer(..)) {
                     has_hit = true;
                 } else if !real.is_command_down {
                     late.get_or_insert(at.since(self.after_start(SimTime::ZERO)));
@@ -104,22 +104,22 @@ struct Reach<'a> {
 }
 
 impl Reach<'_> {
-    fn of_step(&self, step: &Step) -> bool {
+    fn of_step(&self, step: &Command) -> bool {
         match *step {
             _ if step.effects(self.simulation.config()).only_clears() => false,
-            Step::FailScrapes(_) | Step::Deferred(_) => false,
-            Step::Command(Command::Producer(producer, _)) => self.simulation.is_real(producer),
-            Step::Command(Command::Link(a, b, _)) | Step::IdleTimeout(a, b, _) => match (a, b) {
+            Command::FailScrapes(_) | Command::Deferred(_) => false,
+            Command::Producer(producer, _) => self.simulation.is_real(producer),
+            Command::Link(a, b, _) | Command::IdleTimeout(a, b, _) => match (a, b) {
                 (Peer::Broker(broker), client @ Peer::Producer(_))
                 | (client @ Peer::Producer(_), Peer::Broker(broker)) => {
                     self.uses(client) && self.contacts(broker)
                 }
                 _ => self.uses(a) && self.uses(b),
             },
-            Step::Command(Command::SwallowResponses { broker, .. }) => self.contacts(broker),
-            Step::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
+            Command::SwallowResponses { broker, .. } => self.contacts(broker),
+            Command::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
             // A client that stays connected never resolves an address again.
-            Step::Address(..) if !self.usage.was_refused => false,
+            Command::Address(..) if !self.usage.was_refused => false,
             _ => step
                 .meanings(self.simulation.config())
                 .iter()

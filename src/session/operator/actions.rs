@@ -11,7 +11,7 @@ use crate::rehearsal::operator::STOP_TIMEOUT;
 use crate::session::Session;
 use crate::sim::command::deploy::Rollback;
 use crate::sim::command::operation::meaning::{Effect, Meaning};
-use crate::sim::command::operation::{BROKER_START, Operation, Step, Verb};
+use crate::sim::command::operation::{BROKER_START, Operation, Verb};
 use crate::sim::command::property::Property;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
 use crate::sim::config::Peer;
@@ -90,8 +90,8 @@ impl Session {
         };
         let ordered = entry.meanings.iter().filter(is_ordered);
         let mut hosts: Vec<_> = ordered.flat_map(Meaning::hosts).collect();
-        for step in entry.operation.iter().flat_map(|it| &it.steps) {
-            if let Step::Credential(it, _) = step {
+        for step in entry.operation.iter().flat_map(|it| &it.commands) {
+            if let Command::Credential(it, _) = step {
                 hosts.extend(Property::Credential(it.clone()).hosts(&self.simulation));
             }
         }
@@ -105,7 +105,7 @@ impl Session {
             self.in_progress()
                 .any(|it| it.meaning_for(host).is_some_and(is_release))
         };
-        let [Step::Deploy(deploy)] = &operation.steps[..] else {
+        let [Command::Deploy(deploy)] = &operation.commands[..] else {
             return false;
         };
         deploy.rollback == Some(Rollback::Previous)
@@ -212,11 +212,11 @@ impl Session {
     /// `None` for any other operation.
     fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
         let mut scheduled = Vec::new();
-        for step in &operation.steps {
+        for step in &operation.commands {
             let (broker, stops, starts) = match *step {
-                Step::Command(Command::Broker(it, BrokerFault::Stop)) => (it, true, false),
-                Step::Command(Command::Broker(it, BrokerFault::Start)) => (it, false, true),
-                Step::Restart(it) => (it, true, true),
+                Command::Broker(it, BrokerFault::Stop) => (it, true, false),
+                Command::Broker(it, BrokerFault::Start) => (it, false, true),
+                Command::RestartBroker(it) => (it, true, true),
                 _ => return None,
             };
             let mut stopped = SimSpan::ZERO;
@@ -238,7 +238,7 @@ impl Session {
                 // A restart also waits for a shutdown that is still in progress.
                 let restart = Operation {
                     line: format!("broker restart {}", self.names.broker_name(broker)),
-                    steps: vec![Step::Restart(broker)],
+                    commands: vec![Command::RestartBroker(broker)],
                     duration: None,
                 };
                 scheduled.push(self.after(stopped + BROKER_START, restart));

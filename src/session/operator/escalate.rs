@@ -152,7 +152,7 @@ impl Session {
         response: &Response,
         survey: &Survey<'_>,
     ) -> Impact {
-        let mut impact = survey.impact(response.operations.iter().flat_map(|it| &it.steps));
+        let mut impact = survey.impact(response.operations.iter().flat_map(|it| &it.commands));
         let mut faults = survey.faults();
         faults.retain(|fault| {
             impact.changes().any(|it| it.property == *fault) || self.owns(team, subject, fault)

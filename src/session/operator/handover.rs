@@ -214,7 +214,7 @@ impl Session {
         let Some(survey) = self.survey() else {
             return;
         };
-        entry.impact = survey.impact(&operation.steps);
+        entry.impact = survey.impact(&operation.commands);
         let done = entry.done_at();
         let teams = self
             .in_progress()

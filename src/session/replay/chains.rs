@@ -6,7 +6,6 @@ use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::diagnosis::why::{Diagnosis, Explanation, Link, Mechanism};
 use crate::insight::observation::events::action;
 use crate::session::faults;
-use crate::sim::command::operation::Step;
 use crate::text::strings::escaped;
 
 /// A diagnosis, with its causes as revised by the replays.
@@ -115,9 +114,10 @@ impl Replayer<'_> {
             return Explanation::default();
         };
         let text = match fault.steps() {
-            [Step::Command(command)] => action::words(command, self.run.simulation().config()),
-            _ => escaped(&fault.line),
+            [command] => action::words(command, self.run.simulation().config()),
+            _ => None,
         };
+        let text = text.unwrap_or_else(|| escaped(&fault.line));
         let link = Link {
             at: Some(fault.at),
             text: format!("{text} (found by replay)"),

@@ -16,7 +16,7 @@ pub(crate) const INSTANCE_ID: &str = "group.instance.id";
 const INSTANCE_ID_CHARS_MAX: usize = 249;
 
 /// Restarts an application with other settings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Deploy {
     pub(crate) target: Target,
     /// Client settings, sorted by key, with secrets masked. `None` removes one.
@@ -26,7 +26,7 @@ pub(crate) struct Deploy {
     pub(crate) rollback: Option<Rollback>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Rollback {
     Previous,
     /// Revisions count from 1.
@@ -37,7 +37,7 @@ impl Rollback {
     pub(crate) const NO_HISTORY: &str = "there is no previous revision to roll back to";
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Target {
     /// One producer, or all instances of a `count`, in ascending order.
     Producers(Vec<ProducerIndex>),
@@ -64,7 +64,7 @@ impl Target {
 }
 
 /// Changes to the application's behavior. `None` keeps the current one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct ApplicationChanges {
     /// Millionths of records per second that a producer sends or a member processes.
     pub(crate) rate: Option<u64>,

@@ -6,7 +6,7 @@
 #![deny(clippy::wildcard_enum_match_arm)]
 
 use super::deploy::Deploy;
-use super::operation::{Step, Validity};
+use super::operation::Validity;
 use super::property::{
     CALLBACK_TIME, PRODUCER_BYTE_RATE, Property, PropertyOwner, RATE, RECORD_SIZE,
     RECORDS_PER_CLIENT, Value, java_name,
@@ -21,7 +21,7 @@ pub(crate) struct Effects {
     /// Those whose property and value do not depend on the cluster's state.
     pub(crate) assignments: Vec<Assignment>,
     /// The steps with which `--for` restores them.
-    pub(crate) undo: Vec<Step>,
+    pub(crate) undo: Vec<Command>,
     /// Whether it restarts a process or closes connections, which can do harm by itself.
     interrupts: bool,
 }
@@ -64,10 +64,10 @@ impl Assignment {
     }
 }
 
-impl Step {
+impl Command {
     pub(crate) fn effects(&self, config: &Config) -> Effects {
         let mut effects = Effects::default();
-        effects.step(self, config);
+        effects.command(self, config);
         effects
     }
 }
@@ -104,71 +104,6 @@ impl Effects {
         }
     }
 
-    fn step(&mut self, step: &Step, config: &Config) {
-        match *step {
-            Step::Command(ref command) => self.command(command, config),
-            Step::Deploy(ref deploy) => self.deploy(deploy),
-            Step::Start(broker) => self.broker(broker, BrokerFault::Start),
-            Step::Restart(broker) => {
-                self.broker(broker, BrokerFault::Start);
-                self.interrupts = true;
-            }
-            Step::RestartInTurn(_) => self.interrupts = true,
-            Step::RevertLink(a, b, fault) => self.assignments.push(Assignment {
-                value: Value::Unset,
-                ..of_link(a, b, fault)
-            }),
-            Step::RevertDiskRate(broker) => {
-                self.set_aspect(Property::Disk(broker), Aspect::Throughput, Value::Unset);
-            }
-            Step::ResizeDisk(it, bytes) => self.set(Property::DiskSize(it), Value::Number(bytes)),
-            Step::ResizeHeap(it, bytes) => self.set(Property::Heap(it), Value::Number(bytes)),
-            Step::IdleTimeout(a, b, timeout) => {
-                let value = timeout.map_or(Value::Unset, Value::Span);
-                self.set(Property::IdleTimeout(a, b), value);
-                self.undo.push(Step::RevertIdleTimeout(a, b));
-            }
-            Step::RevertIdleTimeout(a, b) => self.set(Property::IdleTimeout(a, b), Value::Unset),
-            Step::Address(address, clients, None) => {
-                self.set(Property::Address(address, clients), Value::Unset);
-            }
-            Step::Address(address, clients, Some(_)) => {
-                self.set(Property::Address(address, clients), Value::Broken);
-                self.undo.push(Step::Address(address, clients, None));
-            }
-            Step::HealScrapes(host) => self.set(Property::Scrapes(host), Value::Unset),
-            Step::FailScrapes(host) => {
-                self.set(Property::Scrapes(host), Value::Broken);
-                self.undo.push(Step::HealScrapes(host));
-            }
-            Step::Credential(ref it, Validity::Valid) => {
-                self.set(Property::Credential(it.clone()), Value::Unset);
-            }
-            Step::Credential(ref it, Validity::Expired) => {
-                self.set(Property::Credential(it.clone()), Value::Broken);
-                self.undo
-                    .push(Step::Credential(it.clone(), Validity::Valid));
-            }
-            Step::AddAcls(ref acls) => {
-                for acl in acls {
-                    self.set(Property::Acl(acl.clone()), Value::Set);
-                }
-            }
-            Step::StoreQuota(ref entity, key, bits) => {
-                let value = bits.map_or(Value::Unset, Value::of_stored_quota);
-                self.set(Property::Quota(entity.clone(), key), value);
-            }
-            // The first two depend on the state, and the others change nothing that lasts.
-            Step::RemoveAcls(_)
-            | Step::Deferred(_)
-            | Step::Roll(_)
-            | Step::RevertRate(_)
-            | Step::DelayRequest(_)
-            | Step::Produce(_)
-            | Step::ResetGroups(_) => {}
-        }
-    }
-
     #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
     fn command(&mut self, command: &Command, config: &Config) {
         match *command {
@@ -181,7 +116,7 @@ impl Effects {
             Command::Link(a, b, fault) => {
                 self.assignments.push(of_link(a, b, fault));
                 self.interrupts = fault == LinkFault::Reset;
-                self.undo.push(Step::RevertLink(a, b, fault));
+                self.undo.push(Command::RevertLink(a, b, fault));
             }
             Command::Producer(producer, fault) => self.producer(producer, fault),
             Command::Group(group, fault) => self.consumers(group, None, fault),
@@ -203,7 +138,7 @@ impl Effects {
             } => {
                 let part = PropertyOwner::Host(Peer::Producer(producer));
                 self.set_key(part, RATE, Value::Rate(rate));
-                self.undo.push(Step::RevertRate(producer));
+                self.undo.push(Command::RevertRate(producer));
             }
             Command::SetConsumerRate {
                 group,
@@ -253,8 +188,63 @@ impl Effects {
                     self.set(Property::Partitions(topic), Value::Number(count.into()));
                 }
             }
-            // The first two depend on the state, and no step restores what the others do.
+            Command::Deploy(ref deploy) => self.deploy(deploy),
+            Command::StartWhenDown(broker) => self.broker(broker, BrokerFault::Start),
+            Command::RestartBroker(broker) => {
+                self.broker(broker, BrokerFault::Start);
+                self.interrupts = true;
+            }
+            Command::RestartInTurn(_) => self.interrupts = true,
+            Command::RevertLink(a, b, fault) => self.assignments.push(Assignment {
+                value: Value::Unset,
+                ..of_link(a, b, fault)
+            }),
+            Command::RevertDiskRate(broker) => {
+                self.set_aspect(Property::Disk(broker), Aspect::Throughput, Value::Unset);
+            }
+            Command::ResizeDisk(it, bytes) => {
+                self.set(Property::DiskSize(it), Value::Number(bytes))
+            }
+            Command::ResizeHeap(it, bytes) => self.set(Property::Heap(it), Value::Number(bytes)),
+            Command::IdleTimeout(a, b, timeout) => {
+                let value = timeout.map_or(Value::Unset, Value::Span);
+                self.set(Property::IdleTimeout(a, b), value);
+                self.undo.push(Command::RevertIdleTimeout(a, b));
+            }
+            Command::RevertIdleTimeout(a, b) => self.set(Property::IdleTimeout(a, b), Value::Unset),
+            Command::Address(address, clients, None) => {
+                self.set(Property::Address(address, clients), Value::Unset);
+            }
+            Command::Address(address, clients, Some(_)) => {
+                self.set(Property::Address(address, clients), Value::Broken);
+                self.undo.push(Command::Address(address, clients, None));
+            }
+            Command::HealScrapes(host) => self.set(Property::Scrapes(host), Value::Unset),
+            Command::FailScrapes(host) => {
+                self.set(Property::Scrapes(host), Value::Broken);
+                self.undo.push(Command::HealScrapes(host));
+            }
+            Command::Credential(ref it, Validity::Valid) => {
+                self.set(Property::Credential(it.clone()), Value::Unset);
+            }
+            Command::Credential(ref it, Validity::Expired) => {
+                self.set(Property::Credential(it.clone()), Value::Broken);
+                self.undo
+                    .push(Command::Credential(it.clone(), Validity::Valid));
+            }
+            Command::AddAcls(ref acls) => {
+                for acl in acls {
+                    self.set(Property::Acl(acl.clone()), Value::Set);
+                }
+            }
+            Command::StoreQuota(ref entity, key, bits) => {
+                let value = bits.map_or(Value::Unset, Value::of_stored_quota);
+                self.set(Property::Quota(entity.clone(), key), value);
+            }
+            // The first four depend on the state, and no command restores what the others do.
             Command::AbortTransaction(_)
+            | Command::RemoveAcls(_)
+            | Command::Deferred(_)
             | Command::Reassign(Reassign::Verify { .. } | Reassign::Cancel { .. })
             | Command::SwallowResponses { .. }
             | Command::Inject { .. }
@@ -265,18 +255,23 @@ impl Effects {
             | Command::ForceTerminate(_)
             | Command::CloneProducer { .. }
             | Command::Inquire(_)
-            | Command::Follow { .. } => {}
+            | Command::Follow { .. }
+            | Command::Roll(_)
+            | Command::RevertRate(_)
+            | Command::DelayRequest(_)
+            | Command::Produce(_)
+            | Command::ResetGroups(_) => {}
         }
     }
 
     fn broker(&mut self, broker: BrokerIndex, fault: BrokerFault) {
         let process = Property::Process(Peer::Broker(broker));
         let disk = Property::Disk(broker);
-        let step = |fault| Step::Command(Command::Broker(broker, fault));
+        let step = |fault| Command::Broker(broker, fault);
         match fault {
             BrokerFault::Kill { .. } | BrokerFault::Stop => {
                 self.set(process, Value::Stopped);
-                self.undo.push(Step::Start(broker));
+                self.undo.push(Command::StartWhenDown(broker));
             }
             BrokerFault::Pause => {
                 self.set(process, Value::Hung);
@@ -285,11 +280,11 @@ impl Effects {
             BrokerFault::Start | BrokerFault::Resume => self.set(process, Value::Unset),
             BrokerFault::DiskRate(rate) => {
                 self.set_aspect(disk, Aspect::Throughput, Value::Slow.when(rate.is_some()));
-                self.undo.push(Step::RevertDiskRate(broker));
+                self.undo.push(Command::RevertDiskRate(broker));
             }
             BrokerFault::DiskFull => {
                 self.set_aspect(disk, Aspect::Space, Value::Broken);
-                self.undo = vec![step(BrokerFault::DiskHeal), Step::Start(broker)];
+                self.undo = vec![step(BrokerFault::DiskHeal), Command::StartWhenDown(broker)];
             }
             BrokerFault::DiskHeal => self.set(disk, Value::Unset),
             BrokerFault::Slow(by) => {
@@ -303,7 +298,7 @@ impl Effects {
 
     fn producer(&mut self, producer: ProducerIndex, fault: ProducerFault) {
         let process = Property::Process(Peer::Producer(producer));
-        let step = |fault| Step::Command(Command::Producer(producer, fault));
+        let step = |fault| Command::Producer(producer, fault);
         self.interrupts = fault == ProducerFault::Restart;
         match fault {
             ProducerFault::Pause => {
@@ -326,8 +321,8 @@ impl Effects {
         fault: ConsumerFault,
     ) {
         let step = |fault| match member {
-            Some(member) => Step::Command(Command::Consumer(member, fault)),
-            None => Step::Command(Command::Group(group, fault)),
+            Some(member) => Command::Consumer(member, fault),
+            None => Command::Group(group, fault),
         };
         self.interrupts = fault == ConsumerFault::Restart;
         let value = match fault {

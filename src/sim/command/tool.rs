@@ -1,5 +1,6 @@
-//! Engine inputs for Kafka tool features that the released `Command` cannot express: console and
-//! performance producers, offset resets of several groups or by time, and unsimulated quotas.
+//! Commands of the console and performance producers, and offset resets of several groups.
+
+use std::hash::{Hash, Hasher};
 
 use crate::compact::SortedMap;
 use crate::kafka::quota::QuotaEntity;
@@ -27,6 +28,12 @@ pub(crate) struct ToolProducer {
 /// Validated settings contain no NaN.
 impl Eq for ToolProducer {}
 
+impl Hash for ToolProducer {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.index.hash(state);
+    }
+}
+
 /// The tool whose output format reports the outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Report {
@@ -40,7 +47,7 @@ pub(crate) enum Report {
 }
 
 /// `--reset-offsets` of several groups, or to a time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct GroupReset {
     pub(crate) groups: Vec<GroupIndex>,
     /// `--all-groups` skips the groups that no coordinator knows.
@@ -53,7 +60,7 @@ pub(crate) struct GroupReset {
     pub(crate) exports: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ResetTarget {
     Position(ResetTo),
     /// `--to-datetime`, in milliseconds since the Unix epoch.

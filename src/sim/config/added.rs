@@ -86,13 +86,13 @@ impl Config {
 
     /// [`Config::admit`] for any action.
     pub(crate) fn admit_action(&mut self, action: &Operation) {
-        if let Some(command) = action.command() {
-            self.admit(command);
-        } else if let Some(tool) = action.tool_producer() {
+        if let Some(tool) = action.tool_producer() {
             self.admit_tool(tool);
         } else if let Some(count) = action.member_count() {
             // A count beyond a limit is refused when the deploy is applied.
             let _reserved = self.admit_members(count);
+        } else if let Some(command) = action.command() {
+            self.admit(command);
         }
     }
 

@@ -43,12 +43,7 @@ impl Config {
         for (index, (client, ..)) in states.iter().enumerate() {
             check(index, client, None)?;
         }
-        for command in self
-            .timeline
-            .iter()
-            .map(|(_, command)| command)
-            .chain(typed)
-        {
+        for command in self.commands().map(|(_, command)| command).chain(typed) {
             let (Command::SetRate { producer, .. } | Command::SetClient { producer, .. }) = command
             else {
                 continue;

@@ -8,8 +8,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::sim::command::Command;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::{Meaning, Subject, Target};
-use crate::sim::command::operation::{Operation, Step};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{Config, HistoryDetail, Peer, ProducerConfig, Rate};
 use crate::sim::extension::Setup;
@@ -189,7 +189,7 @@ impl Setup {
             let member = ClientIndex::Consumer(it.consumer).peer(config);
             [Peer::Producer(it.producer), member]
         });
-        let timeline = self.clients_named(config, self.timeline.iter().map(|it| &it.1));
+        let timeline = self.clients_named(config, config.timeline.iter().map(|it| &it.1));
         for host in hosts.iter().copied().chain(sources).chain(timeline) {
             match host {
                 Peer::Producer(it) => {
@@ -238,7 +238,7 @@ impl Setup {
             owners.next().filter(|_| owners.next().is_none())
         };
         let mut hosts = Vec::new();
-        for step in operations.flat_map(|it| &it.steps) {
+        for step in operations.flat_map(|it| &it.commands) {
             hosts.extend(step.endpoints());
             for subject in step.meanings(config).iter().flat_map(Meaning::subjects) {
                 hosts.extend(match subject {
@@ -265,35 +265,16 @@ impl Setup {
     }
 }
 
-impl Step {
-    /// Both ends of a network fault. Its meaning has at most one.
+impl Command {
+    /// Both ends of a network fault. Its meaning has at most one, and the command that ends it
+    /// has none.
     pub(crate) fn endpoints(&self) -> Vec<Peer> {
         match *self {
-            Self::Command(Command::Link(a, b, _)) | Self::IdleTimeout(a, b, _) => vec![a, b],
+            Self::Link(a, b, _) | Self::IdleTimeout(a, b, _) => vec![a, b],
             Self::DelayRequest(delay) => vec![delay.from, delay.to],
             Self::Address(_, clients, _) => vec![clients],
             Self::Deferred(ref deferred) => deferred.clients.clone(),
-            // These name no network, or end a fault whose start has named both ends.
-            Self::Command(_)
-            | Self::Restart(_)
-            | Self::Start(_)
-            | Self::RevertLink(..)
-            | Self::RevertDiskRate(_)
-            | Self::ResizeDisk(..)
-            | Self::ResizeHeap(..)
-            | Self::Roll(_)
-            | Self::RestartInTurn(_)
-            | Self::RevertRate(_)
-            | Self::RevertIdleTimeout(..)
-            | Self::FailScrapes(_)
-            | Self::HealScrapes(_)
-            | Self::Credential(..)
-            | Self::AddAcls(_)
-            | Self::RemoveAcls(_)
-            | Self::Deploy(_)
-            | Self::Produce(_)
-            | Self::ResetGroups(_)
-            | Self::StoreQuota(..) => Vec::new(),
+            _ => Vec::new(),
         }
     }
 }

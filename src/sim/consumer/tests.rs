@@ -319,7 +319,7 @@ fn a_slow_link_limits_what_a_member_reads() {
     let limit = LinkFault::Limit(Some(500_000));
     let member = Peer::Member(GROUP, 1);
     let command = Command::Link(member, Peer::Any, limit);
-    config.timeline.push((SimTime::ZERO, command));
+    config.timeline.push((SimTime::ZERO, command.into()));
     let run = Run::until(config, 60_000);
     let bytes = run.simulation.consumer(ConsumerIndex(0)).totals.bytes;
     assert!((60_000_000..90_000_000).contains(&bytes), "{bytes}");
@@ -341,13 +341,16 @@ fn consumer_requests_do_not_leak_across_crashes_and_network_cuts() {
     let at = SimTime::from_seconds;
     let cut = |fault| Command::Link(Peer::Group(GROUP), Peer::Broker(BrokerIndex(0)), fault);
     config.timeline = vec![
-        (at(10), do_to(0, ConsumerFault::Crash)),
-        (at(20), do_to(0, ConsumerFault::Restart)),
-        (at(30), Command::Broker(BrokerIndex(1), KILL)),
-        (at(60), Command::Broker(BrokerIndex(1), BrokerFault::Start)),
-        (at(70), cut(LinkFault::Cut)),
-        (at(110), cut(LinkFault::Heal)),
-        (at(120), do_to(1, ConsumerFault::Restart)),
+        (at(10), do_to(0, ConsumerFault::Crash).into()),
+        (at(20), do_to(0, ConsumerFault::Restart).into()),
+        (at(30), Command::Broker(BrokerIndex(1), KILL).into()),
+        (
+            at(60),
+            Command::Broker(BrokerIndex(1), BrokerFault::Start).into(),
+        ),
+        (at(70), cut(LinkFault::Cut).into()),
+        (at(110), cut(LinkFault::Heal).into()),
+        (at(120), do_to(1, ConsumerFault::Restart).into()),
     ];
     let run = Run::until(config, 189_000);
     // A fetch to each broker, and now and then a heartbeat or a commit.
@@ -365,14 +368,14 @@ fn eventful(members: u16, strategy: Option<(&'static str, &'static str)>) -> Con
     config.consumers[0].start = SimTime::from_millis(12_345);
     let at = SimTime::from_millis;
     config.timeline = vec![
-        (at(15_000), do_to(1, ConsumerFault::Restart)),
-        (at(20_000), do_to(0, ConsumerFault::Pause)),
-        (at(22_000), Command::Broker(BrokerIndex(0), KILL)),
-        (at(40_000), do_to(0, ConsumerFault::Resume)),
-        (at(50_000), do_to(1, ConsumerFault::Close)),
+        (at(15_000), do_to(1, ConsumerFault::Restart).into()),
+        (at(20_000), do_to(0, ConsumerFault::Pause).into()),
+        (at(22_000), Command::Broker(BrokerIndex(0), KILL).into()),
+        (at(40_000), do_to(0, ConsumerFault::Resume).into()),
+        (at(50_000), do_to(1, ConsumerFault::Close).into()),
         (
             at(60_000),
-            Command::Broker(BrokerIndex(0), BrokerFault::Start),
+            Command::Broker(BrokerIndex(0), BrokerFault::Start).into(),
         ),
     ];
     config

@@ -100,7 +100,11 @@ impl Simulation {
     }
 
     #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-    fn execute(&mut self, at: SimTime, command: &Command) -> Result<(), Cow<'static, str>> {
+    pub(super) fn execute(
+        &mut self,
+        at: SimTime,
+        command: &Command,
+    ) -> Result<(), Cow<'static, str>> {
         if matches!(
             command,
             Command::SetBroker { .. }
@@ -210,6 +214,56 @@ impl Simulation {
                 cluster.delete_offsets(ctx.config, *group, scope)?;
             }
             Command::DeleteGroup(group) => cluster.delete_group(ctx.config, *group)?,
+
+            Command::RestartBroker(broker) => {
+                if !cluster.broker(*broker).is_stopping_or_down() {
+                    self.apply_command(at, Command::Broker(*broker, BrokerFault::Stop))
+                        .ok_or("the broker cannot shut down now")?;
+                }
+                self.execute(at, &Command::StartWhenDown(*broker))?;
+            }
+            Command::StartWhenDown(broker) => cluster.start_when_down(ctx, *broker)?,
+            Command::RevertLink(a, b, fault) => {
+                self.change_links(at, (*a, *b), LinkChange::Revert(*fault))?;
+            }
+            Command::RevertDiskRate(broker) => cluster.revert_disk_rate(ctx, *broker),
+            Command::ResizeDisk(broker, size) => cluster.resize_disk(ctx, *broker, *size),
+            Command::ResizeHeap(broker, size) => cluster.resize_heap(*broker, *size)?,
+            Command::Roll(broker) => cluster.roll(*broker)?,
+            Command::RestartInTurn(broker) => cluster.restart_in_turn(ctx, *broker),
+            Command::RevertRate(producer) => producers[producer.index()].end_burst(ctx),
+            Command::DelayRequest(delay) => self.request_delays.push(*delay),
+            Command::IdleTimeout(a, b, timeout) => {
+                let is_found = self.network.set_idle_timeout((*a, *b), |_| *timeout);
+                is_found
+                    .then_some(())
+                    .ok_or("there is no client link between these hosts")?;
+            }
+            Command::RevertIdleTimeout(a, b) => {
+                self.network
+                    .set_idle_timeout((*a, *b), |configured| configured);
+            }
+            Command::Address(address, clients, fault) => {
+                self.access.set_address(*address, *clients, *fault);
+            }
+            Command::FailScrapes(host) => self.failing_scrapes.push(*host),
+            Command::HealScrapes(host) => self.failing_scrapes.retain(|it| it != host),
+            Command::Credential(credential, validity) => {
+                self.access.check(credential)?;
+                self.access.set_credential(credential, *validity, at);
+            }
+            Command::Deploy(deploy) => self.deploy(at, deploy)?,
+            Command::Produce(tool) => self.start_tool(at, tool),
+            Command::ResetGroups(reset) => self.reset_groups(at, reset)?,
+            Command::StoreQuota(entity, key, bits) => {
+                self.store_quota((entity.clone(), *key), *bits);
+            }
+            Command::Deferred(_) => return Err("its names are not resolved".into()),
+            Command::AddAcls(acls) => self.authorizer_mut()?.acls.extend(acls.iter().cloned()),
+            Command::RemoveAcls(filter) => self
+                .authorizer_mut()?
+                .acls
+                .retain(|acl| !filter.selects(acl)),
 
             Command::Inquire(_) | Command::Follow { .. } => {}
         }

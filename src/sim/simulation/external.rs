@@ -12,7 +12,7 @@ use std::sync::Arc;
 use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::settings::{Acks, JavaProducerSettings};
 use crate::sim::command::deploy::{Deploy, Target};
-use crate::sim::command::operation::{Address, Operation, Step};
+use crate::sim::command::operation::{Address, Operation};
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
@@ -112,14 +112,16 @@ impl Simulation {
         &self,
         operation: &Operation,
     ) -> Result<(), &'static str> {
-        operation.steps.iter().try_for_each(|step| match step {
-            Step::Command(command) => self.check_command_is_simulated(command),
-            Step::Deploy(Deploy {
-                target: Target::Producers(all),
-                ..
-            }) => all.iter().try_for_each(|&it| self.check_simulated(it)),
-            _ => Ok(()),
-        })
+        operation
+            .commands
+            .iter()
+            .try_for_each(|command| match command {
+                Command::Deploy(Deploy {
+                    target: Target::Producers(all),
+                    ..
+                }) => all.iter().try_for_each(|&it| self.check_simulated(it)),
+                _ => self.check_command_is_simulated(command),
+            })
     }
 
     pub(crate) fn allows_real_clients(

@@ -5,8 +5,9 @@
 use std::sync::Arc;
 
 use crate::kafka::config::shown;
+use crate::sim::command::Command;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::config::environment::{ClientHost, ClientIndex, Environment, LoadWork};
 use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig, Rate};
 use crate::sim::simulation::Simulation;
@@ -292,7 +293,7 @@ impl Simulation {
     /// Names the revision of a rollback that takes effect later, so that a deploy in the meantime
     /// does not change it.
     pub(crate) fn pin_rollback(&self, operation: &mut Operation) {
-        if let [Step::Deploy(deploy)] = &mut operation.steps[..]
+        if let [Command::Deploy(deploy)] = &mut operation.commands[..]
             && deploy.rollback == Some(Rollback::Previous)
             && let previous @ 1.. = self.revisions(&deploy.target).len() - 1
         {

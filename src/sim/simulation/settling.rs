@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
+use crate::sim::command::Command;
 use crate::sim::command::effects::Assignment;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::Property;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, LinkState};
@@ -75,17 +75,17 @@ impl Simulation {
     /// Whether a broker is down or paused, and no scheduled command could bring it back.
     pub(crate) fn stays_down(&self, broker: BrokerIndex) -> bool {
         let process = Property::Process(Peer::Broker(broker));
-        let restores = |step: &Step| {
+        let restores = |step: &Command| {
             let assignments = step.effects(self.config()).assignments;
             let starts = |it: &Assignment| it.property == process && !it.value.is_fault();
             // The broker of a deferred step is not known until it is due.
-            matches!(step, Step::Deferred(_)) || assignments.iter().any(starts)
+            matches!(step, Command::Deferred(_)) || assignments.iter().any(starts)
         };
         let mut scheduled = self.actions.iter().filter(|(at, _)| self.now < *at);
 
         !self.is_serving(broker)
             && self.cluster.state_of(broker) != BrokerState::Starting
-            && !scheduled.any(|(_, operation)| operation.steps.iter().any(restores))
+            && !scheduled.any(|(_, operation)| operation.commands.iter().any(restores))
     }
 
     fn reaches(&self, broker: BrokerIndex, other: Peer) -> bool {

@@ -28,7 +28,9 @@ fn growing((learned, discovered): (u64, u64), reset: &str) -> Config {
     let age = (learned * 1000).to_string();
     config.producers = vec![producer("app", &[("metadata.max.age.ms", &age)])];
     config.producers[0].loads.push(load(1_000));
-    config.timeline.push((SimTime::from_seconds(10), SIX));
+    config
+        .timeline
+        .push((SimTime::from_seconds(10), SIX.into()));
     let age = (discovered * 1000).to_string();
     let given = [("metadata.max.age.ms", &*age), ("auto.offset.reset", reset)];
     with_group(config, 3, &given)

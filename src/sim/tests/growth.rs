@@ -27,7 +27,9 @@ fn growing() -> Config {
     for producer in &mut config.producers {
         producer.loads.push(load(500));
     }
-    config.timeline.push((SimTime::from_seconds(3), to(6)));
+    config
+        .timeline
+        .push((SimTime::from_seconds(3), to(6).into()));
     config
 }
 
@@ -80,7 +82,7 @@ fn new_partitions_follow_an_explicit_replica_assignment() {
     let topic = EVENTS;
     let mut config = growing();
     let three = SimTime::from_seconds(3);
-    config.timeline = vec![(three, Command::PlacePartitions { topic, replicas })];
+    config.timeline = vec![(three, Command::PlacePartitions { topic, replicas }.into())];
     let before = Run::new(config.clone()).simulation.partition_views();
     let run = Run::until(config, 4_000);
     let views = run.simulation.partition_views();
@@ -166,8 +168,8 @@ fn a_dead_broker_gets_replicas_of_new_partitions_but_leads_none() {
     config.topics[0] = topic("events", 3, 3);
     let dies = Command::Broker(BrokerIndex(1), KILL);
     config.timeline = vec![
-        (SimTime::from_seconds(1), dies),
-        (SimTime::from_seconds(20), to(9)),
+        (SimTime::from_seconds(1), dies.into()),
+        (SimTime::from_seconds(20), to(9).into()),
     ];
     let run = Run::until(config, 22_000);
     let views = run.simulation.partition_views();

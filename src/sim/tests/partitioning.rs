@@ -56,7 +56,9 @@ fn a_rack_aware_client_with_no_leader_in_its_rack_uses_all_partitions() {
 fn a_rack_aware_client_falls_back_to_other_racks_when_its_racks_leaders_die() {
     let mut config = racked(with((4, 4), RACK_AWARE, keyless(load(1_000))));
     let kill = Command::Broker(BrokerIndex(0), KILL);
-    config.timeline.push((SimTime::from_seconds(5), kill));
+    config
+        .timeline
+        .push((SimTime::from_seconds(5), kill.into()));
     let mut run = Run::new(config);
     run.to(5_000);
     assert_eq!([records_of(&run, 1), records_of(&run, 2)], [0, 0]);

@@ -6,6 +6,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, Config, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing, Peer,
@@ -54,9 +55,9 @@ fn one_key_for_each_partition(count: u32) -> std::sync::Arc<KeyConfig> {
     cycle((0..count).map(key_of).collect(), None)
 }
 
-fn cut(at_seconds: u64, fault: LinkFault) -> (SimTime, Command) {
+fn cut(at_seconds: u64, fault: LinkFault) -> (SimTime, Operation) {
     let command = Command::Link(Peer::Producer(TRIPS), Peer::Any, fault);
-    (SimTime::from_seconds(at_seconds), command)
+    (SimTime::from_seconds(at_seconds), command.into())
 }
 
 #[test]
@@ -89,7 +90,9 @@ fn requests_do_not_leak_across_a_network_cut_and_a_broker_kill() {
     config.timeline.push(cut(5, LinkFault::Cut));
     config.timeline.push(cut(70, LinkFault::Heal));
     let kill = Command::Broker(BrokerIndex(1), KILL);
-    config.timeline.push((SimTime::from_seconds(80), kill));
+    config
+        .timeline
+        .push((SimTime::from_seconds(80), kill.into()));
     let run = Run::until(config, 190_000);
     // Two brokers' requests in flight, and one Metadata request that waits at the dead broker.
     assert!(
@@ -238,7 +241,9 @@ fn one_dead_leader_exhausts_the_buffer_pool_shared_with_healthy_partitions() {
         .map(|&broker| vec![BrokerIndex(broker)])
         .collect();
     let kill = Command::Broker(BrokerIndex(0), KILL);
-    config.timeline.push((SimTime::from_seconds(10), kill));
+    config
+        .timeline
+        .push((SimTime::from_seconds(10), kill.into()));
     let run = Run::until(config, 190_000);
     let first_wait = run
         .first(|f| matches!(f, Fact::PoolExhausted { .. }))
@@ -307,7 +312,9 @@ fn close_sends_what_is_left_before_it_returns() {
 fn acks_all_waits_for_a_dead_follower_until_the_controller_fences_it() {
     let mut config = replicated(loaded(load(1000)), 3);
     let kill = Command::Broker(BrokerIndex(2), KILL);
-    config.timeline.push((SimTime::from_seconds(10), kill));
+    config
+        .timeline
+        .push((SimTime::from_seconds(10), kill.into()));
     let mut run = Run::new(config);
     run.to(15_000);
     let stalled = run.simulation.producer(TRIPS).totals.records_acked;
@@ -413,7 +420,9 @@ fn round_robin_of_older_clients_skips_a_partition_for_every_new_batch() {
 fn a_restarted_process_goes_on_with_another_producer_id() {
     let mut config = loaded(load(1000));
     let restart = Command::Producer(TRIPS, ProducerFault::Restart);
-    config.timeline.push((SimTime::from_seconds(5), restart));
+    config
+        .timeline
+        .push((SimTime::from_seconds(5), restart.into()));
     let run = Run::until(config, 10_000);
     assert_eq!(run.simulation.producer(TRIPS).producer_id, Some((1000, 0)));
     assert!(run.simulation.producer(TRIPS).totals.records_acked > 9_000);
@@ -469,9 +478,15 @@ fn eventful(seed: u64) -> Config {
     config.timeline = vec![
         cut(3, LinkFault::Cut),
         cut(6, LinkFault::Heal),
-        (at(8), Command::Broker(BrokerIndex(1), KILL)),
-        (at(14), Command::Broker(BrokerIndex(1), BrokerFault::Start)),
-        (at(20), Command::Producer(TRIPS, ProducerFault::Restart)),
+        (at(8), Command::Broker(BrokerIndex(1), KILL).into()),
+        (
+            at(14),
+            Command::Broker(BrokerIndex(1), BrokerFault::Start).into(),
+        ),
+        (
+            at(20),
+            Command::Producer(TRIPS, ProducerFault::Restart).into(),
+        ),
         grown(11, 0, 14),
         grown(16, 1, 8),
         grown(21, 0, 15),
@@ -481,10 +496,10 @@ fn eventful(seed: u64) -> Config {
     config
 }
 
-fn grown(second: u64, topic: u16, partitions: u32) -> (SimTime, Command) {
+fn grown(second: u64, topic: u16, partitions: u32) -> (SimTime, Operation) {
     let topic = TopicIndex(topic);
     let command = Command::AddPartitions { topic, partitions };
-    (SimTime::from_seconds(second), command)
+    (SimTime::from_seconds(second), command.into())
 }
 
 #[test]

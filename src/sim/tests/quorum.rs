@@ -20,7 +20,12 @@ fn combined(timeline: &[(u64, BrokerIndex, BrokerFault)]) -> Config {
     config.producers[0].loads.push(load(100));
     let commands = timeline.iter();
     config.timeline = commands
-        .map(|&(ms, broker, fault)| (SimTime::from_millis(ms), Command::Broker(broker, fault)))
+        .map(|&(ms, broker, fault)| {
+            (
+                SimTime::from_millis(ms),
+                Command::Broker(broker, fault).into(),
+            )
+        })
         .collect();
     config
 }
@@ -87,7 +92,9 @@ fn one_controller_of_three_makes_no_changes_until_the_quorum_is_restored() {
 fn an_isolated_active_controller_loses_quorum_and_partition_leadership() {
     let mut config = combined(&[]);
     let cut = Command::Link(Peer::Controller, Peer::Broker(FIRST), LinkFault::Cut);
-    config.timeline.push((SimTime::from_millis(20_000), cut));
+    config
+        .timeline
+        .push((SimTime::from_millis(20_000), cut.into()));
     let run = Run::until(config, 40_000);
     assert_eq!(elected(&run), [(22_002, Some(SECOND))]);
     assert_eq!(run.simulation.partition(EVENTS).leader, Some(SECOND));

@@ -250,7 +250,9 @@ fn close_sends_what_is_left_and_waits_for_it() {
 fn a_close_that_times_out_purges_the_remaining_messages() {
     let mut config = at_once(configured(|_| {}), 1_000, 100);
     let cut = Command::Link(Peer::Producer(TRIPS), Peer::Any, LinkFault::Cut);
-    config.timeline.push((SimTime::from_millis(500), cut));
+    config
+        .timeline
+        .push((SimTime::from_millis(500), cut.into()));
     let close = Call::Close(Some(SimSpan::from_seconds(1)));
     config.producers[0].script.push(step(2_000, close));
     let run = Run::until(config, 5_000);
@@ -281,7 +283,9 @@ fn after_a_dead_leader_messages_go_to_the_next_one_and_nothing_is_lost() {
     let mut config = loaded(steady, |client| client.message_timeout_ms = Some(120_000));
     config.topics[0] = topic("events", 12, 3);
     let kill = Command::Broker(BrokerIndex(1), KILL);
-    config.timeline.push((SimTime::from_seconds(3), kill));
+    config
+        .timeline
+        .push((SimTime::from_seconds(3), kill.into()));
     let run = Run::until(config, 120_000);
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!((totals.records_acked, totals.records_failed), (100_000, 0));
@@ -330,7 +334,9 @@ fn a_librdkafka_run_gives_the_same_digest_however_it_is_sliced() {
         });
         config.topics[0] = topic("events", 12, 3);
         let kill = Command::Broker(BrokerIndex(1), KILL);
-        config.timeline.push((SimTime::from_seconds(2), kill));
+        config
+            .timeline
+            .push((SimTime::from_seconds(2), kill.into()));
         config
     };
     let whole = Run::until(config(), 15_000);

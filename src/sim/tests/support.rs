@@ -207,7 +207,7 @@ pub fn keyless(load: LoadConfig) -> LoadConfig {
 /// Adds a command to the timeline.
 pub fn at(config: &mut Config, millis: u64, command: Command) {
     let at = SimTime::from_millis(millis);
-    config.timeline.push((at, command));
+    config.timeline.push((at, command.into()));
 }
 
 /// A run whose facts are kept.

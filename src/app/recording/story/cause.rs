@@ -6,7 +6,6 @@ use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::diagnosis::why::{Explanation, Link, Mechanism};
 use crate::insight::observation::names;
 use crate::session::replay::problem::TestedProblem;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::time::SimTime;
 use crate::tui::render::scene::Scene;
@@ -110,7 +109,7 @@ impl Cause<'_> {
         let symptom = self.problem.lead().symptom;
         let is_limited = matches!(
             cause.command(),
-            Some((_, Step::Command(Command::Link(.., LinkFault::Limit(_)))))
+            Some((_, Command::Link(.., LinkFault::Limit(_))))
         );
 
         let links = cause.notable();

@@ -10,7 +10,6 @@ use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::text::strings::{append, escaped, listed};
 
 /// The quota keys, in the order in which the tool prints them.
@@ -41,12 +40,12 @@ impl Resolver<'_> {
                 .transpose()?;
             deleted.extend(value.is_none().then_some(key));
             if key == PRODUCER_BYTE_RATE {
-                simulated = Some(Step::Command(Command::SetQuota {
+                simulated = Some(Command::SetQuota {
                     entity: entity.clone(),
                     producer_byte_rate: value.map(|it| it as u64),
-                }));
+                });
             } else {
-                steps.push(Step::StoreQuota(
+                steps.push(Command::StoreQuota(
                     entity.clone(),
                     key,
                     value.map(f64::to_bits),
@@ -107,7 +106,7 @@ pub(crate) fn check_deleted(
 }
 
 /// The output of an `--alter` that includes stored quotas.
-fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
+fn altered(steps: &[Command], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
     let command = Command::SetQuota {
         entity: entity.clone(),
         producer_byte_rate: None,
@@ -115,7 +114,7 @@ fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Rep
     let stdout = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
     let mut stderr = String::new();
     for step in steps {
-        if let Step::StoreQuota(_, key, Some(_)) = step {
+        if let Command::StoreQuota(_, key, Some(_)) = step {
             append(
                 &mut stderr,
                 format_args!("# kdrill: {key} is stored, but not simulated\n"),

@@ -8,7 +8,8 @@ use crate::kafka::acl;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::kafka::transport::Mechanism;
 use crate::sim::Simulation;
-use crate::sim::command::operation::{Credential, Operation, Step, Validity};
+use crate::sim::command::Command;
+use crate::sim::command::operation::{Credential, Operation, Validity};
 use crate::sim::config::environment::ClientIndex;
 use crate::text::strings::escaped;
 
@@ -44,7 +45,7 @@ impl Resolver<'_> {
         // The typed line contains the password, so an equivalent command is stored instead.
         let operation = Operation {
             line: format!("credentials renew {}", shell_words::quote(&principal)),
-            steps: vec![Step::Credential(credential, Validity::Valid)],
+            commands: vec![Command::Credential(credential, Validity::Valid)],
             duration: None,
         };
         let output = move |simulation: &Simulation| {

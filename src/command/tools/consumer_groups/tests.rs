@@ -154,7 +154,7 @@ fn any_command() -> impl Strategy<Value = Command> {
 proptest! {
     #[test]
     fn every_command_reads_back_from_its_line(command in any_command()) {
-        let line = render(&command, &names());
+        let line = render(&command, &names()).unwrap();
         prop_assert_eq!(parse(&line, &names()), Ok(command), "{}", line);
     }
 }

@@ -18,7 +18,6 @@ use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::Peer;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -126,16 +125,13 @@ pub(super) fn of(
         }
     };
     for part in &mut parts {
-        let has_stopped = matches!(
-            part.cause.command(),
-            Some((_, Step::Command(Command::Producer(..))))
-        );
+        let has_stopped = matches!(part.cause.command(), Some((_, Command::Producer(..))));
         let is_replaced = has_stopped
             && symptom.class() > Class::Integrity
             && part.producers().any(|it| has_successor(it, simulation));
         let is_cleanup = matches!(
             part.cause.command(),
-            Some((_, Step::Command(Command::AbortTransaction(_))))
+            Some((_, Command::AbortTransaction(_)))
         );
         part.is_intended = is_cleanup
             || part.cause.has(Mechanism::Intended)
@@ -171,11 +167,11 @@ fn is_surge(
     simulation: &Simulation,
     insight: &Insight,
 ) -> bool {
-    let changes_rate = |step: &Step| match step {
-        Step::Deploy(it) => {
+    let changes_rate = |step: &Command| match step {
+        Command::Deploy(it) => {
             it.application.rate.is_some() && it.target.hosts().contains(&Peer::Group(group))
         }
-        Step::Command(Command::SetConsumerRate { group: changed, .. }) => *changed == group,
+        Command::SetConsumerRate { group: changed, .. } => *changed == group,
         _ => false,
     };
     let is_sticky_skew = |mechanism| match mechanism {
@@ -424,7 +420,7 @@ fn mark_short_queues(parts: &mut [SymptomPart], stalls: &Stalls, insight: &Insig
     let has_no_fault = |part: &SymptomPart| {
         matches!(
             part.cause.command(),
-            None | Some((_, Step::Command(Command::SetRate { .. })))
+            None | Some((_, Command::SetRate { .. }))
         )
     };
     let is_narrow = |part: &SymptomPart| {

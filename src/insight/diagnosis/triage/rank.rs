@@ -7,7 +7,6 @@ use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,7 +87,7 @@ impl ProblemHarm {
         match (self.symptom, self.main().cause.command()) {
             (
                 Symptom::Records(Measure::Abandoned | Measure::Aborted),
-                Some((_, Step::Command(Command::Producer(..)))),
+                Some((_, Command::Producer(..))),
             ) if !self.main().cause.has(Mechanism::HeldRecords) => Level::Unfinished,
             _ => Severity::of(self.symptom, self.main(), 0).level,
         }

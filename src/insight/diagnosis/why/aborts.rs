@@ -5,7 +5,6 @@ use super::{Cause, Context, Explanation, Link, Mechanism};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::observation::names::{self, transactional_id};
 use crate::insight::observation::transaction_history::Activity;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::fact::Fact;
@@ -68,13 +67,12 @@ impl Context<'_> {
                     it.command(),
                     Some((
                         _,
-                        Step::Deploy(_)
-                            | Step::Command(Command::Producer(..) | Command::SetClient { .. })
+                        Command::Deploy(_) | Command::Producer(..) | Command::SetClient { .. }
                     ))
                 )
         });
         let command = cause.as_ref().and_then(Explanation::command);
-        let is_deploy = matches!(command, Some((_, Step::Deploy(_))));
+        let is_deploy = matches!(command, Some((_, Command::Deploy(_))));
         let text = match abort.by {
             Some(EndedBy::Owner) if is_intended && is_deploy => {
                 "the restart aborted the open transaction, as it would with any settings"
@@ -117,7 +115,7 @@ impl Context<'_> {
         );
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
-        let crash = Step::Command(Command::Producer(producer, ProducerFault::Crash));
+        let crash = Command::Producer(producer, ProducerFault::Crash);
         let change = self.process_change(producer, abort.started);
         let has_crashed = matches!(change, Cause::Command(it) if it.step == crash);
         let mechanism = if has_crashed {

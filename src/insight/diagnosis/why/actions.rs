@@ -5,7 +5,6 @@ use super::history::Applied;
 use super::{Cause, Context, Link, Mechanism};
 use crate::insight::observation::names;
 use crate::sim::command::effects::Aspect;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::{Property, PropertyOwner, RATE};
 use crate::sim::command::{Command, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
@@ -79,9 +78,7 @@ impl<'a> Context<'a> {
 
     /// The latest matching command, as the end of a chain.
     pub(super) fn caused_by(self, is_match: impl Fn(&Command) -> bool) -> Cause {
-        attribute_to(self.last_change(|it| {
-            matches!(&it.step, Step::Command(command) if is_match(command)).then_some(true)
-        }))
+        attribute_to(self.last_change(|it| is_match(&it.step).then_some(true)))
     }
 
     /// When a later step first restored something that this one broke.
@@ -108,7 +105,7 @@ impl<'a> Context<'a> {
                 applied.breaks(&Property::Link(one, two), Aspect::Delay),
                 &applied.step,
             ) {
-                (Some(true), &Step::Command(Command::Link(_, _, LinkFault::Delay(delay)))) => {
+                (Some(true), &Command::Link(_, _, LinkFault::Delay(delay))) => {
                     let repair = Change {
                         applied: repair
                             .filter(|it: &&Applied| self.simulation.now().since(it.at) <= delay)?,
@@ -147,7 +144,7 @@ impl<'a> Context<'a> {
         let resize = self.last_resize(&Property::DiskSize(broker), configured);
         // A resize also ends `disk full`, but `disk heal` does not restore the size.
         let fill = self.last_change(|it| match it.step {
-            Step::ResizeDisk(other, _) if other == broker => Some(false),
+            Command::ResizeDisk(other, _) if other == broker => Some(false),
             _ => it.breaks(&Property::Disk(broker), Aspect::Space),
         });
         attribute_to(fill.filter(|it| it.is_fault).or(resize)).or_else(|| {
@@ -233,13 +230,13 @@ impl<'a> Context<'a> {
     pub(super) fn process_change(self, producer: ProducerIndex, since: SimTime) -> Cause {
         let changes = self.insight.history.steps().filter(|it| since <= it.at);
         let mut changes = changes.filter(|it| match &it.step {
-            Step::Command(Command::Producer(other, fault)) => {
+            Command::Producer(other, fault) => {
                 *other == producer && *fault != ProducerFault::Resume
             }
-            Step::Command(Command::SetClient {
+            Command::SetClient {
                 producer: other, ..
-            }) => *other == producer,
-            Step::Deploy(deploy) => deploy.target.hosts().contains(&Peer::Producer(producer)),
+            } => *other == producer,
+            Command::Deploy(deploy) => deploy.target.hosts().contains(&Peer::Producer(producer)),
             _ => false,
         });
         changes
@@ -290,7 +287,7 @@ impl<'a> Context<'a> {
         changes.filter(|it| {
             matches!(
                 it.applied.step,
-                Step::Command(Command::SetRate { .. } | Command::SetClient { .. })
+                Command::SetRate { .. } | Command::SetClient { .. }
             )
         })
     }

@@ -10,7 +10,6 @@ use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::obstacle;
 use crate::insight::observation::events::message::{count, state_words};
 use crate::insight::observation::names;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{BrokerFault, Command, LinkFault, Reassign};
 use crate::sim::config::Peer;
@@ -35,7 +34,7 @@ impl Context<'_> {
     /// The ends that each `link` command named, oldest first.
     pub(super) fn changed_links(self) -> impl DoubleEndedIterator<Item = (Peer, Peer)> {
         self.insight.history.steps().filter_map(|it| match it.step {
-            Step::Command(Command::Link(a, b, _)) => Some((a, b)),
+            Command::Link(a, b, _) => Some((a, b)),
             _ => None,
         })
     }
@@ -182,13 +181,13 @@ impl Context<'_> {
             leader.map_or(Peer::Controller, Peer::Broker),
         ];
         let change = self.last_change(|it| match it.step {
-            Step::Command(Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse)) => peers
+            Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse) => peers
                 .iter()
                 .any(|&peer| joins((a, b), (Peer::Broker(broker), peer)))
                 .then_some(true),
-            Step::Command(
-                Command::ElectLeaders { .. } | Command::Reassign(Reassign::Execute { .. }),
-            ) => Some(true),
+            Command::ElectLeaders { .. } | Command::Reassign(Reassign::Execute { .. }) => {
+                Some(true)
+            }
             _ => it.takes_down(broker).then_some(true),
         });
         let failure = self.broker_failure(broker, change.map(|it| it.applied.at));

@@ -5,7 +5,6 @@ use super::actions::attribute_to;
 use super::{Cause, Context, Effect, Link};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::measurement::condition::Observed;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::{CALLBACK_TIME, RECORDS_PER_CLIENT};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::fact::symptom::{Seen, SymptomKind};
@@ -125,10 +124,9 @@ impl<'a> Context<'a> {
             let is_cause = match (kind, &it.step) {
                 (
                     SymptomKind::LogDirectoryFailed,
-                    Step::ResizeDisk(other, _)
-                    | Step::Command(Command::Broker(other, BrokerFault::DiskFull)),
+                    Command::ResizeDisk(other, _) | Command::Broker(other, BrokerFault::DiskFull),
                 )
-                | (SymptomKind::OutOfMemory, Step::ResizeHeap(other, _)) => *other == broker,
+                | (SymptomKind::OutOfMemory, Command::ResizeHeap(other, _)) => *other == broker,
                 (SymptomKind::LogRecovery, _) => it.takes_down(broker),
                 _ => false,
             };

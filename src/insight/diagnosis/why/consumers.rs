@@ -7,7 +7,6 @@ use crate::insight::measurement::obstacle;
 use crate::insight::measurement::skew::load::SUSTAINED_FACTOR;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names::{self, transactional_id};
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{Peer, TransactionEnd};
@@ -334,8 +333,8 @@ impl<'a> Context<'a> {
         };
         let delay = self.last_change(|it| {
             let named = match it.step {
-                Step::DelayRequest(delay) => (delay.from, delay.to),
-                Step::Command(Command::Link(a, b, LinkFault::Delay(_))) => (a, b),
+                Command::DelayRequest(delay) => (delay.from, delay.to),
+                Command::Link(a, b, LinkFault::Delay(_)) => (a, b),
                 _ => return None,
             };
             let leader = Peer::Broker(view.leader?);

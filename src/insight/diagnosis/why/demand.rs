@@ -6,7 +6,6 @@ use crate::insight::Insight;
 use crate::insight::observation::placing::placers;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::command::operation::Step;
 use crate::sim::config::{Call, Config, LoadConfig, Peer, RATE_MAX, Rate, ValueConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 
@@ -156,13 +155,13 @@ impl Insight {
         let loads = config.producers[producer.index()].loads.len() as u64;
         for applied in self.history.steps() {
             match &applied.step {
-                &Step::Command(Command::SetRate {
+                &Command::SetRate {
                     producer: it,
                     micro_records_per_second,
-                }) if it == producer => {
+                } if it == producer => {
                     micro_rate = micro_rate.max(micro_records_per_second / loads);
                 }
-                Step::Deploy(deploy)
+                Command::Deploy(deploy)
                     if deploy.target.hosts().contains(&Peer::Producer(producer)) =>
                 {
                     let bytes = deploy.application.record_size.unwrap_or(0);

@@ -9,7 +9,6 @@ use super::{Cause, Context, Effect, Explanation};
 use crate::compact::SortedMap;
 use crate::insight::observation::ledger::DuplicateCause;
 use crate::kafka::error::ErrorCode;
-use crate::sim::command::operation::Step;
 use crate::sim::command::property::joins;
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
@@ -289,12 +288,10 @@ impl Context<'_> {
     fn brief_fault(self, producer: ProducerIndex, broker: BrokerIndex) -> Cause {
         let ends = (Peer::Producer(producer), Peer::Broker(broker));
         let change = self.last_change(|it| match it.step {
-            Step::Command(Command::Link(a, b, LinkFault::Reset | LinkFault::Refuse)) => {
+            Command::Link(a, b, LinkFault::Reset | LinkFault::Refuse) => {
                 joins((a, b), ends).then_some(true)
             }
-            Step::Command(Command::Broker(other, BrokerFault::DiskFull)) => {
-                (other == broker).then_some(true)
-            }
+            Command::Broker(other, BrokerFault::DiskFull) => (other == broker).then_some(true),
             _ => it.takes_down(broker).then_some(true),
         });
         let now = self.simulation.now();

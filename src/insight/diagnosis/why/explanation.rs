@@ -6,7 +6,7 @@ use super::history::Applied;
 use super::{Link, Mechanism};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::remedy::repair::repair_of;
-use crate::sim::command::operation::Step;
+use crate::sim::command::Command;
 use crate::sim::time::SimTime;
 
 /// A chain that may be empty, and where it ends.
@@ -24,7 +24,7 @@ pub(crate) struct Explanation {
 impl Explanation {
     /// A chain that has nothing but its command.
     #[cfg(test)]
-    pub(crate) fn of_step(at: SimTime, step: Step) -> Self {
+    pub(crate) fn of_step(at: SimTime, step: Command) -> Self {
         let applied = Applied {
             at,
             step,
@@ -84,7 +84,7 @@ impl Explanation {
     }
 
     /// The step at which the chain ends and its time, unless it ends at a setting.
-    pub(crate) fn command(&self) -> Option<(SimTime, &Step)> {
+    pub(crate) fn command(&self) -> Option<(SimTime, &Command)> {
         self.command.as_ref().map(|it| (it.at, &it.step))
     }
 

@@ -6,7 +6,6 @@ use super::{Cause, Context, Effect, Link, Mechanism};
 use crate::insight::diagnosis::warning::{Subject, WarningKind, rebalances};
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::config::{ConsumerConfig, Peer};
 use crate::sim::fact::{Fact, LinkState};
@@ -249,7 +248,7 @@ impl Context<'_> {
     /// The last command that stopped the producer before the interruption.
     fn stopped_at(self, interruption: Interruption) -> Cause {
         attribute_to(self.last_change(|it| match it.step {
-            Step::Command(Command::Producer(producer, fault)) => {
+            Command::Producer(producer, fault) => {
                 let stops = producer == interruption.producer && fault != ProducerFault::Resume;
                 (stops && it.at <= interruption.at).then_some(true)
             }

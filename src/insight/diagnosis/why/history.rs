@@ -8,7 +8,7 @@ use crate::compact::SortedMap;
 use crate::insight::Insight;
 use crate::insight::observation::events::action;
 use crate::sim::command::effects::{Aspect, Assignment};
-use crate::sim::command::operation::{Operation, Step};
+use crate::sim::command::operation::Operation;
 use crate::sim::command::property::{Property, Value};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::{Config, Peer};
@@ -39,20 +39,20 @@ pub(in crate::insight) struct History {
 #[derive(Clone, Debug)]
 pub(super) struct Applied {
     pub(super) at: SimTime,
-    pub(super) step: Step,
+    pub(super) step: Command,
     pub(super) assignments: Arc<[Assignment]>,
-    /// `None` for a `Step::Command`, which has a fact of its own.
+    /// `None` if the command has a fact of its own.
     pub(super) operation: Option<Arc<Operation>>,
 }
 
 impl Insight {
     /// The latest applied steps with their times, oldest first.
-    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Step)> + Clone {
+    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Command)> + Clone {
         self.history.steps().map(|it| (it.at, &it.step))
     }
 
     /// The steps that were applied at this time, if they are among the latest.
-    pub(crate) fn steps_at(&self, at: SimTime) -> impl Iterator<Item = &Step> {
+    pub(crate) fn steps_at(&self, at: SimTime) -> impl Iterator<Item = &Command> {
         self.history
             .steps()
             .filter(move |it| it.at == at)
@@ -75,11 +75,7 @@ impl History {
                 let Some(operation) = occurred.operation.as_ref().filter(|_| !is_refused) else {
                     return;
                 };
-                for step in operation
-                    .steps
-                    .iter()
-                    .filter(|it| !matches!(it, Step::Command(_)))
-                {
+                for step in operation.commands.iter().filter(|it| !it.has_own_fact()) {
                     self.push(
                         occurred.at,
                         step.clone(),
@@ -94,12 +90,7 @@ impl History {
     fn observe_fact(&mut self, stamped: &Stamped, partitions: &[PartitionView], config: &Config) {
         let (partition, former) = match stamped.fact {
             Fact::CommandApplied(ref command) => {
-                return self.push(
-                    stamped.at,
-                    Step::Command(Command::clone(command)),
-                    None,
-                    config,
-                );
+                return self.push(stamped.at, Command::clone(command), None, config);
             }
             Fact::LeaderChanged {
                 partition, leader, ..
@@ -155,7 +146,7 @@ impl History {
     fn push(
         &mut self,
         at: SimTime,
-        step: Step,
+        step: Command,
         operation: Option<Arc<Operation>>,
         config: &Config,
     ) {
@@ -217,7 +208,7 @@ impl Applied {
     }
 
     pub(super) fn rolls_back(&self, host: Peer) -> bool {
-        let Step::Deploy(deploy) = &self.step else {
+        let Command::Deploy(deploy) = &self.step else {
             return false;
         };
         deploy.rollback.is_some() && deploy.target.hosts().contains(&host)
@@ -227,20 +218,18 @@ impl Applied {
     pub(super) fn takes_down(&self, broker: BrokerIndex) -> bool {
         use BrokerFault::{Fence, Kill, Pause, Stop};
         match &self.step {
-            Step::Command(Command::Broker(it, Kill { .. } | Stop | Pause | Fence))
-            | Step::Restart(it)
-            | Step::RestartInTurn(it) => *it == broker,
-            Step::Command(Command::KillCoordinator(kill)) => kill.found == Some(broker),
+            Command::Broker(it, Kill { .. } | Stop | Pause | Fence)
+            | Command::RestartBroker(it)
+            | Command::RestartInTurn(it) => *it == broker,
+            Command::KillCoordinator(kill) => kill.found == Some(broker),
             _ => false,
         }
     }
 
     /// The command, as the end of a chain.
     pub(super) fn link(&self, config: &Config) -> Link {
-        let text = match (&self.step, &self.operation) {
-            (Step::Command(command), _) => action::words(command, config),
-            (_, operation) => escaped(operation.as_ref().map_or("", |it| &it.line)),
-        };
+        let line = || escaped(self.operation.as_ref().map_or("", |it| &it.line));
+        let text = action::words(&self.step, config).unwrap_or_else(line);
         Link::since(self.at, text)
     }
 }

@@ -10,7 +10,6 @@ use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::names::{self, transactional_id};
 use crate::insight::observation::transaction_history::Activity;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -148,10 +147,7 @@ impl Context<'_> {
     /// one continues to the producer's load.
     fn beyond_limit(self, found: Explanation, subject: Subject, begins: SimTime) -> Explanation {
         let is_old_limit = |it: &Applied| {
-            let is_limit = matches!(
-                it.step,
-                Step::Command(Command::Link(.., LinkFault::Limit(_)))
-            );
+            let is_limit = matches!(it.step, Command::Link(.., LinkFault::Limit(_)));
             is_limit && it.at < begins
         };
         let (Subject::Producer(producer), [.., limit]) = (subject, &found.chain[..]) else {

@@ -7,7 +7,8 @@ use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::measurement::condition::RECENT;
 use crate::insight::measurement::obstacle;
 use crate::kafka::acl::{AclOperation, Authorizer};
-use crate::sim::command::operation::{Credential, Step, Validity};
+use crate::sim::command::Command;
+use crate::sim::command::operation::{Credential, Validity};
 use crate::sim::command::property::joins;
 use crate::sim::config::Peer;
 use crate::sim::config::environment::ClientIndex;
@@ -80,24 +81,24 @@ impl<'a> Context<'a> {
     }
 
     /// Whether a step causes this symptom or ends it; `None` if it is about something else.
-    fn is_fault_for(self, step: &Step, seen: &Seen) -> Option<bool> {
+    fn is_fault_for(self, step: &Command, seen: &Seen) -> Option<bool> {
         let client = seen.symptom.client?.peer(self.config());
         let ends = (client, Peer::Broker(seen.symptom.broker));
         match (&seen.symptom.detail, step) {
             (
                 Detail::AuthenticationFailed { credential, .. },
-                Step::Credential(named, validity),
+                Command::Credential(named, validity),
             ) => covers(named, credential).then_some(*validity == Validity::Expired),
-            (Detail::ConnectFailed(address, _), Step::Address(named, clients, fault)) => {
+            (Detail::ConnectFailed(address, _), Command::Address(named, clients, fault)) => {
                 (named == address && clients.includes(client)).then_some(fault.is_some())
             }
-            (Detail::ConnectionDropped(_), &Step::IdleTimeout(a, b, timeout)) => {
+            (Detail::ConnectionDropped(_), &Command::IdleTimeout(a, b, timeout)) => {
                 joins((a, b), ends).then_some(timeout.is_some())
             }
-            (Detail::ConnectionDropped(_), &Step::RevertIdleTimeout(a, b)) => {
+            (Detail::ConnectionDropped(_), &Command::RevertIdleTimeout(a, b)) => {
                 joins((a, b), ends).then_some(false)
             }
-            (Detail::RequestDelayed(delay), Step::DelayRequest(named)) => {
+            (Detail::RequestDelayed(delay), Command::DelayRequest(named)) => {
                 (named == delay).then_some(true)
             }
             _ => None,
@@ -137,8 +138,8 @@ impl<'a> Context<'a> {
         let mut change = None;
         for applied in self.insight.history.steps().filter(|it| it.at <= until) {
             match &applied.step {
-                Step::AddAcls(acls) => authorizer.acls.extend(acls.iter().cloned()),
-                Step::RemoveAcls(filter) => authorizer.acls.retain(|acl| !filter.selects(acl)),
+                Command::AddAcls(acls) => authorizer.acls.extend(acls.iter().cloned()),
+                Command::RemoveAcls(filter) => authorizer.acls.retain(|acl| !filter.selects(acl)),
                 _ => continue,
             }
             let is_fault = is_denied(&authorizer);

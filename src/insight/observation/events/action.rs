@@ -13,14 +13,14 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::time::SimSpan;
 use crate::text::number::{self, plural};
 
-/// Describes `command`, without a full stop.
+/// Describes `command`, without a full stop; `None` if its line describes it.
 #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-pub fn words(command: &Command, config: &Config) -> String {
+pub fn words(command: &Command, config: &Config) -> Option<String> {
     let producer_name = |index: &_| names::producer(config, *index);
     let group_name = |index: &_| names::group(config, *index);
     let topic_name = |index: &_| names::topic(config, *index);
     let broker_name = |index: &_| format!("broker {}", names::broker(config, *index));
-    match command {
+    Some(match command {
         Command::Broker(broker, fault) => {
             format!("{} {}", broker_name(broker), broker_fault(*fault))
         }
@@ -157,7 +157,8 @@ pub fn words(command: &Command, config: &Config) -> String {
             Some(broker) => config_changes(changes, &broker_name(broker)),
             None => config_changes(changes, "all brokers"),
         },
-    }
+        _ => return None,
+    })
 }
 
 /// A change to a link, followed by its two ends.

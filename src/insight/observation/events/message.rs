@@ -23,7 +23,7 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
     let partition_name = |index: &_| names::partition(config, *index);
     let record_count = |records: &u32| count(u64::from(*records), "record");
     match fact {
-        Fact::CommandApplied(command) => action::words(command, config),
+        Fact::CommandApplied(command) => action::words(command, config).unwrap_or_default(),
         Fact::CommandRefused { command, reason } => refused(command, reason, config),
         Fact::PoolExhausted { producer } => format!(
             "buffer.memory exhausted: {} blocks in send()",
@@ -459,25 +459,9 @@ fn refused(command: &Command, reason: &str, config: &Config) -> String {
         Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
             format!("kafka-consumer-groups.sh: {reason}")
         }
-        Command::Broker(..)
-        | Command::KillCoordinator(_)
-        | Command::Link(..)
-        | Command::SwallowResponses { .. }
-        | Command::Inject { .. }
-        | Command::Inquire(_)
-        | Command::Producer(..)
-        | Command::CloneProducer { .. }
-        | Command::SetClient { .. }
-        | Command::SetRate { .. }
-        | Command::Consumer(..)
-        | Command::Group(..)
-        | Command::SetConsumerRate { .. }
-        | Command::SetQuota { .. }
-        | Command::SetTopic { .. }
-        | Command::SetBroker { .. }
-        | Command::Follow { .. } => format!(
+        _ => format!(
             "command refused: {reason} (attempted: {})",
-            action::words(command, config)
+            action::words(command, config).unwrap_or_default()
         ),
     }
 }

@@ -4,14 +4,14 @@
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::monitor::and_more;
 use crate::insight::observation::names;
+use crate::sim::command::Command;
 use crate::sim::command::deploy::{ApplicationChanges, Target};
-use crate::sim::command::operation::Step;
 use crate::sim::config::Config;
 use crate::text::number;
 
 /// `None` for any other step, and for a release that changes more than this describes.
-pub(crate) fn words(step: &Step, config: &Config) -> Option<String> {
-    let Step::Deploy(deploy) = step else {
+pub(crate) fn words(step: &Command, config: &Config) -> Option<String> {
+    let Command::Deploy(deploy) = step else {
         return None;
     };
     let Target::Producers(producers) = &deploy.target else {

@@ -11,7 +11,6 @@ use crate::remedy::Remedy;
 use crate::session::faults::Fault;
 use crate::sim::Simulation;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy};
-use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::{Config, Peer};
 use crate::text::number;
@@ -23,36 +22,33 @@ const SUBJECTS_MAX: usize = 3;
 const LINE_CHARS_MAX: usize = 80;
 
 /// What a fault's resolved steps do to their subjects, or else its command.
-pub(super) fn of(fault: &Fault, steps: &[Step], simulation: &Simulation) -> String {
+pub(super) fn of(fault: &Fault, steps: &[Command], simulation: &Simulation) -> String {
     let clause = match steps {
         _ if fault.is_roll() => Some("a rolling restart of the brokers begins".to_owned()),
         _ if fault.repair() == Remedy::RemoveDenial => Some("a new ACL denies access".to_owned()),
         _ if fault.repair() == Remedy::GrantAccess => {
             Some("an ACL that allowed access is removed".to_owned())
         }
-        [Step::Deploy(deploy)] => of_deploy(deploy, simulation),
-        [Step::Command(quota @ Command::SetQuota { .. })] => of_quota(quota),
-        [Step::Command(Command::SetTopic { topic, changes })] => settings(changes).map(|it| {
+        [Command::Deploy(deploy)] => of_deploy(deploy, simulation),
+        [quota @ Command::SetQuota { .. }] => of_quota(quota),
+        [Command::SetTopic { topic, changes }] => settings(changes).map(|it| {
             format!(
                 "topic `{}` gets {it}",
                 names::topic(simulation.config(), *topic)
             )
         }),
-        [Step::Command(Command::CloneProducer { original, .. })] => {
+        [Command::CloneProducer { original, .. }] => {
             let name = names::producer(simulation.config(), *original);
             Some(format!(
                 "a second copy of `{name}` starts, with the same settings"
             ))
         }
-        [Step::Command(Command::KillCoordinator(kill))] => Some(format!(
+        [Command::KillCoordinator(kill)] => Some(format!(
             "the broker that coordinates `{}` is killed",
             names::shown(&kill.transactional_id)
         )),
-        [Step::Command(Command::Link(..)), ..] => of_links(steps, simulation),
-        [
-            Step::Command(Command::Producer(..) | Command::SetRate { .. }),
-            ..,
-        ] => of_producers(steps, simulation),
+        [Command::Link(..), ..] => of_links(steps, simulation),
+        [Command::Producer(..) | Command::SetRate { .. }, ..] => of_producers(steps, simulation),
         _ => of_subjects(steps, role(&fault.line), simulation.config()),
     };
 
@@ -110,11 +106,11 @@ fn hosts(peers: &[Peer], simulation: &Simulation) -> String {
     some_of(&all)
 }
 
-fn of_links(steps: &[Step], simulation: &Simulation) -> Option<String> {
+fn of_links(steps: &[Command], simulation: &Simulation) -> Option<String> {
     let mut ends = [Vec::new(), Vec::new()];
     let mut states = Vec::new();
     for step in steps {
-        let Step::Command(Command::Link(one, other, fault)) = *step else {
+        let Command::Link(one, other, fault) = *step else {
             return None;
         };
         push_new(&mut ends[0], one);
@@ -137,9 +133,9 @@ fn of_links(steps: &[Step], simulation: &Simulation) -> Option<String> {
 }
 
 /// A command to a producer, or to each instance of a service.
-fn of_producers(steps: &[Step], simulation: &Simulation) -> Option<String> {
-    let peer = |step: &Step| match *step {
-        Step::Command(Command::Producer(producer, _) | Command::SetRate { producer, .. }) => {
+fn of_producers(steps: &[Command], simulation: &Simulation) -> Option<String> {
+    let peer = |step: &Command| match *step {
+        Command::Producer(producer, _) | Command::SetRate { producer, .. } => {
             Some(Peer::Producer(producer))
         }
         _ => None,
@@ -148,17 +144,17 @@ fn of_producers(steps: &[Step], simulation: &Simulation) -> Option<String> {
     let subject = hosts(&peers, simulation);
 
     Some(match (&steps[0], peers.len()) {
-        (&Step::Command(Command::Producer(_, fault)), 1) => {
+        (&Command::Producer(_, fault), 1) => {
             format!("producer {subject} is {}", producer_state(fault))
         }
-        (&Step::Command(Command::Producer(_, fault)), _) => {
+        (&Command::Producer(_, fault), _) => {
             format!("{subject} are {}", producer_state(fault))
         }
         (
-            &Step::Command(Command::SetRate {
+            &Command::SetRate {
                 micro_records_per_second: new,
                 ..
-            }),
+            },
             count,
         ) => {
             let total = rate(new.saturating_mul(count as u64));
@@ -241,7 +237,7 @@ fn of_quota(command: &Command) -> Option<String> {
 }
 
 /// The subjects of the steps, if all do the same.
-fn of_subjects(steps: &[Step], role: Option<&str>, config: &Config) -> Option<String> {
+fn of_subjects(steps: &[Command], role: Option<&str>, config: &Config) -> Option<String> {
     let mut subjects = Vec::new();
     let mut states = Vec::new();
     for step in steps {
@@ -273,20 +269,22 @@ fn command(fault: &Fault) -> String {
 }
 
 /// A subject and what is done to it, such as `broker 2` and `killed`.
-fn parts(step: &Step, config: &Config) -> Option<(String, String)> {
+fn parts(step: &Command, config: &Config) -> Option<(String, String)> {
     let broker = |index| format!("broker {}", names::broker(config, index));
     Some(match *step {
-        Step::Restart(index) | Step::Roll(index) => (broker(index), "restarted".to_owned()),
-        Step::Command(Command::Broker(index, fault)) => of_broker(broker(index), fault)?,
-        Step::Command(Command::Group(index, fault)) => {
+        Command::RestartBroker(index) | Command::Roll(index) => {
+            (broker(index), "restarted".to_owned())
+        }
+        Command::Broker(index, fault) => of_broker(broker(index), fault)?,
+        Command::Group(index, fault) => {
             let group = format!("consumer group `{}`", names::group(config, index));
             (group, consumer_state(fault))
         }
-        Step::Command(Command::Consumer(index, fault)) => {
+        Command::Consumer(index, fault) => {
             let consumer = format!("consumer `{}`", names::consumer(config, index));
             (consumer, consumer_state(fault))
         }
-        Step::Command(Command::AddPartitions { topic, partitions }) => (
+        Command::AddPartitions { topic, partitions } => (
             format!("topic `{}`", names::topic(config, topic)),
             format!("grown to {partitions} partitions"),
         ),

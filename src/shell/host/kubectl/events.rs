@@ -9,7 +9,7 @@ use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, work};
 use crate::sim::command::deploy::Target;
-use crate::sim::command::operation::{Credential, Operation, Step, Validity, Verb};
+use crate::sim::command::operation::{Credential, Operation, Validity, Verb};
 use crate::sim::command::{Command, Reassign};
 use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
@@ -206,12 +206,12 @@ impl Machine<'_> {
         let host = |broker| self.host_name(Process::Broker(broker));
         let audited = |reason| event(at, reason, ("cluster", "kafka"), operation.line.clone());
         // A command among several steps has its own entry.
-        let is_own = |it: &&Step| !matches!(it, Step::Command(_));
-        if let Some(command) = operation.command() {
+        let is_own = |it: &&Command| !it.has_own_fact();
+        if let Some(command) = operation.command().filter(|it| it.has_own_fact()) {
             return self.command_event(at, command);
         }
-        Some(match operation.steps.iter().find(is_own)? {
-            Step::Deploy(deploy) => {
+        Some(match operation.commands.iter().find(is_own)? {
+            Command::Deploy(deploy) => {
                 let (Target::Group(group), None) = (&deploy.target, deploy.rollback) else {
                     return None;
                 };
@@ -219,16 +219,16 @@ impl Machine<'_> {
                 let name = self.backend.names().group_name(*group);
                 event(at, "ScalingReplicaSet", ("deployment", name), message)
             }
-            Step::ResizeDisk(broker, bytes) => {
+            Command::ResizeDisk(broker, bytes) => {
                 let name = self.volume_name(*broker);
                 let message = format!("Volume resized to {}", number::bytes(*bytes));
                 event(at, "Resized", ("pvc", &name), message)
             }
-            Step::ResizeHeap(broker, bytes) => {
+            Command::ResizeHeap(broker, bytes) => {
                 let message = format!("Maximum heap set to {}", number::bytes(*bytes));
                 event(at, "ConfigChanged", ("pod", &host(*broker)), message)
             }
-            Step::Credential(credential, Validity::Valid) => {
+            Command::Credential(credential, Validity::Valid) => {
                 let owner = match credential {
                     Credential::BrokerCertificate(broker) => host(*broker),
                     Credential::Sasl(name) | Credential::ClientCertificate(name) => {
@@ -239,13 +239,13 @@ impl Machine<'_> {
                 event(at, "Renewed", ("secret", &owner), message)
             }
             // One password expires silently, but a rotation of all is a deliberate change.
-            Step::Credential(Credential::Sasl(None), _) => {
+            Command::Credential(Credential::Sasl(None), _) => {
                 let message = "SASL passwords rotated; new connections need renewed credentials";
                 event(at, "Rotated", ("secret", "clients"), message.to_owned())
             }
-            Step::AddAcls(_) | Step::RemoveAcls(_) => audited("AclChanged"),
-            Step::StoreQuota(..) => audited("QuotaChanged"),
-            Step::ResetGroups(_) => audited("GroupChanged"),
+            Command::AddAcls(_) | Command::RemoveAcls(_) => audited("AclChanged"),
+            Command::StoreQuota(..) => audited("QuotaChanged"),
+            Command::ResetGroups(_) => audited("GroupChanged"),
             _ => return None,
         })
     }
@@ -284,6 +284,6 @@ impl Machine<'_> {
             }
             _ => return None,
         };
-        Some(event(at, reason, object, render(command, names)))
+        Some(event(at, reason, object, render(command, names)?))
     }
 }

@@ -10,7 +10,8 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;
 
-use super::{REVISION, Verb};
+use super::Verb;
+use super::classify::REVISION;
 
 /// The effect of a command on one process or resource.
 #[derive(Clone, Debug, PartialEq, Eq)]

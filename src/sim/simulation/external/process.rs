@@ -1,7 +1,6 @@
 //! Queues `producer pause`, `resume`, `crash` and `restart` for the process of a real application
 //! that `kdrill serve` has started.
 
-use crate::sim::command::operation::Step;
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::simulation::Simulation;
 use crate::sim::view::ProcessState;
@@ -14,9 +13,9 @@ impl Simulation {
             return false;
         };
         external.process = Some(ProcessState::Running);
-        let mut steps = external.timeline.iter().flat_map(|it| &it.1.steps);
+        let mut steps = external.timeline.iter().flat_map(|it| &it.1.commands);
         let real = external.producer;
-        steps.any(|step| matches!(step, Step::Command(Command::Producer(it, _)) if *it == real))
+        steps.any(|step| matches!(step, Command::Producer(it, _) if *it == real))
     }
 
     /// Whether a fault has left that process paused or dead.

@@ -167,8 +167,8 @@ fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'st
         .map(Line::from)
         .collect();
     let names = scenario.names();
-    for (at, command) in config.timeline.iter().take(COMMANDS_MAX) {
-        let line = command::render(command, &names);
+    for (at, operation) in config.timeline.iter().take(COMMANDS_MAX) {
+        let line = command::render_action(operation, &names);
         lines.push(Line::from(vec![
             Span::styled(format!("{} ", theme.glyphs.fault), styles.chart.fault),
             Span::styled(format!("{:>6}  ", number::moment(*at)), styles.text.dim),

@@ -6,7 +6,6 @@ use crate::insight::diagnosis::triage::size::Size;
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::diagnosis::why::{Explanation, Link};
 use crate::insight::measurement::hazard::Hazard;
-use crate::sim::command::operation::Step;
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
@@ -39,9 +38,8 @@ fn part(victim: Subject, root: Root) -> SymptomPart {
         at: None,
         text: String::new(),
     };
-    let command = |second, command| {
-        Explanation::of_step(SimTime::from_millis(1_000 * second), Step::Command(command))
-    };
+    let command =
+        |second, command| Explanation::of_step(SimTime::from_millis(1_000 * second), command);
     let cause = match root {
         Root::Kill(at) => command(at, Command::Broker(broker(at), BrokerFault::Stop)),
         Root::Cut(at) => command(
