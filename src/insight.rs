@@ -39,8 +39,8 @@ use std::sync::{Arc, OnceLock};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;
-use crate::sim::fact::event_batch::{Emitted, EventBatch};
-use crate::sim::fact::{ErrorClass, Fact};
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::{ErrorClass, Fact, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimTime;
@@ -213,7 +213,7 @@ impl Insight {
             self.transaction_history.observe(batch, &self.config);
             self.diagnoses.observe(batch, &self.config);
         }
-        self.observe_events(&batch.events);
+        self.observe_events(&batch.facts);
         for flows in batch.flows.chunks(FLOWS_AT_ONCE) {
             self.ledger.take(flows);
             self.evidence.observe_flows(flows);
@@ -231,20 +231,15 @@ impl Insight {
         }
     }
 
-    fn observe_events(&mut self, events: &[Emitted]) {
+    fn observe_events(&mut self, events: &[Stamped]) {
         for event in events {
             self.history
                 .observe(event, &self.views.partitions, &self.config);
             self.commands.observe(event);
-            match event {
-                Emitted::Fact(stamped) => {
-                    self.evidence.observe(stamped);
-                    self.log.push(stamped);
-                    self.transactions.observe(stamped);
-                    self.count_error(&stamped.fact);
-                }
-                Emitted::Occurrence(it) => self.log.push_occurrence((it.at, it.occurrence.clone())),
-            }
+            self.evidence.observe(event);
+            self.log.push(event);
+            self.transactions.observe(event);
+            self.count_error(&event.fact);
         }
         self.judge.observe(events, &self.config);
         for gauge in &mut self.gauges {

@@ -39,13 +39,13 @@ use std::sync::Arc;
 use crate::compact::Sort;
 use crate::insight::Insight;
 use crate::insight::diagnosis::why::Chain;
-use crate::insight::observation::events::row::Event;
 use crate::rehearsal::goals::Losses;
 use crate::rehearsal::handover::{Harm, OutageWatch, Pauses, Risk, State};
 use crate::rehearsal::verdict::Recovery;
 use crate::sim::Simulation;
 use crate::sim::config::focus::Focus;
 use crate::sim::config::{Config, Peer};
+use crate::sim::fact::Fact;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordState;
 use crate::sim::time::{SimSpan, SimTime};
@@ -274,12 +274,12 @@ impl Rehearsal {
             });
             self.late += late.map(|it| u64::from(it.records)).sum::<u64>();
         }
-        for event in &output.events {
-            self.observe_event(event.into());
+        for event in &output.facts {
+            self.observe_event(&event.fact);
         }
     }
 
-    fn observe_event(&mut self, event: Event<'_>) {
+    fn observe_event(&mut self, event: &Fact) {
         let alerts = self.alerts.iter_mut().map(|(watch, _)| watch);
         let steps = self
             .steps

@@ -581,7 +581,7 @@ impl Session {
 
     /// Passes the engine's output to the observers, and returns the number of facts and flows.
     fn observe(&mut self) -> u64 {
-        self.simulation.drain_batch(&mut self.output);
+        self.simulation.drain(&mut self.output);
         self.insight.observe_batch(&self.output);
 
         if self.playbook().variant > 0 {
@@ -602,7 +602,7 @@ impl Session {
             self.follow_topics();
         }
 
-        (self.output.facts().count() + self.output.flows.len()) as u64
+        (self.output.facts.len() + self.output.flows.len()) as u64
     }
 
     fn sample_if_due(&mut self) {

@@ -16,7 +16,6 @@
 mod cluster;
 #[doc(hidden)]
 pub mod command;
-mod compat;
 #[doc(hidden)]
 pub mod config;
 mod consumer;
@@ -46,7 +45,6 @@ pub mod view;
 #[doc(hidden)]
 pub mod workload;
 
-pub use compat::Output;
 pub(crate) use producer::long_queue::LongQueue;
 pub(crate) use runtime::cache;
 pub use runtime::output::Cuts;

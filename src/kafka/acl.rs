@@ -60,7 +60,7 @@ pub(crate) struct Pattern {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Acl {
+pub struct Acl {
     pub(crate) pattern: Pattern,
     /// With its type: `User:app`.
     pub(crate) principal: String,
@@ -258,7 +258,7 @@ impl Authorizer {
 
 /// Selects ACLs to list or remove (`AclBindingFilter`). An empty list selects everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct AclFilter {
+pub struct AclFilter {
     pub(crate) patterns: Vec<PatternFilter>,
 }
 

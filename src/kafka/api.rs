@@ -8,7 +8,7 @@
     clippy::enum_variant_names,
     reason = "Kafka names an API `ApiVersions`"
 )]
-pub(crate) enum Api {
+pub enum Api {
     Produce,
     Fetch,
     ListOffsets,

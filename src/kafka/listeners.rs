@@ -6,7 +6,7 @@ use super::transport::{ClientTransport, text};
 /// The keys of [`Listeners`] that Kafka can change while a broker runs.
 pub(crate) const DYNAMIC_KEYS: [&str; 2] = ["listeners", "listener.security.protocol.map"];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Eq, strum::Display, strum::EnumString)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE", ascii_case_insensitive)]
 pub(crate) enum SecurityProtocol {
     Plaintext,
@@ -48,8 +48,8 @@ struct Listener {
 }
 
 /// A client and the listener that it reaches have different protocols.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mismatch {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Mismatch {
     pub(crate) client: SecurityProtocol,
     pub(crate) listener: SecurityProtocol,
 }

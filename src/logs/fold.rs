@@ -33,12 +33,14 @@ impl Fold {
         };
         // At equal times a symptom precedes the halt that it causes.
         let mut entries: Vec<_> = batch
-            .symptoms()
-            .filter_map(|(at, it)| Some(entry(at, of_symptom(it)?)))
+            .facts
+            .iter()
+            .filter_map(|it| Some(entry(it.at, of_symptom(it.fact.symptom()?)?)))
             .chain(batch.log.iter().cloned())
             .chain(
                 batch
-                    .facts()
+                    .facts
+                    .iter()
                     .filter_map(|it| Some(entry(it.at, of_fact(it, config)?))),
             )
             .collect();

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use crate::compact::{Sort, SortedMap};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
-use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::log_event::{BrokerEvent, LogEvent, Process};
-use crate::sim::fact::symptom::{Symptom, SymptomKind};
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{BrokerState, Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -79,8 +79,9 @@ impl Processes {
 
     pub(super) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
         let mut changes: Vec<_> = batch
-            .facts()
-            .filter_map(|it| Some((it.at, of_client(it, &batch.events)?)))
+            .facts
+            .iter()
+            .filter_map(|it| Some((it.at, of_client(it, &batch.facts)?)))
             .chain(of_brokers(batch))
             .collect();
         // At equal times, a process exits before its successor starts.
@@ -138,10 +139,10 @@ impl Processes {
 /// A process, and how it ended; `None` if it started.
 type Change = (Process, Option<Exit>);
 
-fn of_client(stamped: &Stamped, events: &[Emitted]) -> Option<Change> {
+fn of_client(stamped: &Stamped, events: &[Stamped]) -> Option<Change> {
     let was_killed = || {
-        let first = events.partition_point(|it| it.at() < stamped.at);
-        let facts = events[first..].iter().filter_map(Emitted::fact);
+        let first = events.partition_point(|it| it.at < stamped.at);
+        let facts = events[first..].iter();
         let mut together = facts.take_while(|it| it.at == stamped.at);
         together.any(|it| matches!(&it.fact, Fact::CommandApplied(command) if kills(command)))
     };
@@ -185,16 +186,18 @@ fn of_brokers(batch: &EventBatch) -> impl Iterator<Item = (SimTime, Change)> {
             matches!(it.fact, Fact::BrokerChanged { broker, state }
                 if (it.at, broker, state) == (entry.at, index, paused))
         };
-        let is_fatal = |(at, symptom): (SimTime, &Symptom)| {
+        let is_fatal = |it: &Stamped| {
             use SymptomKind::{LogDirectoryFailed, OutOfMemory};
-            (at, symptom.broker) == (entry.at, index)
-                && matches!(symptom.kind, LogDirectoryFailed | OutOfMemory)
+            it.fact.symptom().is_some_and(|symptom| {
+                (it.at, symptom.broker) == (entry.at, index)
+                    && matches!(symptom.kind, LogDirectoryFailed | OutOfMemory)
+            })
         };
         let exit = match event {
             BrokerEvent::Starting { .. } => None,
             BrokerEvent::Stopped => Some(Exit::Stopped),
-            BrokerEvent::Silenced if batch.facts().any(is_pause) => return None,
-            BrokerEvent::Silenced if batch.symptoms().any(is_fatal) => Some(Exit::Failed),
+            BrokerEvent::Silenced if batch.facts.iter().any(is_pause) => return None,
+            BrokerEvent::Silenced if batch.facts.iter().any(is_fatal) => Some(Exit::Failed),
             BrokerEvent::Silenced => Some(Exit::Killed),
             _ => return None,
         };

@@ -73,8 +73,8 @@ impl Narrator {
     pub(crate) fn observe(&mut self, batch: &EventBatch, config: &Config) {
         for state in &mut self.states {
             if let State::Watching(watch, _) = state {
-                for event in &batch.events {
-                    watch.observe(event.into(), config);
+                for event in &batch.facts {
+                    watch.observe(&event.fact, config);
                 }
             }
         }

@@ -7,12 +7,12 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::observation::events::row::Event;
 use crate::insight::observation::metrics::MetricId;
 use crate::insight::observation::metrics::sampler::Watched;
 use crate::insight::verdict::expect::judge;
 use crate::insight::verdict::expect::spec::Across;
 use crate::sim::config::Config;
+use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::playbook::Predicate;
@@ -88,7 +88,7 @@ impl Watch {
     }
 
     #[inline]
-    pub(super) fn observe(&mut self, event: Event<'_>, config: &Config) {
+    pub(super) fn observe(&mut self, event: &Fact, config: &Config) {
         if let Predicate::Event(check, options) = &*self.predicate {
             self.events += u64::from(judge::matches(check, options, event, config));
         }

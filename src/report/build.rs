@@ -14,8 +14,8 @@ use super::model::{
 };
 use crate::compact::Sort;
 use crate::insight::observation::events::kind::kind_name;
+use crate::insight::observation::events::log::Row;
 use crate::insight::observation::events::message::sentence;
-use crate::insight::observation::events::row::Row;
 use crate::insight::observation::ledger::LedgerField;
 use crate::insight::observation::metrics::MetricId;
 use crate::insight::observation::metrics::latency::Stage;
@@ -26,7 +26,7 @@ use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::Session;
-use crate::sim::fact::event_batch::Precedence;
+use crate::sim::fact::Precedence;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;
@@ -321,13 +321,13 @@ fn happenings(session: &Session) -> Vec<Happening> {
     let log = session.insight().log();
     let happening = |row: Row<'_>| Happening {
         seconds: rounded(row.at.as_seconds()),
-        kind: row.event.kind().to_owned(),
-        text: row.event.text(config),
+        kind: kind_name(row.fact).to_owned(),
+        text: sentence(row.fact, config),
         count: row.count,
         last_seconds: rounded(row.at.as_seconds()),
     };
     let (causes, others): (Vec<_>, Vec<_>) = log
-        .occurrences(0)
+        .asides(0)
         .partition(|row| row.order().1 == Precedence::Cause);
     let markers = log.markers().iter().map(|marker| Happening {
         seconds: rounded(marker.at.as_seconds()),

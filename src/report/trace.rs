@@ -13,12 +13,12 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
-use crate::insight::observation::events::kind::FactKind;
-use crate::insight::observation::events::row::Event;
+use crate::insight::observation::events::kind::{FactKind, kind_name, severity};
+use crate::insight::observation::events::message::sentence;
 use crate::scenario::Scenario;
 use crate::session::Session;
-use crate::sim::fact::Fact;
-use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::event_batch::EventBatch;
+use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::SimTime;
 
 /// The default limit on the number of facts in a trace.
@@ -62,30 +62,30 @@ impl<W: Write> Trace<W> {
     /// Writes the events of one step.
     pub(crate) fn observe(&mut self, batch: &EventBatch, session: &Session) -> io::Result<()> {
         self.push_rule_events(session)?;
-        self.write_all(&batch.events, session)
+        self.write_all(&batch.facts, session)
     }
 
     /// Writes the events of the latest rule evaluation, which follows a step, unless already done.
     pub(crate) fn push_rule_events(&mut self, session: &Session) -> io::Result<()> {
         let events = session.insight().monitor().latest_events();
-        let latest = events.first().map(Emitted::at);
+        let latest = events.first().map(|it| it.at);
         if std::mem::replace(&mut self.rules_taken, latest) == latest {
             return Ok(());
         }
         self.write_all(events, session)
     }
 
-    fn write_all(&mut self, events: &[Emitted], session: &Session) -> io::Result<()> {
+    fn write_all(&mut self, events: &[Stamped], session: &Session) -> io::Result<()> {
         let scenario = session.scenario();
         let names = session.names();
         let mut events = events.iter();
-        events.try_for_each(|it| self.write(it.at(), it.into(), scenario, names))
+        events.try_for_each(|it| self.write(it.at, &it.fact, scenario, names))
     }
 
     fn write(
         &mut self,
         at: SimTime,
-        event: Event<'_>,
+        event: &Fact,
         scenario: &Scenario,
         names: &Names,
     ) -> io::Result<()> {
@@ -97,7 +97,7 @@ impl<W: Write> Trace<W> {
             time,
         } = &self.filter;
         let is_wanted = time.contains(&at)
-            && (kinds.is_empty() || kinds.iter().any(|kind| kind.name() == event.kind()))
+            && (kinds.is_empty() || kinds.contains(&FactKind::of(event)))
             && (entities.is_empty() || fields().is_about(entities));
         self.wanted += u64::from(is_wanted);
         if !is_wanted || self.facts_max < self.wanted {
@@ -106,12 +106,10 @@ impl<W: Write> Trace<W> {
         let mut line = fields()
             .with("scenario", scenario.name.as_str())
             .with("at_seconds", at.as_seconds())
-            .with("kind", event.kind())
-            .with("severity", event.severity().word())
-            .with("text", event.text(config));
-        if let Event::Fact(Fact::CommandApplied(command) | Fact::CommandRefused { command, .. }) =
-            event
-        {
+            .with("kind", kind_name(event))
+            .with("severity", severity(event).word())
+            .with("text", sentence(event, config));
+        if let Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } = event {
             line = line.maybe(render(command, names), |line, it| line.with("command", it));
         }
         writeln!(self.out, "{}", line.json())

@@ -312,7 +312,7 @@ impl Session {
                 commands: restarts.collect(),
                 duration: None,
             };
-            self.simulation.submit(command.at, operation);
+            self.simulation.enqueue(command.at, operation);
         }
     }
 }

@@ -123,7 +123,7 @@ impl Session {
             .iter()
             .find(|&omitted| omitted == next)
             .cloned();
-        self.simulation.submit(at, operation);
+        self.simulation.enqueue(at, operation);
         if let Some(omitted) = omitted {
             self.simulation.cancel(at, &omitted.operation);
         }

@@ -215,7 +215,7 @@ impl Session {
 
     /// Applies the command of a real admin client now.
     pub(crate) fn apply_live(&mut self, command: impl Into<Operation>) {
-        self.simulation.submit(self.now(), command.into());
+        self.simulation.enqueue(self.now(), command.into());
         let _reached = self.advance_to(self.now(), u64::MAX);
         self.simulation.deliver_metadata();
     }

@@ -1,15 +1,16 @@
 //! The events that the simulation engine outputs: facts and flows.
 //!
 //! A [`Fact`] is a notable event, which may be shown, counted and searched. Facts are ordered by
-//! time, entity rank and the entity's sequence number. A [`Flow`] is a routine step of one batch.
+//! time, precedence, entity rank and sequence number. A [`Flow`] is a routine step of one batch.
 //! There are millions, ordered only within each entity, so folds over them must not depend on the
 //! order across entities. Both enter the digest per entity, which needs no such order either.
 
-pub(crate) mod event_batch;
+pub mod event_batch;
 pub(crate) mod exception;
 mod flow;
 pub(crate) mod latency;
 pub(crate) mod log_event;
+mod skipped_marker;
 pub(crate) mod symptom;
 
 use std::borrow::Cow;
@@ -20,8 +21,10 @@ use crate::kafka::settings::Assignor;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::transactions_command::TransactionsAnswer;
+use crate::sim::command::operation::Operation;
 use crate::sim::command::{Command, TransactionsInquiry};
 use crate::sim::config::Peer;
+use crate::sim::fact::symptom::Symptom;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
@@ -29,6 +32,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 pub use crate::sim::fact::exception::{ErrorClass, Exception, Remedy};
 pub use crate::sim::fact::flow::{Acknowledged, Appended, Consumed, Flow, UnassignedEnd};
+pub use crate::sim::fact::skipped_marker::SkippedMarker;
 pub use crate::sim::log::segments::Retention;
 
 /// A fact with its position in the run's event order.
@@ -500,6 +504,101 @@ pub enum Fact {
         /// The epoch of the quorum.
         epoch: u32,
     },
+
+    // The following are asides: see `Fact::is_aside`.
+    /// The commands of an operation that have no fact of their own took effect.
+    OperationApplied(Arc<Operation>),
+    /// A `--for` duration ended. The operation has the original line, and the commands that undid it.
+    OperationReverted(Arc<Operation>),
+    /// An operation had no effect.
+    OperationRefused {
+        /// The operation.
+        operation: Arc<Operation>,
+        /// The reason, as a message.
+        reason: Cow<'static, str>,
+    },
+    /// A command set this configuration key, which the simulation does not model.
+    ConfigNotSimulated(String),
+    /// A connection, login, disk or heap failed.
+    Symptom(Arc<Symptom>),
+    /// A static member took its assignment back without a rebalance.
+    StaticMemberRejoined(ConsumerIndex),
+    /// A coordinator completed a transaction without a partition that had no leader.
+    MarkerSkipped(Arc<SkippedMarker>),
+    /// Brokers created a topic because a client asked for its metadata.
+    TopicAutoCreated(TopicIndex),
+    /// A consumer found that the leader lacks records which it has read (KIP-320).
+    TruncationDetected {
+        /// The consumer.
+        consumer: ConsumerIndex,
+        /// The partition.
+        partition: PartitionIndex,
+        /// The offset that it would have read next.
+        position: u64,
+        /// The offset at which the leader's log diverges, to which it goes back.
+        offset: u64,
+    },
+    /// The Prometheus rule of this name began to fire, with the summary in the second field.
+    AlertFiring(String, String),
+    /// The rule of this name has no firing alerts any more.
+    AlertResolved(String),
+    /// The rule cannot be evaluated or finds no series, as the second field says.
+    RuleProblem(String, String),
+}
+
+/// The order of simultaneous facts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Precedence {
+    /// An operation, a revert or a symptom, which the other facts of that time follow from.
+    Cause,
+    Effect,
+    Notice,
+}
+
+impl Fact {
+    pub(crate) const fn precedence(&self) -> Precedence {
+        match self {
+            Self::OperationApplied(_) | Self::OperationReverted(_) | Self::Symptom(_) => {
+                Precedence::Cause
+            }
+            Self::OperationRefused { .. }
+            | Self::ConfigNotSimulated(_)
+            | Self::StaticMemberRejoined(_)
+            | Self::MarkerSkipped(_)
+            | Self::TopicAutoCreated(_)
+            | Self::TruncationDetected { .. }
+            | Self::AlertFiring(..)
+            | Self::AlertResolved(_)
+            | Self::RuleProblem(..) => Precedence::Notice,
+            _ => Precedence::Effect,
+        }
+    }
+
+    /// Whether it is a rare fact that explains the others. It stays out of the digest, which has
+    /// its effects, and the event log never folds it.
+    pub const fn is_aside(&self) -> bool {
+        !matches!(self.precedence(), Precedence::Effect)
+    }
+
+    /// The symptom that it reports, if any.
+    pub(crate) fn symptom(&self) -> Option<&Symptom> {
+        match self {
+            Self::Symptom(symptom) => Some(symptom),
+            _ => None,
+        }
+    }
+}
+
+impl Stamped {
+    /// A fact that has no place in an entity's sequence.
+    pub(crate) const fn aside(at: SimTime, rank: u32, fact: Fact) -> Self {
+        Self {
+            at,
+            rank,
+            number: 0,
+            fact,
+        }
+    }
 }
 
 /// Why a member is no longer in its group.

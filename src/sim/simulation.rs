@@ -1,7 +1,7 @@
 //! [`Simulation`], the engine's entry point: a pure function of configuration, seed and commands.
 //!
 //! Its methods are getters (`&self`), commands (`submit`), time ([`Simulation::advance_to`],
-//! [`Simulation::step`]) and output (`drain_batch`). How a run is sliced into calls of `advance_to`
+//! [`Simulation::step`]) and output (`drain`). How a run is sliced into calls of `advance_to`
 //! does not change its result.
 
 mod added;
@@ -143,6 +143,11 @@ pub enum Progress {
 }
 
 impl Simulation {
+    /// A simulation at time zero.
+    pub fn new(config: Arc<Config>) -> Self {
+        Self::from_setup(&config.into())
+    }
+
     /// A simulation of the setup at time zero.
     pub fn from_setup(setup: &Setup) -> Self {
         let config = Arc::clone(&setup.config);
@@ -213,7 +218,7 @@ impl Simulation {
 
     fn submit_timeline(&mut self, timeline: &[(SimTime, Operation)], delay: SimSpan) {
         for (at, action) in timeline {
-            self.submit(*at + delay, action.clone());
+            self.enqueue(*at + delay, action.clone());
         }
     }
 
@@ -286,7 +291,8 @@ impl Simulation {
     }
 
     /// Applies an operation at `at`, after everything else of that time; a past time means now.
-    pub(crate) fn submit(&mut self, at: SimTime, action: Operation) {
+    pub fn enqueue(&mut self, at: SimTime, action: impl Into<Operation>) {
+        let action = action.into();
         let at = at.max(self.now);
         if let Some(command) = action.command() {
             self.admit(command);
@@ -386,7 +392,7 @@ impl Simulation {
     }
 
     /// Moves the output since the last call, up to `now`, into `out`.
-    pub(crate) fn drain_batch(&mut self, out: &mut EventBatch) {
+    pub fn drain(&mut self, out: &mut EventBatch) {
         self.outbox.drain(self.now, out);
     }
 

@@ -6,8 +6,9 @@ use std::fmt::Write;
 use std::sync::LazyLock;
 
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
+use kdrill::sim::Simulation;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::fact::{Acknowledged, Fact, Flow, Stamped};
-use kdrill::sim::{Output, Simulation};
 use regex::Regex;
 use serde_json::Value;
 
@@ -47,7 +48,7 @@ impl Run {
     pub fn new(seconds: f64, rest: &str) -> Self {
         let mut simulation = Simulation::from_setup(&open(seconds, rest).setup);
         let _ = simulation.advance_to(simulation.end(), u64::MAX);
-        let mut output = Output::default();
+        let mut output = EventBatch::default();
         simulation.drain(&mut output);
         let acks = output.flows.iter().filter_map(|flow| match flow {
             Flow::Acknowledged(batch) => Some(*batch),

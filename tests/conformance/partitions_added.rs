@@ -6,9 +6,10 @@
 
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
+use kdrill::sim::Simulation;
 use kdrill::sim::fact::Flow;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::time::SimTime;
-use kdrill::sim::{Output, Simulation};
 use serde_json::Value;
 
 use crate::comparison::{Comparison, Tolerance, median_and_spread};
@@ -151,7 +152,7 @@ fn moves_at(added_at: f64, client: Client) -> f64 {
         "#
     );
     let mut simulation = Simulation::new(scenario("15s", &rest));
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     let _ = simulation.advance_to(SimTime::from_seconds(15), u64::MAX);
     simulation.drain(&mut output);
     let first = output.flows.iter().find_map(|flow| match flow {

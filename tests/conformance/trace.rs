@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use kdrill::kafka::metric_name::ProducerMetric;
 use kdrill::scenario::{self, Overrides, Paint, Source};
+use kdrill::sim::Simulation;
 use kdrill::sim::config::Config;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::fact::{Acknowledged, Appended, Consumed, Flow, Stamped};
 use kdrill::sim::ids::{ProducerIndex, TopicIndex, TopicPartition};
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::sim::{Output, Simulation};
 
 /// The one producer of every comparison.
 pub const PRODUCER: ProducerIndex = ProducerIndex(0);
@@ -96,7 +97,7 @@ impl Trace {
     /// Advances to a time, collecting the output.
     pub fn advance_to(&mut self, moment: SimTime) {
         let _ = self.simulation.advance_to(moment, u64::MAX);
-        let mut output = Output::default();
+        let mut output = EventBatch::default();
         self.simulation.drain(&mut output);
         self.facts.append(&mut output.facts);
         for flow in output.flows {

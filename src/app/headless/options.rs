@@ -5,18 +5,15 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
-use strum::VariantArray;
 
 use crate::app::options::address;
 use crate::app::options::monitor::MonitorOptions;
 use crate::app::placement::ClusterOptions;
 use crate::command::units::duration;
 use crate::insight::observation::events::kind::FactKind;
-use crate::insight::observation::events::row::OccurrenceKind;
 use crate::report::Verbosity;
 use crate::report::summary::Style;
 use crate::session::replay::Budget;
-use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 
@@ -109,12 +106,7 @@ impl RunOptions {
 
 fn kind(text: &str) -> Result<FactKind, String> {
     FactKind::from_name(text).ok_or_else(|| {
-        let known: Vec<&str> = FactKind::ALL.iter().map(|kind| kind.name()).collect();
-        if SymptomKind::VARIANTS.iter().any(|&it| <&str>::from(it) == text)
-            || OccurrenceKind::VARIANTS.iter().any(|&it| <&str>::from(it) == text)
-        {
-            return "--trace-kind cannot select this kind; filter the whole trace by its `kind` field".to_owned();
-        }
+        let known: Vec<&str> = FactKind::all().map(FactKind::name).collect();
         match nearest(text, known.iter().copied()) {
             Some(near) => format!("unknown event kind; did you mean `{near}`?"),
             None => format!("unknown event kind; expected one of {}", known.join(", ")),

@@ -7,6 +7,7 @@
 mod game;
 
 use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::message::sentence;
 use crate::os::task::Task;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{Mode, Rehearsal, Verdict};
@@ -263,8 +264,8 @@ impl<'a> Trial<'a> {
 /// The simulation must have accepted every command so far.
 fn check_timeline(session: &Session) -> Result<(), String> {
     let mut rows = session.insight().log().rows_newest_first();
-    match rows.find(|it| it.event.kind() == FactKind::CommandRefused.name()) {
-        Some(row) => Err(escaped(&row.event.text(session.simulation().config()))),
+    match rows.find(|it| FactKind::of(it.fact) == FactKind::CommandRefused) {
+        Some(row) => Err(escaped(&sentence(row.fact, session.simulation().config()))),
         None => Ok(()),
     }
 }

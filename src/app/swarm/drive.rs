@@ -92,7 +92,7 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
             slice
         };
         let advance = simulation.advance_to(simulation.now() + slice, budget);
-        simulation.drain_batch(&mut batch);
+        simulation.drain(&mut batch);
         audit.observe(&batch.flows);
         ledger.observe_batch(&batch);
         watch.observe(&batch, &simulation);

@@ -7,7 +7,7 @@ use super::drive::Observed;
 use super::exemption::Exemption;
 use super::*;
 use crate::kafka::transaction::TransactionResult;
-use crate::sim::Output;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, Limit, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{Content, LogBatch, ThreadState};
@@ -103,7 +103,7 @@ fn duplicate(run: &mut Observed, producer: ProducerIndex, retries: u64) {
 fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
     let partition = run.partitions[0].index;
     let at = run.simulation.now();
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     match invariant {
         Invariant::Conservation => record(run, JAVA, 0).acknowledged = 2,
         Invariant::ToldOnce => run.watch.producers[0].failed_callbacks = 1,
@@ -167,8 +167,8 @@ fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
             });
         }
     }
-    run.ledger.observe_batch(&output.to_batch());
-    run.watch.observe(&output.to_batch(), &run.simulation);
+    run.ledger.observe_batch(&output);
+    run.watch.observe(&output, &run.simulation);
     run.watch.check_offsets(&run.partitions, &run.simulation);
     judge_observed(setup, run, Ending::Healed).0
 }

@@ -11,8 +11,7 @@ use crate::insight::observation::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{BrokerState, Fact, Flow, Limit, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::view::PartitionView;
@@ -98,17 +97,9 @@ impl Watch {
     /// Processes the engine's output in order, then checks the leaders' offsets.
     pub(super) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
         self.add_partitions(simulation);
-        for stamped in batch.facts() {
+        for stamped in &batch.facts {
             self.observe_fact(stamped, simulation);
             self.transactions.observe_fact(stamped);
-        }
-        for event in &batch.events {
-            if let Emitted::Occurrence(occurred) = event
-                && let Occurrence::MarkerSkipped(skipped) = &occurred.occurrence
-                && let Some(watch) = self.partitions.get_mut(&skipped.partition)
-            {
-                watch.skipped_markers.insert(skipped.producer_id);
-            }
         }
         for flow in &batch.flows {
             match flow {
@@ -159,6 +150,11 @@ impl Watch {
     fn observe_fact(&mut self, stamped: &Stamped, simulation: &Simulation) {
         match &stamped.fact {
             Fact::CommandApplied(command) => self.command(command, simulation),
+            Fact::MarkerSkipped(skipped) => {
+                if let Some(watch) = self.partitions.get_mut(&skipped.partition) {
+                    watch.skipped_markers.insert(skipped.producer_id);
+                }
+            }
             Fact::IsrChanged { partition, isr } => {
                 if let Some(watch) = self.partitions.get_mut(partition) {
                     watch.lost_tail.retain(|broker| isr.contains(broker));

@@ -93,7 +93,7 @@ impl Request {
         let until = simulation.now() + self.wait.min(WAIT_MAX);
         while ahead.now() < until && self.room(&read) > 0 {
             let advance = ahead.advance_to(until.min(ahead.now() + POLL_INTERVAL), POLL_EVENTS_MAX);
-            ahead.drain_batch(&mut output);
+            ahead.drain(&mut output);
             positions.retain(|(it, _)| ahead.find_partition(it.name()).is_some());
             self.poll(&ahead, &mut positions, &mut read);
             let status = Status {

@@ -203,7 +203,7 @@ impl Trial {
         let mut ahead = simulation.clone();
         let mut output = EventBatch::default();
         let started = ahead.now();
-        ahead.submit(started, operation.clone());
+        ahead.enqueue(started, operation.clone());
         ahead.config().check_buffer_limit([])?;
         let mut trial = Self {
             name: ahead.config().producers[tool.index.index()].name.clone(),
@@ -216,7 +216,7 @@ impl Trial {
         let limit = ahead.events_handled() + EVENTS_MAX;
         while !trial.has_exited && ahead.events_handled() < limit {
             let advance = ahead.advance_to(ahead.now() + SLICE, EVENTS_MAX);
-            ahead.drain_batch(&mut output);
+            ahead.drain(&mut output);
             trial.ended = ahead.now();
             trial.observe(&output, tool.index, &ahead);
             let is_working = tool.load.is_some() && !trial.acknowledged.is_empty();
@@ -254,7 +254,7 @@ impl Trial {
             }
         }
         let mut failed_batches = failed_batches.into_iter();
-        for stamped in output.facts() {
+        for stamped in &output.facts {
             let (records, exception, batch) = match &stamped.fact {
                 Fact::ApplicationExited { producer, .. } if *producer == me => {
                     self.has_exited = true;

@@ -7,7 +7,6 @@ pub mod message;
 #[cfg(test)]
 mod reference;
 pub(crate) mod release;
-pub(crate) mod row;
 pub(crate) mod symptom;
 
 #[cfg(test)]

@@ -143,7 +143,7 @@ impl Ledger {
 
     /// Processes a batch except for its flows, which go to [`Ledger::take`] and [`Ledger::count`].
     pub(in crate::insight) fn begin_batch(&mut self, batch: &EventBatch) {
-        for stamped in batch.facts() {
+        for stamped in &batch.facts {
             if let Fact::ProducerIdAssigned {
                 producer, epoch, ..
             } = stamped.fact
@@ -151,9 +151,7 @@ impl Ledger {
             {
                 self.identity(producer).bump(stamped.at);
             }
-        }
-        for event in &batch.events {
-            self.sites.observe(event);
+            self.sites.observe(&stamped.fact, stamped.at);
         }
         for trace in &batch.traces {
             self.fold_trace(trace);

@@ -13,8 +13,7 @@ use crate::insight::observation::ledger::Tally;
 use crate::insight::observation::metrics::reading::Reading;
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::{Emitted, Occurred};
+use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::{SimSpan, SimTime};
 
 pub(crate) use doubt::Doubt;
@@ -48,7 +47,7 @@ pub(crate) struct Monitor {
     errors: SortedMap<RuleId, String>,
     has_reported_unmatched: bool,
     /// The events of the latest evaluation that had any.
-    latest_events: Vec<Emitted>,
+    latest_events: Vec<Stamped>,
 }
 
 /// A rule with at least one pending or firing alert.
@@ -138,7 +137,7 @@ impl Monitor {
         self.firings.iter().map(|it| &**it)
     }
 
-    pub(crate) fn latest_events(&self) -> &[Emitted] {
+    pub(crate) fn latest_events(&self) -> &[Stamped] {
         &self.latest_events
     }
 
@@ -198,7 +197,7 @@ impl Monitor {
     }
 
     /// Evaluates the groups that are due, and returns the events that result.
-    fn evaluate(&mut self, now: SimTime, ledger: &Tally) -> Vec<Occurrence> {
+    fn evaluate(&mut self, now: SimTime, ledger: &Tally) -> Vec<Fact> {
         let at_ms = self.timestamp(now);
         let transitions = self.evaluator.evaluate_due(&mut self.store, at_ms);
         let mut events = self.new_problems(now);
@@ -213,7 +212,7 @@ impl Monitor {
                 .map(|it| (it.labels.clone(), summary(it)))
                 .collect();
             if let Some((_, text)) = alerts.first() {
-                events.push(Occurrence::AlertFiring(
+                events.push(Fact::AlertFiring(
                     name.clone(),
                     and_more(text, alerts.len()),
                 ));
@@ -230,7 +229,7 @@ impl Monitor {
             }
             if to(State::Resolved).count() > 0 && !self.active(rule).is_some_and(|it| it.is_firing)
             {
-                events.push(Occurrence::AlertResolved(name.clone()));
+                events.push(Fact::AlertResolved(name.clone()));
             }
         }
         events
@@ -274,15 +273,15 @@ impl Monitor {
     }
 
     /// Reports rules that are skipped, fail or match no series, so that none is silent unexplained.
-    fn new_problems(&mut self, now: SimTime) -> Vec<Occurrence> {
-        let problem = |rule: &Rule, text| Occurrence::RuleProblem(rule.name.clone(), text);
+    fn new_problems(&mut self, now: SimTime) -> Vec<Fact> {
+        let problem = |rule: &Rule, text| Fact::RuleProblem(rule.name.clone(), text);
         let mut events = Vec::new();
         if now == SimTime::ZERO {
             events.extend(self.setup.skipped.iter().map(|it| {
-                Occurrence::RuleProblem(it.name.clone(), format!("is not evaluated: {}", it.reason))
+                Fact::RuleProblem(it.name.clone(), format!("is not evaluated: {}", it.reason))
             }));
             let respelled = self.setup.respelled.iter().cloned();
-            events.extend(respelled.map(|(rule, note)| Occurrence::RuleProblem(rule, note)));
+            events.extend(respelled.map(|(rule, note)| Fact::RuleProblem(rule, note)));
         }
         let reports_unmatched = !self.has_reported_unmatched && SimTime::ZERO + MATCHED_BY <= now;
         self.has_reported_unmatched |= reports_unmatched;
@@ -306,7 +305,7 @@ impl Monitor {
     }
 
     /// Scrapes and evaluates the rules, if either is due. Returns the resulting events.
-    pub(in crate::insight) fn sample(&mut self, run: &Reading<'_>) -> Vec<Emitted> {
+    pub(in crate::insight) fn sample(&mut self, run: &Reading<'_>) -> Vec<Stamped> {
         let now = run.simulation.now();
         if self.next_scrape <= now {
             let interval = self.setup.scrape_interval;
@@ -320,15 +319,8 @@ impl Monitor {
         if self.setup.groups.is_empty() {
             return Vec::new();
         }
-        let emitted = |occurrence| {
-            Emitted::Occurrence(Box::new(Occurred {
-                at: now,
-                occurrence,
-                operation: None,
-            }))
-        };
-        let occurrences = self.evaluate(now, &run.ledger.total());
-        let events: Vec<_> = occurrences.into_iter().map(emitted).collect();
+        let facts = self.evaluate(now, &run.ledger.total()).into_iter();
+        let events: Vec<_> = facts.map(|it| Stamped::aside(now, 0, it)).collect();
         if !events.is_empty() {
             self.latest_events.clone_from(&events);
         }

@@ -200,7 +200,7 @@ impl TransactionHistory {
             return;
         }
         // In time order, so that slicing does not decide which lanes fall under the limit.
-        let mut facts = output.facts().peekable();
+        let mut facts = output.facts.iter().peekable();
         for flow in &output.flows {
             if let Flow::Appended(batch) = flow {
                 while let Some(fact) = facts.next_if(|fact| fact.at <= batch.at) {

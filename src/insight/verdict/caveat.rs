@@ -5,9 +5,7 @@ use serde::Serialize;
 
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::Emitted;
-use crate::sim::fact::{Fact, Flow};
+use crate::sim::fact::{Fact, Flow, Stamped};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -152,25 +150,16 @@ pub(crate) struct Refusal {
 }
 
 impl Refusal {
-    pub(crate) fn of(event: &Emitted) -> Option<Self> {
-        let (operation, reason) = match event {
-            Emitted::Fact(stamped) => match &stamped.fact {
-                Fact::CommandRefused { command, reason } => {
-                    (Command::clone(command).into(), reason.to_string())
-                }
-                _ => return None,
-            },
-            Emitted::Occurrence(occurred) => match &occurred.occurrence {
-                Occurrence::OperationRefused(_, reason) => {
-                    (occurred.operation.as_deref()?.clone(), reason.clone())
-                }
-                _ => return None,
-            },
+    pub(crate) fn of(event: &Stamped) -> Option<Self> {
+        let (operation, reason) = match &event.fact {
+            Fact::CommandRefused { command, reason } => (Command::clone(command).into(), reason),
+            Fact::OperationRefused { operation, reason } => (Operation::clone(operation), reason),
+            _ => return None,
         };
         Some(Self {
-            at: event.at(),
+            at: event.at,
             operation,
-            reason,
+            reason: reason.to_string(),
         })
     }
 }
@@ -184,22 +173,20 @@ pub(crate) struct CommandEvidence {
 }
 
 impl CommandEvidence {
-    pub(in crate::insight) fn observe(&mut self, event: &Emitted) {
+    pub(in crate::insight) fn observe(&mut self, event: &Stamped) {
         if self.refusals.len() < REFUSALS_MAX {
             self.refusals.extend(Refusal::of(event));
         }
-        if let Some(
-            Fact::BatchFailed { .. }
-            | Fact::UnassignedFailed { .. }
-            | Fact::RecordRefused { .. }
-            | Fact::RecordsTruncated { .. }
-            | Fact::MarkerWritten { .. }
-            | Fact::CallReturned { .. }
-            | Fact::LogCleaned { .. }
-            | Fact::SegmentsDeleted { .. },
-        ) = event.fact().map(|it| &it.fact)
+        if let Fact::BatchFailed { .. }
+        | Fact::UnassignedFailed { .. }
+        | Fact::RecordRefused { .. }
+        | Fact::RecordsTruncated { .. }
+        | Fact::MarkerWritten { .. }
+        | Fact::CallReturned { .. }
+        | Fact::LogCleaned { .. }
+        | Fact::SegmentsDeleted { .. } = event.fact
         {
-            self.last_traffic = self.last_traffic.max(event.at());
+            self.last_traffic = self.last_traffic.max(event.at);
         }
     }
 

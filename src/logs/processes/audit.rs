@@ -9,9 +9,8 @@ use crate::sim::command::Command;
 use crate::sim::command::deploy::Target;
 use crate::sim::command::operation::Operation;
 use crate::sim::config::Config;
-use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
-use crate::sim::fact::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::log_event::Process;
 use crate::sim::time::SimTime;
 
@@ -38,21 +37,16 @@ pub(super) fn push<T: Clone>(entries: &mut Entries<T>, at: SimTime, entry: T) {
 
 impl Audit {
     pub(super) fn observe(&mut self, batch: &EventBatch) {
-        for event in &batch.events {
-            let operation = match event {
-                Emitted::Fact(stamped) => match &stamped.fact {
-                    Fact::CommandApplied(it) if !matches!(**it, Command::Inquire(_)) => {
-                        Some(Arc::new(Command::clone(it).into()))
-                    }
-                    _ => None,
-                },
-                Emitted::Occurrence(it) => match it.occurrence {
-                    Occurrence::OperationApplied(_) => it.operation.clone(),
-                    _ => None,
-                },
+        for event in &batch.facts {
+            let operation = match &event.fact {
+                Fact::CommandApplied(it) if !matches!(**it, Command::Inquire(_)) => {
+                    Some(Arc::new(Command::clone(it).into()))
+                }
+                Fact::OperationApplied(operation) => Some(Arc::clone(operation)),
+                _ => None,
             };
             if let Some(operation) = operation {
-                push(&mut self.operations, event.at(), operation);
+                push(&mut self.operations, event.at, operation);
             }
         }
     }

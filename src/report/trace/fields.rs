@@ -2,25 +2,28 @@
 
 use super::line::Line;
 use crate::insight::observation::events::log::producer_of;
-use crate::insight::observation::events::row::Event;
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 
-/// The fields of `event`, with indices resolved to names.
-pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
+/// The fields of `fact`, with indices resolved to names.
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+pub(super) fn of<'a>(fact: &Fact, config: &'a Config) -> Line<'a> {
     let line = Line::new(config);
-    match event {
-        Event::Fact(fact) => of_fact(line.maybe(producer_of(fact), Line::producer), fact),
-        Event::Occurrence(Occurrence::ConfigNotSimulated(key)) => line.with("config", key.as_str()),
-        Event::Occurrence(
-            Occurrence::OperationApplied(command) | Occurrence::OperationReverted(command),
-        ) => line.with("command", command.as_str()),
-        Event::Occurrence(Occurrence::OperationRefused(command, reason)) => line
-            .with("command", command.as_str())
-            .with("reason", reason.as_str()),
-        Event::Occurrence(Occurrence::Symptom(symptom)) => {
+    let line = match fact {
+        // Its client comes last.
+        Fact::Symptom(_) => line,
+        _ => line.maybe(producer_of(fact), Line::producer),
+    };
+    match fact {
+        Fact::ConfigNotSimulated(key) => line.with("config", key.as_str()),
+        Fact::OperationApplied(it) | Fact::OperationReverted(it) => {
+            line.with("command", it.line.as_str())
+        }
+        Fact::OperationRefused { operation, reason } => line
+            .with("command", operation.line.as_str())
+            .with("reason", &**reason),
+        Fact::Symptom(symptom) => {
             let line = line
                 .broker("broker", Some(symptom.broker))
                 .with("message", symptom.detail.to_string());
@@ -29,30 +32,27 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
                 ClientIndex::Consumer(consumer) => line.consumer(consumer),
             })
         }
-        Event::Occurrence(Occurrence::StaticMemberRejoined(it)) => line.consumer(*it),
-        Event::Occurrence(Occurrence::TruncationDetected(it)) => line
-            .consumer(it.consumer)
-            .partition(it.partition)
-            .with("position", it.position)
-            .with("offset", it.offset),
-        Event::Occurrence(Occurrence::TopicAutoCreated(topic)) => line.topic(*topic),
-        Event::Occurrence(
-            Occurrence::AlertFiring(rule, message) | Occurrence::RuleProblem(rule, message),
-        ) => line
+        Fact::StaticMemberRejoined(it) => line.consumer(*it),
+        &Fact::TruncationDetected {
+            consumer,
+            partition,
+            position,
+            offset,
+        } => line
+            .consumer(consumer)
+            .partition(partition)
+            .with("position", position)
+            .with("offset", offset),
+        Fact::TopicAutoCreated(topic) => line.topic(*topic),
+        Fact::AlertFiring(rule, message) | Fact::RuleProblem(rule, message) => line
             .with("rule", rule.as_str())
             .with("message", message.as_str()),
-        Event::Occurrence(Occurrence::MarkerSkipped(skipped)) => line
+        Fact::AlertResolved(rule) => line.with("rule", rule.as_str()),
+        Fact::MarkerSkipped(skipped) => line
             .partition(skipped.partition)
             .with("transactional_id", &*skipped.transactional_id)
             .with("producer_id", skipped.producer_id)
             .with("result", skipped.result.name()),
-        Event::Occurrence(Occurrence::AlertResolved(rule)) => line.with("rule", rule.as_str()),
-    }
-}
-
-#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-fn of_fact<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::ThreadBlocked {
             thread, on, waited, ..
         }

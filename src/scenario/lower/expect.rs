@@ -355,7 +355,7 @@ fn never_matches(
 ) -> Option<(&'static str, &'static str)> {
     match &check.event {
         EventKind::Fact(name) => FactKind::from_name(name)
-            .filter(|it| has_producer && !it.has_producer())
+            .filter(|it| has_producer && !it.has_producer() && !matches!(it, FactKind::Symptom(_)))
             .map(|_| ("producer", "events of this kind belong to no producer")),
         EventKind::Exception(class) => {
             let is_java = matches!(class, ErrorClass::Java(_));

@@ -1,7 +1,7 @@
 //! Checks, for `kdrill serve`, that the scenario's faults were applied and affected the real
 //! clients, so that a test does not pass without testing anything.
 
-use crate::insight::observation::events::row::Event;
+use crate::insight::observation::events::message::sentence;
 use crate::insight::observation::real_clients::Usage;
 use crate::insight::verdict::caveat::Refusal;
 use crate::kafka::acl::ResourceType;
@@ -45,18 +45,18 @@ impl Session {
         if self.real_clients.is_none() {
             return;
         }
-        for emitted in &self.output.events {
+        for emitted in &self.output.facts {
             let Some(refusal) = Refusal::of(emitted) else {
                 continue;
             };
             let is_fault = self.simulation.timeline_start().is_some()
-                && self.faults().any(|(at, _)| at == emitted.at())
+                && self.faults().any(|(at, _)| at == emitted.at)
                 && self
                     .simulation
                     .check_operation_is_simulated(&refusal.operation)
                     .is_ok();
             if let Some(real) = &mut self.real_clients {
-                let text = Event::from(emitted).text(self.simulation.config());
+                let text = sentence(&emitted.fact, self.simulation.config());
                 if is_fault {
                     real.refusal.get_or_insert_with(|| text.clone());
                 }

@@ -24,7 +24,6 @@ use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
 use crate::sim::cluster::controller::election::{Eligible, Retirement};
 use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
 use crate::sim::config::Config;
-use crate::sim::extension::Occurrence;
 use crate::sim::fact::log_event::{BrokerEvent, ControllerEvent, Registration};
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition};
@@ -342,8 +341,8 @@ impl Cluster {
                     .get_or_insert_with(|| (*self.controller.image).clone())
                     .topics[topic.index()]
                 .partitions = Arc::clone(laid_out);
-                let created = Occurrence::TopicAutoCreated(topic);
-                ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);
+                let created = Fact::TopicAutoCreated(topic);
+                ctx.outbox.aside(ctx.now, Rank::CONTROLLER, created);
             }
         }
         if let Some(image) = image {

@@ -39,7 +39,7 @@ use crate::sim::cluster::transaction::markers::{Completion, MarkerQueue, MarkerW
 use crate::sim::cluster::transaction::state_log::StateAppend;
 use crate::sim::cluster::transaction::verification::Verification;
 use crate::sim::config::{Config, HistoryDetail};
-use crate::sim::extension::SkippedMarker;
+use crate::sim::fact::SkippedMarker;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::PeerCallId;

@@ -17,7 +17,7 @@ const INSTANCE_ID_CHARS_MAX: usize = 249;
 
 /// Restarts an application with other settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Deploy {
+pub struct Deploy {
     pub(crate) target: Target,
     /// Client settings, sorted by key, with secrets masked. `None` removes one.
     pub(crate) settings: Vec<(String, Option<String>)>,

@@ -34,7 +34,7 @@ pub struct Operation {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Deferred {
+pub struct Deferred {
     /// Parses the operation's line against the cluster as it is then. It must be a pure function.
     pub(crate) resolve: fn(&str, &Simulation) -> Result<Operation, String>,
     /// The clients at the ends of its links.
@@ -134,7 +134,7 @@ pub(crate) enum Verb {
 
 /// Holds the next matching request in the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct RequestDelay {
+pub struct RequestDelay {
     pub(crate) api: Api,
     pub(crate) from: Peer,
     pub(crate) to: Peer,
@@ -142,7 +142,7 @@ pub(crate) struct RequestDelay {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Address {
+pub enum Address {
     /// Every entry of `bootstrap.servers`.
     Bootstrap,
     /// A broker's advertised address, which clients get from metadata.
@@ -157,7 +157,7 @@ impl Address {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum AddressFault {
+pub enum AddressFault {
     /// Nothing listens there.
     Refused,
     /// Connection attempts get no response.
@@ -168,14 +168,14 @@ pub(crate) enum AddressFault {
 
 /// Something that authentication checks. A principal of `None` means all of them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Credential {
+pub enum Credential {
     Sasl(Option<String>),
     ClientCertificate(Option<String>),
     BrokerCertificate(BrokerIndex),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Validity {
+pub enum Validity {
     Valid,
     Expired,
 }

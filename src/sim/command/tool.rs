@@ -11,7 +11,7 @@ use crate::sim::time::SimSpan;
 
 /// A producer that a tool starts, and that exits when it has sent its records.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ToolProducer {
+pub struct ToolProducer {
     /// The index that it reserves, like a clone.
     pub(crate) index: ProducerIndex,
     /// Its name, unless that is taken.
@@ -48,7 +48,7 @@ pub(crate) enum Report {
 
 /// `--reset-offsets` of several groups, or to a time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct GroupReset {
+pub struct GroupReset {
     pub(crate) groups: Vec<GroupIndex>,
     /// `--all-groups` skips the groups that no coordinator knows.
     pub(crate) is_all: bool,

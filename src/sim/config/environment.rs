@@ -19,7 +19,7 @@ pub(crate) struct Environment {
     pub(crate) acls: Option<Vec<Acl>>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Eq, PartialOrd, Ord)]
 pub(crate) enum ClientIndex {
     Producer(ProducerIndex),
     Consumer(ConsumerIndex),

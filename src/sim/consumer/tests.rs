@@ -5,9 +5,9 @@ use proptest::prelude::*;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::ConsumerMetric;
 use crate::kafka::settings::Assignor;
-use crate::sim::Output;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault};
 use crate::sim::config::{Config, ExistingTopic, Peer};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Consumed, Fact, Flow, MemberLoss};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex};
 use crate::sim::tests::support::{KILL, Run, load, slow, topic, with_group, world};
@@ -107,7 +107,7 @@ fn a_group_that_keeps_up_has_read_everything_that_is_committed() {
 fn nothing_is_read_twice_and_nothing_left_out_while_nobody_fails() {
     let mut run = Run::new(read(2000, 4, &[]));
     let mut next = [0; 12];
-    let mut out = Output::default();
+    let mut out = EventBatch::default();
     for second in 1..=40 {
         let _ = run
             .simulation

@@ -7,10 +7,9 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::subscription::Position;
-use crate::sim::extension::{Occurrence, Truncation};
-use crate::sim::fact::Exception;
 use crate::sim::fact::exception::LOG_TRUNCATED;
 use crate::sim::fact::log_event::ConsumerEvent;
+use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::protocol::consumer::{FetchPart, NO_EPOCH};
 use crate::sim::runtime::context::Context;
@@ -48,13 +47,13 @@ impl Consumer {
         if is_truncated {
             let epochs = [self.subscription.assigned()[index].epoch, part.epoch];
             self.log(ctx, ConsumerEvent::Truncated(position, part.to, epochs));
-            let occurrence = Occurrence::TruncationDetected(Truncation {
+            let fact = Fact::TruncationDetected {
                 consumer: self.me,
                 partition,
                 position: part.from,
                 offset: part.to,
-            });
-            ctx.outbox.occurrence(ctx.now, self.rank, occurrence);
+            };
+            ctx.outbox.aside(ctx.now, self.rank, fact);
             ctx.coverage.truncate(self.group, partition.name(), part.to);
             self.subscription.seek(index, Position::At(part.to));
             self.subscription.set_epoch(index, part.epoch);

@@ -184,8 +184,8 @@ pub(crate) struct Shrink {
     pub(crate) laggards: Vec<(BrokerIndex, Option<u64>, SimTime)>,
 }
 
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Denial {
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub struct Denial {
     pub(crate) principal: Arc<str>,
     pub(crate) operation: AclOperation,
     pub(crate) resource: (ResourceType, String),

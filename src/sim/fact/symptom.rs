@@ -19,13 +19,13 @@ const REPEAT_INTERVAL: SimSpan = SimSpan::from_seconds(10);
 const SMOOTHING_SECONDS: f64 = 2.0;
 
 /// The particulars of a symptom.
-#[derive(Clone, Debug, PartialEq, Eq, strum::EnumDiscriminants)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::EnumDiscriminants, Hash)]
 #[strum_discriminants(
     name(SymptomKind),
-    derive(PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray),
+    derive(Hash, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray),
     strum(serialize_all = "kebab-case")
 )]
-pub(crate) enum Detail {
+pub enum Detail {
     RequestDelayed(RequestDelay),
     LateRequest(Api),
     /// For how long the connection was idle; `None` if it had been dropped before.
@@ -55,8 +55,7 @@ pub(crate) enum Detail {
 }
 
 /// Something that went wrong at a broker, or between it and a client.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Symptom {
     pub(crate) kind: SymptomKind,
     pub(crate) client: Option<ClientIndex>,

@@ -8,14 +8,12 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::compact::Sort;
-use crate::sim::command::operation::Operation;
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::{Emitted, EventBatch, Occurred, Precedence};
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
 use crate::sim::fact::symptom::{Symptom, Symptoms};
-use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
-use crate::sim::ids::ProducerIndex;
+use crate::sim::fact::{ErrorClass, Fact, Flow, Precedence, Stamped};
+use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
@@ -37,11 +35,8 @@ pub enum Cuts {
 #[derive(Clone, Debug)]
 pub struct Outbox {
     facts: Vec<Stamped>,
-    occurrences: Vec<(Rank, Occurred)>,
     /// The other lists of the next batch.
     pending: EventBatch,
-    /// What the released `Simulation::occurrences` returns.
-    pub(crate) last_occurrences: Vec<(SimTime, Occurrence)>,
     pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
     /// Entities from this rank on enter the digest only once they have emitted a fact.
@@ -59,9 +54,7 @@ impl Outbox {
     pub fn new(ranks: usize) -> Self {
         Self {
             facts: Vec::new(),
-            occurrences: Vec::new(),
             pending: EventBatch::default(),
-            last_occurrences: Vec::new(),
             symptoms: Symptoms::default(),
             entities: vec![Entity::default(); ranks],
             first_added: ranks,
@@ -98,31 +91,16 @@ impl Outbox {
         });
     }
 
-    /// Reports an event that [`Fact`] has no variant for.
-    pub fn occurrence(&mut self, at: SimTime, rank: Rank, occurrence: Occurrence) {
-        let occurred = Occurred {
-            at,
-            occurrence,
-            operation: None,
-        };
-        self.occurrences.push((rank, occurred));
-    }
-
-    /// Reports that an operation was applied, refused or reverted.
-    pub fn operation(&mut self, at: SimTime, occurrence: Occurrence, operation: Operation) {
-        let operation = Some(Arc::new(operation));
-        let occurred = Occurred {
-            at,
-            occurrence,
-            operation,
-        };
-        self.occurrences.push((Rank::CONTROLLER, occurred));
+    /// Emits a fact that [`Fact::is_aside`].
+    pub fn aside(&mut self, at: SimTime, rank: Rank, fact: Fact) {
+        debug_assert!(fact.is_aside());
+        self.facts.push(Stamped::aside(at, rank.0, fact));
     }
 
     /// Records a symptom, and reports it unless it repeats a recent one.
     pub fn symptom(&mut self, at: SimTime, rank: Rank, symptom: Symptom) {
         if self.symptoms.record(at, &symptom) {
-            self.occurrence(at, rank, Occurrence::Symptom(symptom));
+            self.aside(at, rank, Fact::Symptom(Arc::new(symptom)));
         }
     }
 
@@ -169,34 +147,15 @@ impl Outbox {
         out.cuts = std::mem::take(&mut self.pending.cuts);
         std::mem::swap(&mut self.pending.traces, &mut out.traces);
         out.log = self.pending.log.extract_if(.., |it| it.at <= now).collect();
-        self.drain_events(now, &mut out.events);
-    }
 
-    fn drain_events(&mut self, now: SimTime, events: &mut Vec<Emitted>) {
-        events.clear();
-        self.facts
-            .stable_sort_by_key(|it| (it.at, it.rank, it.number));
-        let ready = self.facts.partition_point(|it| it.at <= now);
-        events.extend(self.facts.drain(..ready).map(Emitted::Fact));
         // A client and its broker both report symptoms under the client's rank.
-        self.occurrences
-            .stable_sort_by_key(|(rank, it)| match &it.occurrence {
-                Occurrence::Symptom(symptom) => (it.at, rank.0, Some(symptom.kind)),
-                _ => (it.at, rank.0, None),
-            });
-        let ready = self.occurrences.partition_point(|(_, it)| it.at <= now);
-        self.last_occurrences.clear();
-        for (_, occurred) in self.occurrences.drain(..ready) {
-            self.last_occurrences
-                .push((occurred.at, occurred.occurrence.clone()));
-            events.push(Emitted::Occurrence(Box::new(occurred)));
-        }
-        if ready > 0 {
-            events.stable_sort_by_key(|event| match event {
-                Emitted::Fact(it) => (it.at, Precedence::Fact),
-                Emitted::Occurrence(it) => (it.at, it.occurrence.precedence()),
-            });
-        }
+        self.facts.stable_sort_by_key(|it| {
+            let symptom = it.fact.symptom().map(|it| it.kind);
+            (it.at, it.fact.precedence(), it.rank, it.number, symptom)
+        });
+        let ready = self.facts.partition_point(|it| it.at <= now);
+        out.facts.clear();
+        out.facts.extend(self.facts.drain(..ready));
     }
 
     /// The digest of all facts and flows so far.
@@ -282,6 +241,7 @@ impl Hasher for Mix {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sim::command::Command;
 
     #[test]
     fn the_digest_does_not_depend_on_the_order_between_entities() {
@@ -306,7 +266,7 @@ mod tests {
         assert_eq!(looked_at.digest(), alone.digest());
         let mut out = EventBatch::default();
         looked_at.drain(SimTime::ZERO, &mut out);
-        assert_eq!(out.events.len(), 2);
+        assert_eq!(out.facts.len(), 2);
     }
 
     #[test]
@@ -319,28 +279,28 @@ mod tests {
     }
 
     #[test]
-    fn simultaneous_events_come_out_as_causes_facts_and_notices() {
+    fn simultaneous_events_come_out_as_causes_effects_and_notices() {
         let early = SimTime::from_millis(1);
         let late = SimTime::from_millis(2);
-        let notice = Occurrence::ConfigNotSimulated("key".to_owned());
+        let notice = Fact::ConfigNotSimulated("key".to_owned());
         let mut outbox = Outbox::new(2);
-        outbox.occurrence(late, Rank(0), notice.clone());
+        outbox.aside(late, Rank(0), notice.clone());
         outbox.fact(late, Rank(0), Fact::Ended);
-        outbox.occurrence(late, Rank(1), Occurrence::OperationApplied(String::new()));
-        outbox.occurrence(early, Rank(1), notice);
+        outbox.aside(
+            late,
+            Rank(1),
+            Fact::OperationApplied(Arc::new(Command::DeleteGroup(GroupIndex(0)).into())),
+        );
+        outbox.aside(early, Rank(1), notice);
         let mut out = EventBatch::default();
         outbox.drain(late, &mut out);
-        let order = out.events.iter().map(|event| match event {
-            Emitted::Fact(it) => (it.at, Precedence::Fact),
-            Emitted::Occurrence(it) => (it.at, it.occurrence.precedence()),
-        });
+        let order = out.facts.iter().map(|it| (it.at, it.fact.precedence()));
         assert!(order.eq([
             (early, Precedence::Notice),
             (late, Precedence::Cause),
-            (late, Precedence::Fact),
+            (late, Precedence::Effect),
             (late, Precedence::Notice),
         ]));
-        assert_eq!(size_of::<Emitted>(), size_of::<Stamped>());
     }
 
     #[test]
@@ -351,7 +311,11 @@ mod tests {
         outbox.fact(SimTime::from_millis(3), Rank(0), Fact::Ended);
         let mut out = EventBatch::default();
         outbox.drain(SimTime::from_millis(5), &mut out);
-        let order: Vec<_> = out.facts().map(|s| (s.at.as_millis(), s.rank)).collect();
+        let order: Vec<_> = out
+            .facts
+            .iter()
+            .map(|s| (s.at.as_millis(), s.rank))
+            .collect();
         assert_eq!(order, [(3, 0), (3, 1)]);
     }
 }

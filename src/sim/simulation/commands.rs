@@ -5,7 +5,6 @@ use crate::sim::command::deploy::Deploy;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
-use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex};
 use crate::sim::runtime::context::Context;
@@ -30,11 +29,8 @@ impl Simulation {
         let outcome = outcome.and_then(|()| self.show(at, &command));
         if outcome.is_ok() {
             for key in command.unsimulated_keys(&self.config) {
-                self.outbox.occurrence(
-                    at,
-                    Rank::CONTROLLER,
-                    Occurrence::ConfigNotSimulated(key.clone()),
-                );
+                self.outbox
+                    .aside(at, Rank::CONTROLLER, Fact::ConfigNotSimulated(key.clone()));
             }
         }
         let applied = outcome.is_ok().then(|| Arc::clone(&command));

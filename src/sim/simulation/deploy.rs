@@ -7,7 +7,7 @@ use crate::kafka::transport;
 use crate::sim::command::deploy::{self, Deploy, INSTANCE_ID, Target};
 use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::{ClientConfig, Config};
-use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
@@ -108,8 +108,8 @@ impl Simulation {
         }
         for (key, _) in &deploy.settings {
             if !component.simulates(key) {
-                let occurrence = Occurrence::ConfigNotSimulated(key.clone());
-                self.outbox.occurrence(at, Rank::CONTROLLER, occurrence);
+                let fact = Fact::ConfigNotSimulated(key.clone());
+                self.outbox.aside(at, Rank::CONTROLLER, fact);
             }
         }
         Ok(())

@@ -1,11 +1,14 @@
 //! Applies the steps of a command line (an [`Operation`]) to the simulation, and reverts them after
 //! its `--for` duration.
 
+use std::sync::Arc;
+
 use crate::kafka::acl::Authorizer;
 use crate::sim::command::Command;
 use crate::sim::command::operation::{Deferred, Operation};
-use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
 use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
@@ -27,8 +30,12 @@ impl Simulation {
                 self.apply_operation(at, resolved);
             }
             Err(reason) => {
-                let refusal = Occurrence::OperationRefused(operation.line.clone(), reason);
-                self.outbox.operation(at, refusal, operation);
+                let (operation, reason) = (Arc::new(operation), reason.into());
+                self.outbox.aside(
+                    at,
+                    Rank::CONTROLLER,
+                    Fact::OperationRefused { operation, reason },
+                );
             }
         }
     }
@@ -39,7 +46,8 @@ impl Simulation {
         }
         let (line, duration) = (operation.line.clone(), operation.duration);
         let mut reverse = Vec::new();
-        let mut occurrence = None;
+        // The operation is applied if any of its commands without a fact of their own is.
+        let mut outcome = None;
         for command in &operation.commands {
             if let (
                 &Command::SetRate {
@@ -60,16 +68,20 @@ impl Simulation {
             match self.execute(at, command) {
                 Ok(()) => {
                     reverse.extend(command.effects(&self.config).undo);
-                    occurrence = Some(Occurrence::OperationApplied(line.clone()));
+                    outcome = Some(Ok(()));
                 }
                 Err(reason) => {
-                    occurrence
-                        .get_or_insert(Occurrence::OperationRefused(line.clone(), reason.into()));
+                    outcome.get_or_insert(Err(reason));
                 }
             }
         }
-        if let Some(occurrence) = occurrence {
-            self.outbox.operation(at, occurrence, operation);
+        if let Some(outcome) = outcome {
+            let operation = Arc::new(operation);
+            let fact = match outcome {
+                Ok(()) => Fact::OperationApplied(operation),
+                Err(reason) => Fact::OperationRefused { operation, reason },
+            };
+            self.outbox.aside(at, Rank::CONTROLLER, fact);
         }
         if let Some(duration) = duration.filter(|_| !reverse.is_empty()) {
             let reverse = Operation {
@@ -83,7 +95,7 @@ impl Simulation {
 
     pub(super) fn revert(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
-        let operation = Operation::clone(&self.actions[number as usize].1);
+        let operation = Arc::clone(&self.actions[number as usize].1);
         // A command fails only if another has already ended the fault.
         for command in &operation.commands {
             if command.has_own_fact() {
@@ -92,8 +104,8 @@ impl Simulation {
                 let _ended = self.execute(at, command);
             }
         }
-        let occurrence = Occurrence::OperationReverted(operation.line.clone());
-        self.outbox.operation(at, occurrence, operation);
+        self.outbox
+            .aside(at, Rank::CONTROLLER, Fact::OperationReverted(operation));
     }
 
     pub(super) fn authorizer_mut(&mut self) -> Result<&mut Authorizer, &'static str> {

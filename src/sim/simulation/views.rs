@@ -14,9 +14,8 @@ use crate::sim::command::{
     AbortTransaction, ElectionType, GroupScope, ResetOffsets, TransactionsInquiry,
 };
 use crate::sim::config::LoadConfig;
-use crate::sim::extension::SkippedMarker;
-use crate::sim::fact::Node;
 use crate::sim::fact::latency::RecordState;
+use crate::sim::fact::{Node, SkippedMarker};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
     TopicPartition,

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::sim::Output;
 use crate::sim::config::{Arrival, Config, Pacing, ValueConfig};
 use crate::sim::fact::Flow;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::simulation::Simulation;
 use crate::sim::tests::support::{keyless, load, producer, world};
@@ -42,7 +42,7 @@ fn queue() -> Config {
 #[test]
 fn a_disk_under_poisson_load_waits_as_an_m_d_1_queue_and_obeys_littles_law() {
     let mut simulation = Simulation::new(Arc::new(queue()));
-    let mut out = Output::default();
+    let mut out = EventBatch::default();
     let mut batches = 0_u64;
     let mut seconds = 0.0;
     let mut in_progress = 0_u64;

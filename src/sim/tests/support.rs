@@ -8,7 +8,6 @@ use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::settings::{BrokerSettings, RdkafkaProducerSettings, TopicSettings};
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
-use crate::sim::Output;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::{
     Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
@@ -16,6 +15,7 @@ use crate::sim::config::{
     MovedLeader, OnFailed, OnRefused, Pacing, Polling, ProducerConfig, Rate, RateStep, TopicConfig,
     TransactionConfig, ValueConfig,
 };
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
@@ -244,7 +244,7 @@ impl Run {
         let _ = self
             .simulation
             .advance_to(SimTime::from_nanos(nanos), u64::MAX);
-        let mut out = Output::default();
+        let mut out = EventBatch::default();
         self.simulation.drain(&mut out);
         self.facts.extend(out.facts);
         self

@@ -12,9 +12,8 @@ use crate::compact::SortedMap;
 use crate::insight::diagnosis::statement::Statement;
 use crate::insight::diagnosis::warning::Standing;
 use crate::insight::diagnosis::warning::WarningKind::AcknowledgedLoss;
-use crate::insight::observation::events::kind::Severity;
-use crate::insight::observation::events::row::Event;
-use crate::sim::extension::Occurrence;
+use crate::insight::observation::events::kind::{FactKind, Severity, severity};
+use crate::insight::observation::events::message::sentence;
 use crate::sim::fact::Fact;
 use crate::sim::time::SimSpan;
 use crate::tui::render::scene::Scene;
@@ -162,13 +161,11 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
 /// Whether the screen says this elsewhere: the overview's log view draws the truncated offsets, and
 /// a command names the link that it changes.
 fn is_repeated(scene: &Scene<'_>, item: &Item<'_>, all: &[Item<'_>]) -> bool {
-    match item.row.event {
-        Event::Fact(Fact::RecordsTruncated { .. }) => {
-            scene.is_default_layout() && scene.is_log_asked_for()
-        }
-        Event::Fact(Fact::LinkChanged { .. }) => {
+    match item.row.fact {
+        Fact::RecordsTruncated { .. } => scene.is_default_layout() && scene.is_log_asked_for(),
+        Fact::LinkChanged { .. } => {
             let mut simultaneous = all.iter().filter(|it| it.row.at == item.row.at);
-            simultaneous.any(|it| it.row.event.is_command())
+            simultaneous.any(|it| FactKind::of(it.row.fact) == FactKind::CommandApplied)
         }
         _ => false,
     }
@@ -182,12 +179,12 @@ impl<'a> Activity<'a> {
         let is_scripted = scene.is_scripted();
         let items = events::items(scene);
         let is_shown =
-            |item: &Item<'_>| scene.shows(Pane::Warnings, || item.row.event.text(config));
+            |item: &Item<'_>| scene.shows(Pane::Warnings, || sentence(item.row.fact, config));
         let is_repeated = |item: &Item<'_>| is_repeated(scene, item, &items);
         let block = |key, item: &Item<'_>| Block {
             key,
             lines: events::wrapped(scene, item, area.width),
-            is_error: item.row.event.severity() == Severity::Error,
+            is_error: severity(item.row.fact) == Severity::Error,
         };
         let latest = events::latest_errors(&items).first().copied();
         let latest = latest
@@ -199,11 +196,11 @@ impl<'a> Activity<'a> {
             });
         let important = events::keys(&items)
             .zip(&items)
-            .filter(|(_, it)| is_scripted || it.row.event.severity() > Severity::Info)
+            .filter(|(_, it)| is_scripted || severity(it.row.fact) > Severity::Info)
             .filter(|(_, it)| is_shown(it))
-            .filter(|(_, it)| match it.row.event {
+            .filter(|(_, it)| match it.row.fact {
                 // A symptom has the text of its warning.
-                Event::Occurrence(Occurrence::Symptom(symptom)) => {
+                Fact::Symptom(symptom) => {
                     scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
                 }
                 _ => !is_repeated(it),

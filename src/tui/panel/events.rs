@@ -10,10 +10,10 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::observation::events::kind::Severity;
-use crate::insight::observation::events::log::Burst;
+use crate::insight::observation::events::kind::{Severity, kind_name, severity};
+use crate::insight::observation::events::log::{Burst, Row};
 use crate::insight::observation::events::message;
-use crate::insight::observation::events::row::{Event, Row};
+use crate::insight::observation::events::message::sentence;
 use crate::sim::config::Config;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::time::{SimSpan, SimTime};
@@ -135,7 +135,7 @@ fn latest_page(
             continue;
         }
         if block.len() > spare {
-            if spare == 0 || items[index].row.event.severity() == Severity::Error {
+            if spare == 0 || severity(items[index].row.fact) == Severity::Error {
                 break;
             }
             block = truncated(scene.theme(), block, spare, area.width);
@@ -173,7 +173,7 @@ impl<'a> Item<'a> {
             row: Row {
                 at: burst.entry.first.at,
                 count: burst.entry.count,
-                event: Event::Fact(&burst.entry.first.fact),
+                fact: &burst.entry.first.fact,
             },
             burst: Some(burst),
             earlier: None,
@@ -182,14 +182,18 @@ impl<'a> Item<'a> {
 
     /// The time, kind, whole message and repeats.
     pub(crate) fn full_text(&self, config: &Config) -> String {
-        let Row { at, count, event } = self.row;
+        let Row { at, count, fact } = self.row;
         let earlier = self.earlier.map_or_else(String::new, |(first, count)| {
             format!(
                 "\n\nRepeats {} since {first}.",
                 message::count(count, "earlier error")
             )
         });
-        let text = format!("{at}  {}\n\n{}{earlier}", event.kind(), event.text(config));
+        let text = format!(
+            "{at}  {}\n\n{}{earlier}",
+            kind_name(fact),
+            sentence(fact, config)
+        );
         if count == 1 {
             return text;
         }
@@ -224,7 +228,7 @@ impl<'a> Item<'a> {
     }
 
     fn wraps(&self) -> bool {
-        self.row.event.severity() > Severity::Info
+        severity(self.row.fact) > Severity::Info
     }
 }
 
@@ -241,7 +245,7 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
     {
         items.extend(log.rows_newest_first().map(single));
     } else {
-        items.extend(log.occurrences(0).rev().map(single));
+        items.extend(log.asides(0).rev().map(single));
         let first = items.len();
         items.extend(without_sequels(log.bursts()).map(Item::of));
         items[first..].reverse();
@@ -252,11 +256,11 @@ pub(super) fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
         let text = || {
             format!(
                 "{} {}",
-                row.event.kind(),
-                text::visible(&row.event.text(scene.config()))
+                kind_name(row.fact),
+                text::visible(&sentence(row.fact, scene.config()))
             )
         };
-        !scene.hides_row(row) && scene.shows(Pane::Events, text)
+        !scene.hides(row.at, row.fact) && scene.shows(Pane::Events, text)
     });
     items
 }
@@ -314,16 +318,16 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
 /// The whole message after its time, in as many lines as it takes.
 pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
-    let Row { at, event, .. } = item.row;
+    let Row { at, fact, .. } = item.row;
     let repeats = item.repeats(theme);
     let time = at.as_seconds();
-    let message = event.text(scene.config());
+    let message = sentence(fact, scene.config());
     let text = format!("{time:.1}s {message}{repeats}");
-    let style = match event.severity() {
+    let style = match severity(fact) {
         Severity::Info => theme.styles.text.dim,
         _ => theme.styles.text.plain,
     };
-    text::marked(style_of(theme, event.severity()), &text, style, width)
+    text::marked(style_of(theme, severity(fact)), &text, style, width)
 }
 
 /// An entry of the events pane. Only a routine one is limited to one line.
@@ -331,7 +335,7 @@ fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let entry = item.row;
     let styles = theme.styles;
-    let severity = entry.event.severity();
+    let severity = severity(entry.fact);
     let (mark, tone) = style_of(theme, severity);
     let plain = if severity == Severity::Info {
         styles.text.dim
@@ -341,8 +345,8 @@ fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let decimals = if width < WIDTH_PRECISE { 1 } else { 3 };
     let cells = format!("{:.decimals$}", scene.now().as_seconds()).len();
     let time = format!("{:>cells$.decimals$}s ", entry.at.as_seconds());
-    let mut message = text::visible(&entry.event.text(scene.config())).into_owned();
-    if entry.count > 1 && matches!(entry.event, Event::Fact(Fact::Connected { .. })) {
+    let mut message = text::visible(&sentence(entry.fact, scene.config())).into_owned();
+    if entry.count > 1 && matches!(entry.fact, Fact::Connected { .. }) {
         // The count covers all nodes, not only the one in the message.
         message.insert_str(0, "connections opened: ");
     }
@@ -350,7 +354,7 @@ fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let (lead, rest) = message.split_at(message.find(": ").unwrap_or(message.len()));
     let mut spans = vec![theme.dim(time), Span::styled(format!("{mark} "), tone)];
     if width >= if scene.is_expanded() { 100 } else { 140 } {
-        spans.push(theme.dim(format!("{:<21} ", entry.event.kind())));
+        spans.push(theme.dim(format!("{:<21} ", kind_name(entry.fact))));
     }
     let repeats = item.repeats(theme);
     let used: u16 = spans.iter().map(|it| text::width(&it.content)).sum();

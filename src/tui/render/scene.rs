@@ -13,7 +13,6 @@ use std::fmt;
 
 use crate::command::screen::Branch;
 use crate::insight::measurement::history::History;
-use crate::insight::observation::events::row::{Event, Row};
 use crate::insight::observation::metrics::MetricId;
 use crate::insight::observation::metrics::metric::{
     Metric, PartitionFigure, ProducerFigure, TopicFigure,
@@ -24,7 +23,6 @@ use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::session::Session;
 use crate::sim::config::Config;
-use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -326,30 +324,20 @@ impl<'a> Scene<'a> {
         self.model.is_secret(self.session)
     }
 
-    /// Whether a blind rehearsal hides this event. An occurrence shows if it would be logged, or
-    /// if the operator caused it.
-    pub(crate) fn hides_row(&self, row: &Row<'_>) -> bool {
-        match row.event {
-            Event::Fact(fact) => self.hides(row.at, fact),
-            Event::Occurrence(it) if self.model.is_on_call() => {
-                !matches!(it, Occurrence::RuleProblem(..))
-            }
-            Event::Occurrence(Occurrence::Symptom(symptom)) if symptom.kind.is_logged() => false,
-            Event::Occurrence(
-                Occurrence::AlertFiring(..)
-                | Occurrence::AlertResolved(_)
-                | Occurrence::RuleProblem(..),
-            ) => false,
-            Event::Occurrence(_) => self.is_secret() && !self.session.has_typed_at(row.at),
-        }
-    }
-
-    /// Whether a blind rehearsal hides this fact: a link change or a timeline command, which no
-    /// real operator could observe. Operator mode hides all facts.
+    /// Whether a blind rehearsal hides this fact: one that no real operator could observe, such as
+    /// a link change or a timeline command. Operator mode hides all but the problems of rules.
     pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
+        match fact {
+            Fact::RuleProblem(..) => return false,
+            _ if fact.is_aside() && self.model.is_on_call() => return true,
+            _ => {}
+        }
         self.is_secret()
             && match fact {
                 _ if self.model.is_on_call() => true,
+                Fact::Symptom(symptom) if symptom.kind.is_logged() => false,
+                Fact::AlertFiring(..) | Fact::AlertResolved(_) => false,
+                _ if fact.is_aside() => !self.session.has_typed_at(at),
                 Fact::LinkChanged { .. } => true,
                 Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
                     let mut typed = self.session.journal().iter();

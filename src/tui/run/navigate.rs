@@ -5,7 +5,7 @@ use super::{Run, chart, what_if};
 use crate::insight::diagnosis::triage;
 use crate::insight::diagnosis::why::row::{About, explain};
 use crate::insight::diagnosis::why::{Chain, Link, Question};
-use crate::insight::observation::events::row::Event;
+use crate::insight::observation::events::kind::kind_name;
 use crate::insight::observation::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
 use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
@@ -113,9 +113,9 @@ impl Run {
                 let warning = insight.warnings().all().get(index)?;
                 (warning.name.to_owned(), About::Warning(warning))
             }
-            key @ RowKey::Event(..) => match events::find(&scene, key)?.row.event {
-                event @ Event::Fact(fact) => (event.kind().to_owned(), About::Event(fact)),
-                Event::Occurrence(_) => return None,
+            key @ RowKey::Event(..) => match events::find(&scene, key)?.row.fact {
+                fact if fact.is_aside() => return None,
+                fact => (kind_name(fact).to_owned(), About::Event(fact)),
             },
         };
         let only = match &about {

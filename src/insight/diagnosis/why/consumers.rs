@@ -10,7 +10,7 @@ use crate::insight::observation::names::{self, transactional_id};
 use crate::sim::command::property::joins;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{Peer, TransactionEnd};
-use crate::sim::extension::SkippedMarker;
+use crate::sim::fact::SkippedMarker;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{

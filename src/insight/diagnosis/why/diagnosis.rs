@@ -172,7 +172,7 @@ impl Diagnoses {
     }
 
     pub(in crate::insight) fn observe(&mut self, batch: &EventBatch, config: &Config) {
-        for stamped in batch.facts() {
+        for stamped in &batch.facts {
             self.observe_fact(stamped, config);
         }
         for trace in &batch.traces {

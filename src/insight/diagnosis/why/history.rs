@@ -12,8 +12,6 @@ use crate::sim::command::operation::Operation;
 use crate::sim::command::property::{Property, Value};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::{Config, Peer};
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{BrokerState, Fact, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::time::SimTime;
@@ -64,33 +62,24 @@ impl History {
     /// `partitions` are the views of the last sample, in order of their names.
     pub(in crate::insight) fn observe(
         &mut self,
-        event: &Emitted,
+        stamped: &Stamped,
         partitions: &[PartitionView],
         config: &Config,
     ) {
-        match event {
-            Emitted::Fact(stamped) => self.observe_fact(stamped, partitions, config),
-            Emitted::Occurrence(occurred) => {
-                let is_refused = matches!(occurred.occurrence, Occurrence::OperationRefused(..));
-                let Some(operation) = occurred.operation.as_ref().filter(|_| !is_refused) else {
-                    return;
-                };
-                for step in operation.commands.iter().filter(|it| !it.has_own_fact()) {
+        let (partition, former) = match stamped.fact {
+            Fact::CommandApplied(ref command) => {
+                return self.push(stamped.at, Command::clone(command), None, config);
+            }
+            Fact::OperationApplied(ref operation) | Fact::OperationReverted(ref operation) => {
+                for command in operation.commands.iter().filter(|it| !it.has_own_fact()) {
                     self.push(
-                        occurred.at,
-                        step.clone(),
+                        stamped.at,
+                        command.clone(),
                         Some(Arc::clone(operation)),
                         config,
                     );
                 }
-            }
-        }
-    }
-
-    fn observe_fact(&mut self, stamped: &Stamped, partitions: &[PartitionView], config: &Config) {
-        let (partition, former) = match stamped.fact {
-            Fact::CommandApplied(ref command) => {
-                return self.push(stamped.at, Command::clone(command), None, config);
+                return;
             }
             Fact::LeaderChanged {
                 partition, leader, ..

@@ -163,7 +163,7 @@ pub(crate) fn follow(
     let mut batch = EventBatch::default();
     let mut draining: Vec<_> = all.iter_mut().collect();
     while !draining.is_empty() && step(&mut copy, end) {
-        copy.drain_batch(&mut batch);
+        copy.drain(&mut batch);
         ledger.begin_batch(&batch);
         ledger.take(&batch.flows);
         ledger.count();
@@ -213,8 +213,8 @@ pub(crate) fn uncommitted(simulation: &Simulation) -> Vec<Arc<str>> {
     let mut copy = simulation.prolonged(CONTINUATION_MAX);
     let mut batch = EventBatch::default();
     while !open.is_empty() && step(&mut copy, simulation.now()) {
-        copy.drain_batch(&mut batch);
-        for stamped in batch.facts() {
+        copy.drain(&mut batch);
+        for stamped in &batch.facts {
             let Fact::TransactionChanged {
                 transactional_id,
                 state,

@@ -1,8 +1,11 @@
 //! The table of event kinds: the name, severity, entities and description of each [`Fact`].
 //! Filters, expectations, traces, the events pane and the reference page all read it.
 
+use strum::VariantArray;
+
 use crate::kafka::transaction::TransactionState;
 use crate::sim::fact::MemberLoss::{PollInterval, RebalanceTimeout, SessionTimeout};
+use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{BrokerState, Disconnect, Fact, LinkState};
 
 /// The severity of an event.
@@ -54,32 +57,39 @@ macro_rules! fact_kinds {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum FactKind {
             $(#[doc = concat!("`", $name, "`: ", $description)] $variant,)+
+            /// A failure of a connection, login, disk or heap.
+            Symptom(SymptomKind),
         }
 
         impl FactKind {
             /// All kinds.
-            pub const ALL: &[Self] = &[$(Self::$variant,)+];
+            pub fn all() -> impl Iterator<Item = Self> + Clone {
+                let symptoms = SymptomKind::VARIANTS.iter().copied().map(Self::Symptom);
+                [$(Self::$variant,)+].into_iter().chain(symptoms)
+            }
 
             /// The kind of `fact`.
-            pub const fn of(fact: &Fact) -> Self {
-                match fact { $($pattern => Self::$variant,)+ }
+            pub fn of(fact: &Fact) -> Self {
+                match fact {
+                    $($pattern => Self::$variant,)+
+                    Fact::Symptom(symptom) => Self::Symptom(symptom.kind),
+                }
             }
 
             /// The kind's name, as in `event = "leader-changed"`.
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $name,)+ }
-            }
-
-            /// The severity of `fact`, which is of this kind.
-            pub fn severity(self, fact: &Fact) -> Severity {
-                match fact {
-                    $($($case => Severity::$case_severity,)* $pattern => Severity::$severity,)+
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)+
+                    Self::Symptom(kind) => kind.into(),
                 }
             }
 
             /// The types of entity whose trace filters can match facts of this kind.
             pub(super) const fn entities(self) -> &'static [Entity] {
-                match self { $(Self::$variant => &[$(Entity::$entity),*],)+ }
+                match self {
+                    $(Self::$variant => &[$(Entity::$entity),*],)+
+                    Self::Symptom(_) => &[Entity::Broker],
+                }
             }
 
             /// The kind's severities and description, as the reference page words them.
@@ -93,16 +103,30 @@ macro_rules! fact_kinds {
                         ];
                         (severities.concat(), $description)
                     })+
+                    Self::Symptom(kind) => {
+                        let (severity, description) = kind.definition();
+                        (severity.word().to_owned(), description)
+                    }
                 }
+            }
+        }
+
+        /// The severity of a fact.
+        pub fn severity(fact: &Fact) -> Severity {
+            match fact {
+                $($($case => Severity::$case_severity,)* $pattern => Severity::$severity,)+
+                Fact::Symptom(symptom) => symptom.kind.definition().0,
             }
         }
     };
 }
 
 fact_kinds! {
-    CommandApplied = "command-applied", Fact::CommandApplied(_) => Notice,
+    CommandApplied = "command-applied", Fact::CommandApplied(_) | Fact::OperationApplied(_)
+        => Notice,
         [], "A fault or operator command was applied.";
-    CommandRefused = "command-refused", Fact::CommandRefused { .. } => Warning,
+    CommandRefused = "command-refused",
+        Fact::CommandRefused { .. } | Fact::OperationRefused { .. } => Warning,
         [], "A command was rejected and had no effect.";
     PoolExhausted = "pool-exhausted", Fact::PoolExhausted { .. } => Warning,
         [Producer], "`buffer.memory` is exhausted, so `send()` blocks.";
@@ -221,12 +245,30 @@ fact_kinds! {
     ControllerChanged = "controller-changed", Fact::ControllerChanged { .. } => Warning,
         [Broker], "The active controller changed.",
         Fact::ControllerChanged { broker: None, .. } => Error "if none is active";
+    AlertFiring = "alert-firing", Fact::AlertFiring(..) => Error,
+        [], "A Prometheus rule began to fire. Not in traces.";
+    AlertResolved = "alert-resolved", Fact::AlertResolved(_) => Notice,
+        [], "It stopped firing. Not in traces.";
+    ConfigNotSimulated = "config-not-simulated", Fact::ConfigNotSimulated(_) => Notice,
+        [], "A configuration key was accepted but is not simulated.";
+    FaultEnded = "fault-ended", Fact::OperationReverted(_) => Notice,
+        [], "The `--for` of a fault is over.";
+    MarkerSkipped = "marker-skipped", Fact::MarkerSkipped(_) => Warning,
+        [Topic], "A coordinator sent no marker to a partition without a leader (from Kafka 4.3).";
+    RuleProblem = "rule-problem", Fact::RuleProblem(..) => Warning,
+        [], "A Prometheus rule cannot be evaluated or finds no series. Not in traces.";
+    StaticMemberRejoined = "static-member-rejoined", Fact::StaticMemberRejoined(_) => Notice,
+        [Consumer], "A static member took its assignment back without a rebalance.";
+    TopicAutoCreated = "topic-auto-created", Fact::TopicAutoCreated(_) => Notice,
+        [Topic], "Brokers created a topic because a client asked for its metadata.";
+    TruncationDetected = "truncation-detected", Fact::TruncationDetected { .. } => Warning,
+        [Consumer, Topic], "A consumer went back to where a new leader's log diverges from what it had read.";
 }
 
 impl FactKind {
     /// The kind with this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|kind| kind.name() == name)
+        Self::all().find(|kind| kind.name() == name)
     }
 
     /// Whether facts of this kind come from a producer, its records or its transactions.
@@ -245,13 +287,8 @@ impl FactKind {
 }
 
 /// The kind's name, as filters and expectations write it: `leader-changed`.
-pub const fn kind_name(fact: &Fact) -> &'static str {
+pub fn kind_name(fact: &Fact) -> &'static str {
     FactKind::of(fact).name()
-}
-
-/// The severity of a fact.
-pub fn severity(fact: &Fact) -> Severity {
-    FactKind::of(fact).severity(fact)
 }
 
 #[cfg(test)]
@@ -260,11 +297,7 @@ mod tests {
 
     #[test]
     fn a_kind_is_found_by_the_name_that_the_pane_shows() {
-        assert!(
-            FactKind::ALL
-                .iter()
-                .all(|kind| FactKind::from_name(kind.name()) == Some(*kind))
-        );
+        assert!(FactKind::all().all(|kind| FactKind::from_name(kind.name()) == Some(kind)));
         assert_eq!(
             FactKind::from_name("leader-changed"),
             Some(FactKind::LeaderChanged)

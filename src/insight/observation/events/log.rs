@@ -11,13 +11,12 @@ mod bursts;
 
 use std::collections::VecDeque;
 
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::{BrokerState, Exception, Fact, MemberLoss, Stamped};
+use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::{BrokerState, Exception, Fact, MemberLoss, Precedence, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::kind::{FactKind, Severity, severity};
-use super::row::{Event, Row};
 
 pub(crate) use bursts::Burst;
 
@@ -49,10 +48,25 @@ pub struct Marker {
     pub at: SimTime,
     /// The first fact.
     pub fact: Fact,
-    /// The number of occurrences, at least 1.
+    /// The number of facts, at least 1.
     pub count: u64,
     /// The time of the last occurrence.
     pub last_at: SimTime,
+}
+
+/// A fact and its repeats, as a list of events shows it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Row<'a> {
+    pub(crate) at: SimTime,
+    pub(crate) count: u64,
+    pub(crate) fact: &'a Fact,
+}
+
+impl Row<'_> {
+    /// The engine's order, for rows from the log's separately folded lists.
+    pub(crate) const fn order(&self) -> (SimTime, Precedence) {
+        (self.at, self.fact.precedence())
+    }
 }
 
 /// The latest facts of a run.
@@ -61,8 +75,9 @@ pub struct EventLog {
     entries: VecDeque<Entry>,
     bursts: VecDeque<Burst>,
     markers: Vec<Marker>,
-    occurrences: VecDeque<(SimTime, Occurrence)>,
-    occurrences_seen: usize,
+    /// Kept apart, so that a flood of other facts neither evicts them nor is split by them.
+    asides: VecDeque<(SimTime, Fact)>,
+    asides_seen: usize,
     seen: u64,
     /// Facts that are no longer in `entries`.
     forgotten: u64,
@@ -73,6 +88,9 @@ pub struct EventLog {
 impl EventLog {
     /// Appends a fact. Facts must arrive in order.
     pub fn push(&mut self, stamped: &Stamped) {
+        if stamped.fact.is_aside() {
+            return self.push_aside(stamped);
+        }
         self.seen += 1;
         self.mark(stamped);
         bursts::push(&mut self.bursts, stamped);
@@ -95,43 +113,40 @@ impl EventLog {
         });
     }
 
-    pub(crate) fn push_occurrence(&mut self, occurrence: (SimTime, Occurrence)) {
-        if self.occurrences.len() == ENTRIES_MAX {
-            self.occurrences.pop_front();
+    fn push_aside(&mut self, stamped: &Stamped) {
+        if self.asides.len() == ENTRIES_MAX {
+            self.asides.pop_front();
         }
-        self.occurrences.push_back(occurrence);
-        self.occurrences_seen += 1;
+        self.asides.push_back((stamped.at, stamped.fact.clone()));
+        self.asides_seen += 1;
     }
 
-    pub(crate) fn occurrences_seen(&self) -> usize {
-        self.occurrences_seen
+    pub(crate) fn asides_seen(&self) -> usize {
+        self.asides_seen
     }
 
-    /// The retained occurrences after the run's first `skipped`, oldest first.
-    pub(crate) fn occurrences(&self, skipped: usize) -> impl DoubleEndedIterator<Item = Row<'_>> {
-        let dropped = self.occurrences_seen - self.occurrences.len();
-        let retained = self
-            .occurrences
-            .iter()
-            .skip(skipped.saturating_sub(dropped));
-        retained.map(|(at, occurrence)| Row {
+    /// The retained asides after the run's first `skipped`, oldest first.
+    pub(crate) fn asides(&self, skipped: usize) -> impl DoubleEndedIterator<Item = Row<'_>> {
+        let dropped = self.asides_seen - self.asides.len();
+        let retained = self.asides.iter().skip(skipped.saturating_sub(dropped));
+        retained.map(|(at, fact)| Row {
             at: *at,
             count: 1,
-            event: Event::Occurrence(occurrence),
+            fact,
         })
     }
 
-    /// Facts and occurrences, merged lazily.
+    /// Entries and asides, merged lazily.
     pub(crate) fn rows_newest_first(&self) -> impl Iterator<Item = Row<'_>> {
         let facts = self.entries().map(|entry| Row {
             at: entry.first.at,
             count: entry.count,
-            event: Event::Fact(&entry.first.fact),
+            fact: &entry.first.fact,
         });
         let mut facts = facts.rev().peekable();
-        let mut occurrences = self.occurrences(0).rev().peekable();
+        let mut asides = self.asides(0).rev().peekable();
         std::iter::from_fn(move || {
-            occurrences
+            asides
                 .next_if(|row| facts.peek().is_none_or(|fact| fact.order() < row.order()))
                 .or_else(|| facts.next())
         })
@@ -288,35 +303,11 @@ pub fn producer_of(fact: &Fact) -> Option<ProducerIndex> {
         | Fact::TransactionCallFailed { producer, .. }
         | Fact::TransactionFailed { producer, .. }
         | Fact::UnassignedFailed { producer, .. } => Some(producer),
-        Fact::CommandApplied(_)
-        | Fact::CommandRefused { .. }
-        | Fact::ConsumerStarted { .. }
-        | Fact::ConsumerExited { .. }
-        | Fact::ConsumerFailed { .. }
-        | Fact::MemberLeft { .. }
-        | Fact::GroupRebalancing { .. }
-        | Fact::GroupStable { .. }
-        | Fact::GroupEmpty { .. }
-        | Fact::PartitionsDiscovered { .. }
-        | Fact::OffsetReset { .. }
-        | Fact::CommitFailed { .. }
-        | Fact::OutOfOrderRead { .. }
-        | Fact::BrokerChanged { .. }
-        | Fact::PartitionsAdded { .. }
-        | Fact::LogCleaned { .. }
-        | Fact::SegmentsDeleted { .. }
-        | Fact::KeySplit { .. }
-        | Fact::LeaderChanged { .. }
-        | Fact::ControllerChanged { .. }
-        | Fact::IsrChanged { .. }
-        | Fact::RecordsTruncated { .. }
-        | Fact::TailCut { .. }
-        | Fact::LinkChanged { .. }
-        | Fact::LimitReached { .. }
-        | Fact::TransactionChanged { .. }
-        | Fact::MarkerWritten { .. }
-        | Fact::TransactionsShown { .. }
-        | Fact::Ended => None,
+        Fact::Symptom(ref symptom) => match symptom.client? {
+            ClientIndex::Producer(producer) => Some(producer),
+            ClientIndex::Consumer(_) => None,
+        },
+        _ => None,
     }
 }
 
@@ -367,18 +358,18 @@ mod tests {
     }
 
     #[test]
-    fn facts_and_occurrences_are_merged_newest_first() {
+    fn entries_and_asides_are_merged_newest_first() {
         let mut log = EventLog::default();
         for millis in [2, 4] {
             log.push(&stamped(millis, Fact::Ended));
         }
         for millis in [1, 4] {
-            let occurrence = Occurrence::ConfigNotSimulated("key".to_owned());
-            log.push_occurrence((SimTime::from_millis(millis), occurrence));
+            let aside = Fact::ConfigNotSimulated("key".to_owned());
+            log.push(&stamped(millis, aside));
         }
         let rows: Vec<_> = log
             .rows_newest_first()
-            .map(|row| (row.at.as_millis(), matches!(row.event, Event::Fact(_))))
+            .map(|row| (row.at.as_millis(), !row.fact.is_aside()))
             .collect();
         assert_eq!(rows, [(4, false), (4, true), (2, true), (1, false)]);
     }

@@ -11,6 +11,7 @@ use crate::sim::fact::{
 };
 use crate::sim::ids::ProducerIndex;
 use crate::text::number::{self, plural};
+use crate::text::strings::escaped;
 
 /// The message of an event, without a full stop.
 #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
@@ -414,6 +415,40 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
         ),
         Fact::LimitReached { limit } => format!("simulation limit reached: {}", limit_name(*limit)),
         Fact::Ended => "run ended".to_owned(),
+        Fact::OperationApplied(operation) => escaped(&operation.line),
+        Fact::OperationReverted(operation) => format!("ended: {}", escaped(&operation.line)),
+        Fact::OperationRefused { operation, reason } => {
+            escaped(&format!("{} was refused: {reason}", operation.line))
+        }
+        Fact::ConfigNotSimulated(key) => {
+            format!("{} is accepted, but not simulated", key.escape_debug())
+        }
+        Fact::Symptom(symptom) => symptom.text(config),
+        Fact::StaticMemberRejoined(consumer) => format!(
+            "static member `{}` rejoined without a rebalance",
+            names::consumer(config, *consumer)
+        ),
+        Fact::MarkerSkipped(skipped) => skipped.text(config),
+        Fact::TopicAutoCreated(topic) => format!(
+            "topic {} was created automatically (auto.create.topics.enable); until it has \
+             leaders, clients warn of UNKNOWN_TOPIC_OR_PARTITION",
+            topic_name(topic)
+        ),
+        Fact::TruncationDetected {
+            consumer,
+            partition,
+            position,
+            offset,
+        } => format!(
+            "truncation detected on {}: {} goes back to offset {offset}, and {} that it had read no \
+             longer exist",
+            partition_name(partition),
+            names::consumer(config, *consumer),
+            count(position - offset, "offset")
+        ),
+        Fact::AlertFiring(name, summary) => escaped(&format!("alert {name} is firing: {summary}")),
+        Fact::AlertResolved(name) => escaped(&format!("alert {name} is resolved")),
+        Fact::RuleProblem(name, problem) => escaped(&format!("rule {name} {problem}")),
     }
 }
 

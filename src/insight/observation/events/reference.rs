@@ -1,11 +1,8 @@
-//! Generates `docs/reference/events.md`, the list of event kinds, from their tables.
-
-use strum::VariantArray;
+//! Generates `docs/reference/events.md`, the list of event kinds, from their table.
 
 use super::kind::{Entity, FactKind};
-use super::row::OCCURRENCES;
 use crate::compact::Sort;
-use crate::sim::fact::symptom::SymptomKind::{self, LogDirectoryFailed, LogRecovery, OutOfMemory};
+use crate::sim::fact::symptom::SymptomKind::{LogDirectoryFailed, LogRecovery, OutOfMemory};
 
 const INTRODUCTION: &str = "\
 # Events
@@ -25,32 +22,21 @@ producer, except `link-changed`.
 
 /// The Markdown page that lists every event kind.
 pub(crate) fn reference() -> String {
-    let mut rows = Vec::new();
-    let mut add = |name: &str, severity: &str, entities: &str, description: &str| {
-        rows.push(format!(
-            "| `{name}` | {severity} | {entities} | {description} |\n"
-        ));
-    };
-    for &kind in FactKind::ALL {
+    let row = |kind: FactKind| {
         let (severities, description) = kind.documentation();
-        add(
-            kind.name(),
-            &severities,
-            &listed(kind.entities()),
-            description,
-        );
-    }
-    for &(kind, severity, entities, description) in OCCURRENCES {
-        add(kind.into(), severity.word(), &listed(entities), description);
-    }
-    for &kind in SymptomKind::VARIANTS {
         let entities = match kind {
-            LogDirectoryFailed | LogRecovery | OutOfMemory => "broker",
-            _ => "broker, and producer or consumer",
+            FactKind::Symptom(LogDirectoryFailed | LogRecovery | OutOfMemory) => {
+                "broker".to_owned()
+            }
+            FactKind::Symptom(_) => "broker, and producer or consumer".to_owned(),
+            _ => listed(kind.entities()),
         };
-        let (severity, description) = kind.definition();
-        add(kind.into(), severity.word(), entities, description);
-    }
+        format!(
+            "| `{}` | {severities} | {entities} | {description} |\n",
+            kind.name()
+        )
+    };
+    let mut rows: Vec<_> = FactKind::all().map(row).collect();
     rows.stable_sort();
     format!("{INTRODUCTION}{}", rows.concat())
 }
@@ -64,7 +50,7 @@ fn listed(entities: &[Entity]) -> String {
 }
 
 #[test]
-fn the_page_lists_facts_and_occurrences() {
+fn the_page_lists_each_kind_with_its_severity() {
     let page = super::reference();
     assert!(page.contains("| `batch-failed` | error | producer, topic |"));
     assert!(page.contains("| `config-not-simulated` | note |"));

@@ -9,6 +9,7 @@ use crate::insight::observation::names;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::Config;
 use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::SkippedMarker;
 use crate::sim::fact::symptom::{Detail, Symptom, SymptomKind};
 use crate::text::strings::escaped;
 
@@ -180,5 +181,16 @@ impl fmt::Display for Detail {
                 "java.lang.OutOfMemoryError: Java heap space ({producer_ids} producer ids)"
             ),
         }
+    }
+}
+
+impl SkippedMarker {
+    pub(crate) fn text(&self, config: &Config) -> String {
+        format!(
+            "the coordinator skipped the {} marker of transaction {} on {}, which had no leader",
+            self.result.name(),
+            names::shown(&self.transactional_id),
+            names::partition(config, self.partition),
+        )
     }
 }

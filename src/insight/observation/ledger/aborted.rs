@@ -53,7 +53,7 @@ impl Aborted {
         if !config.is_transactional() {
             return;
         }
-        for stamped in batch.facts() {
+        for stamped in &batch.facts {
             match stamped.fact {
                 Fact::ProducerIdAssigned {
                     producer,
@@ -68,7 +68,7 @@ impl Aborted {
         for flow in &batch.flows {
             self.observe_flow(flow);
         }
-        for stamped in batch.facts() {
+        for stamped in &batch.facts {
             if let Fact::MarkerWritten {
                 partition,
                 offset,

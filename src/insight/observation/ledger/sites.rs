@@ -9,8 +9,6 @@ use std::sync::Arc;
 use super::{DuplicateCause, Ledger, Records};
 use crate::compact::SortedMap;
 use crate::kafka::transaction::TransactionResult;
-use crate::sim::extension::Occurrence;
-use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::{Appended, Fact};
 use crate::sim::ids::{ConsumerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
@@ -75,20 +73,18 @@ impl Sites {
         Arc::make_mut(self.partitions.entry(partition).or_default())
     }
 
-    pub(super) fn observe(&mut self, event: &Emitted) {
-        match event {
-            Emitted::Fact(stamped) => self.observe_fact(&stamped.fact, stamped.at),
-            Emitted::Occurrence(occurred) => {
-                if let Occurrence::TruncationDetected(found) = &occurred.occurrence {
-                    let read = &mut self.of(found.partition).read_and_cut;
-                    read.insert(found.consumer, found.offset..found.position);
-                }
-            }
-        }
-    }
-
-    fn observe_fact(&mut self, fact: &Fact, at: SimTime) {
+    pub(super) fn observe(&mut self, fact: &Fact, at: SimTime) {
         match *fact {
+            Fact::TruncationDetected {
+                consumer,
+                partition,
+                position,
+                offset,
+            } => {
+                self.of(partition)
+                    .read_and_cut
+                    .insert(consumer, offset..position);
+            }
             Fact::RecordsTruncated {
                 partition,
                 from_offset,

@@ -5,8 +5,8 @@ use proptest::prelude::*;
 use super::*;
 use crate::insight::testing::config;
 use crate::kafka::error::ErrorCode;
-use crate::sim::Output;
 use crate::sim::fact::Acknowledged;
+use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::TopicIndex;
 use crate::sim::tests::support;
 use crate::sim::time::SimTime;
@@ -115,14 +115,11 @@ fn retried(batch: u64, millis: u64, error: ErrorCode) -> Trace {
 fn doubled() -> Ledger {
     let mut ledger = Ledger::new(&config());
     ledger.identities[0].is_idempotent = false;
-    ledger.observe_batch(
-        &Output {
-            flows: vec![appended(0, 0, 0, 5), appended(0, 0, 10, 2_000)],
-            traces: vec![retried(0, 1_000, ErrorCode::RequestTimedOut)],
-            ..Output::default()
-        }
-        .to_batch(),
-    );
+    ledger.observe_batch(&EventBatch {
+        flows: vec![appended(0, 0, 0, 5), appended(0, 0, 10, 2_000)],
+        traces: vec![retried(0, 1_000, ErrorCode::RequestTimedOut)],
+        ..EventBatch::default()
+    });
     ledger
 }
 
@@ -159,14 +156,11 @@ fn an_application_resend_is_a_duplicate_only_if_both_copies_are_appended() {
         step: again,
         ..retried(0, 500, ErrorCode::RequestTimedOut)
     };
-    ledger.observe_batch(
-        &Output {
-            flows: vec![failed(0, 0), appended(0, 1, 0, 900)],
-            traces: vec![again],
-            ..Output::default()
-        }
-        .to_batch(),
-    );
+    ledger.observe_batch(&EventBatch {
+        flows: vec![failed(0, 0), appended(0, 1, 0, 900)],
+        traces: vec![again],
+        ..EventBatch::default()
+    });
     assert_eq!(ledger.total().duplicated, 0);
     // The first attempt comes late, and is appended after all.
     ledger.fold(&[appended(0, 0, 10, 5_000)]);
@@ -249,7 +243,7 @@ fn a_missing_acknowledgement_fails_the_ledger_audit() {
     let mut simulation = Simulation::from_setup(&std::sync::Arc::new(config).into());
     let _reached = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
     let mut batch = EventBatch::default();
-    simulation.drain_batch(&mut batch);
+    simulation.drain(&mut batch);
     let audit = |batch: &EventBatch| {
         let mut ledger = Ledger::new(simulation.config());
         ledger.observe_batch(batch);

@@ -34,9 +34,8 @@ use crate::insight::observation::monitor::Monitor;
 use crate::insight::verdict::caveat::Caveat;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::fact::event_batch::Emitted;
 use crate::sim::fact::latency::RecordLatency;
-use crate::sim::fact::{Fact, Limit};
+use crate::sim::fact::{Fact, Limit, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
@@ -242,8 +241,8 @@ impl Judge {
     }
 
     /// Counts events, which are in time order.
-    pub(crate) fn observe(&mut self, events: &[Emitted], config: &Config) {
-        for stamped in events.iter().filter_map(Emitted::fact) {
+    pub(crate) fn observe(&mut self, events: &[Stamped], config: &Config) {
+        for stamped in events {
             if let Fact::LimitReached {
                 limit: limit @ (Limit::SpillQueue | Limit::EventsAtOneMoment),
             } = stamped.fact
@@ -259,8 +258,8 @@ impl Judge {
             };
             let mut is_changed = false;
             for event in events {
-                if matches(check, &spec.options, event.into(), config) {
-                    judgement.decide(state.record(check, event.at()), event.at());
+                if matches(check, &spec.options, &event.fact, config) {
+                    judgement.decide(state.record(check, event.at), event.at);
                     is_changed = true;
                 }
             }

@@ -1,15 +1,11 @@
 //! The internal form of a scenario's `[[expect]]` table. It wraps the released [`Expectation`],
 //! which cannot gain a field, and adds the newer keys.
 
-use strum::VariantArray;
-
 use super::expectation::{Bound, Check, Expectation, Harm};
 use super::limit::Limit;
 use crate::insight::observation::events::kind::FactKind;
-use crate::insight::observation::events::row::OccurrenceKind;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::outcome::RecordOutcome;
-use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
@@ -170,8 +166,5 @@ impl Across {
 
 /// The kinds that `event` accepts besides exceptions.
 pub(crate) fn event_kinds() -> impl Iterator<Item = &'static str> {
-    let facts = FactKind::ALL.iter().map(|kind| kind.name());
-    facts
-        .chain(OccurrenceKind::VARIANTS.iter().map(|&kind| kind.into()))
-        .chain(SymptomKind::VARIANTS.iter().map(|&kind| kind.into()))
+    FactKind::all().map(FactKind::name)
 }

@@ -10,7 +10,7 @@ use crate::kafka::config::topic::check_release;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::{IfNeedless, Layout, NewTopic};
 use crate::sim::config::{Config, PARTITIONS_MAX};
-use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
 use crate::sim::ids::TopicIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::queue::Rank;
@@ -146,8 +146,8 @@ impl Cluster {
         };
         if !self.has(topic) && self.check_creation(ctx.config, &new).is_ok() {
             self.create_topic(ctx, &new);
-            let created = Occurrence::TopicAutoCreated(topic);
-            ctx.outbox.occurrence(ctx.now, Rank::CONTROLLER, created);
+            let created = Fact::TopicAutoCreated(topic);
+            ctx.outbox.aside(ctx.now, Rank::CONTROLLER, created);
         }
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::group::{Group, Member};
-use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::{GroupEvent, Reason};
 use crate::sim::ids::{BrokerIndex, GroupIndex};
 use crate::sim::protocol::consumer::{CallId, Join, MemberId};
@@ -121,8 +121,8 @@ impl Cluster {
             if group.leader == Some(member) && version.at_least(3, 2) {
                 joined.members = group.member_infos();
             }
-            let occurrence = Occurrence::StaticMemberRejoined(consumer);
-            ctx.outbox.occurrence(ctx.now, Rank::broker(at), occurrence);
+            let fact = Fact::StaticMemberRejoined(consumer);
+            ctx.outbox.aside(ctx.now, Rank::broker(at), fact);
             self.log_group(ctx, index, GroupEvent::StaticRejoin);
             self.respond_to_join(ctx, id, joined);
         } else {

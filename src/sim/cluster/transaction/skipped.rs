@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::IdIndex;
-use crate::sim::extension::{Occurrence, SkippedMarker};
+use crate::sim::fact::{Fact, SkippedMarker};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::runtime::context::Context;
@@ -45,8 +45,8 @@ impl Cluster {
             let unmarked = self.transactions.unmarked.entry((partition, last.offset));
             unmarked.or_insert_with(|| skipped.clone());
         }
-        let occurrence = Occurrence::MarkerSkipped(skipped);
-        ctx.outbox.occurrence(ctx.now, Rank::broker(at), occurrence);
+        let fact = Fact::MarkerSkipped(skipped.into());
+        ctx.outbox.aside(ctx.now, Rank::broker(at), fact);
     }
 
     /// Each skipped marker whose records are still in the log, with their present state there.

@@ -17,7 +17,7 @@ const EVENTS_MAX: usize = 20;
 pub(super) struct Changes {
     news: News,
     facts: u64,
-    occurrences: usize,
+    asides: usize,
     /// For each warning, how often it was raised and whether it is still active.
     warnings: Vec<(usize, Standing)>,
 }
@@ -68,9 +68,11 @@ impl Changes {
         let mut lines: Vec<_> = oldest
             .map(|one| (one.at, sentence(&one.fact, scene.config())))
             .collect();
-        let printed = std::mem::replace(&mut self.occurrences, log.occurrences_seen());
-        let rows = log.occurrences(printed).filter(|row| !scene.hides_row(row));
-        lines.extend(rows.map(|row| (row.at, row.event.text(scene.config()))));
+        let printed = std::mem::replace(&mut self.asides, log.asides_seen());
+        let rows = log
+            .asides(printed)
+            .filter(|row| !scene.hides(row.at, row.fact));
+        lines.extend(rows.map(|row| (row.at, sentence(row.fact, scene.config()))));
         if EVENTS_MAX < fresh.len() {
             lines.push((
                 scene.now(),

@@ -6,9 +6,8 @@ use ratatui::text::{Line, Span};
 
 use super::{Item, wrapped};
 use crate::compact::SortedMap;
-use crate::insight::observation::events::kind::{FactKind, Severity};
+use crate::insight::observation::events::kind::{FactKind, Severity, severity};
 use crate::insight::observation::events::log::{Burst, exception_of, producer_of};
-use crate::insight::observation::events::row::Event;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -22,18 +21,13 @@ impl<'a> Item<'a> {
     }
 
     pub(super) fn exception(&self) -> Option<&'a Exception> {
-        match self.row.event {
-            Event::Fact(fact) => exception_of(fact),
-            Event::Occurrence(_) => None,
-        }
+        exception_of(self.row.fact)
     }
 
     /// What the repeats of a producer's exception have in common: all but the numbers in its text.
     /// Scripted calls have none, because their order matters.
     fn identity(&self) -> Option<(FactKind, ProducerIndex, &'static str, &'a str)> {
-        let Event::Fact(fact) = self.row.event else {
-            return None;
-        };
+        let fact = self.row.fact;
         let exception = self.exception()?;
         if matches!(fact, Fact::CallReturned { .. }) || self.burst?.subjects().is_some() {
             return None;
@@ -70,7 +64,7 @@ pub(super) fn fold(items: &mut Vec<Item<'_>>) {
 /// The indexes of the last exception, the last error of any kind, and the exception before the
 /// last. None is listed twice.
 pub(in crate::tui::panel) fn latest_errors(items: &[Item<'_>]) -> Vec<usize> {
-    let is_error = |&index: &usize| items[index].row.event.severity() == Severity::Error;
+    let is_error = |&index: &usize| severity(items[index].row.fact) == Severity::Error;
     let errors: Vec<_> = (0..items.len()).rev().filter(is_error).collect();
     let errors = errors.iter().copied();
     let last_at = |&index: &usize| items[index].last_at();

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use kdrill::session::Memory;
-use kdrill::sim::Output;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::fact::{Fact, Flow};
 use kdrill::sim::time::{SimSpan, SimTime};
 use rand::Rng;
@@ -109,7 +109,7 @@ fn calls(case: &Case) -> Vec<Call> {
         .text
         .replace("partitions =", "history = 'records', partitions =");
     let mut simulation = open_text(&text, Memory::ForwardsOnly).simulation().clone();
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     let mut results = BTreeMap::new();
     let mut calls = Vec::new();
     for now in (0..=END_MS).map(SimTime::from_millis) {

@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kdrill::scenario::Scenario;
+use kdrill::sim::Simulation;
 use kdrill::sim::fact::Flow;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::sim::{Output, Simulation};
 
 /// A partition and an ordinal there. The scenarios have one producer.
 type Id = (u32, u64);
@@ -36,7 +37,7 @@ impl Oracle {
     pub fn of(scenario: &Scenario, keys: impl Iterator<Item = String>) -> Self {
         let mut simulation = Simulation::from_setup(&scenario.setup);
         let mut oracle = Self::default();
-        let mut output = Output::default();
+        let mut output = EventBatch::default();
         while simulation.now() < simulation.end() {
             let _reached =
                 simulation.advance_to(simulation.now() + SimSpan::from_millis(1), u64::MAX);

@@ -3,11 +3,12 @@
 use crate::support::{run_to, run_to_end, seconds, written};
 use kdrill::insight::observation::ledger::Tally;
 use kdrill::session::Session;
+use kdrill::sim::Simulation;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::fact::{Acknowledged, Fact, Flow, Stamped};
 use kdrill::sim::ids::BrokerIndex;
 use kdrill::sim::time::SimSpan;
 use kdrill::sim::view::PartitionView;
-use kdrill::sim::{Output, Simulation};
 
 /// A scenario with this many brokers; `rest` adds topics, clients and faults.
 fn world(kafka: &str, brokers: u32, rest: &str) -> String {
@@ -42,7 +43,7 @@ fn told(text: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
     let mut simulation = Simulation::new(written(text).config.clone());
     let end = simulation.end();
     let _ = simulation.advance_to(end, u64::MAX);
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     simulation.drain(&mut output);
     let acknowledged = output.flows.iter().filter_map(|flow| match flow {
         Flow::Acknowledged(batch) => Some(*batch),

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use crate::support::{run_to_end, seconds, written};
 use kdrill::scenario::Scenario;
 use kdrill::session::Session;
+use kdrill::sim::Simulation;
 use kdrill::sim::fact::Fact;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use kdrill::sim::time::SimTime;
-use kdrill::sim::{Output, Simulation};
 
 const EVENTS: TopicIndex = TopicIndex(0);
 
@@ -218,7 +219,7 @@ struct Discovery {
 fn discovery(scenario: &Scenario) -> Discovery {
     let mut simulation = Simulation::new(scenario.config.clone());
     let mut found = Discovery::default();
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     for tenth in 1..=4_000 {
         let _ = simulation.advance_to(SimTime::from_millis(100 * tenth), u64::MAX);
         simulation.drain(&mut output);

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::support::{run_to, seconds, written};
 use kdrill::session::Session;
+use kdrill::sim::Simulation;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::fact::{Acknowledged, Flow};
 use kdrill::sim::ids::{BrokerIndex, ProducerIndex};
-use kdrill::sim::{Output, Simulation};
 
 const APP: ProducerIndex = ProducerIndex(0);
 const ROUND_ROBIN: &str =
@@ -152,7 +153,7 @@ fn kip_794_case(config: &str) -> (Waits, f64) {
     let mut in_time = 0;
     for second in 1..=120 {
         let _ = simulation.advance_to(seconds(f64::from(second)), u64::MAX);
-        let mut output = Output::default();
+        let mut output = EventBatch::default();
         simulation.drain(&mut output);
         let acknowledged = output.flows.iter().filter_map(|flow| match flow {
             Flow::Acknowledged(batch) => Some(batch),

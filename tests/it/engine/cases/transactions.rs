@@ -5,11 +5,12 @@ use std::ops::RangeInclusive;
 
 use kdrill::kafka::transaction::TransactionState;
 use kdrill::session::Session;
+use kdrill::sim::Simulation;
 use kdrill::sim::fact::Fact;
+use kdrill::sim::fact::event_batch::EventBatch;
 use kdrill::sim::ids::{GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use kdrill::sim::time::SimTime;
 use kdrill::sim::view::PartitionView;
-use kdrill::sim::{Output, Simulation};
 
 use crate::support::{run_to, run_to_end, seconds, written};
 
@@ -95,7 +96,7 @@ fn facts(text: &str) -> Vec<Fact> {
     let config = &written(text).config;
     let mut simulation = Simulation::new(std::sync::Arc::clone(config));
     let _ended = simulation.advance_to(simulation.end(), u64::MAX);
-    let mut output = Output::default();
+    let mut output = EventBatch::default();
     simulation.drain(&mut output);
     output
         .facts

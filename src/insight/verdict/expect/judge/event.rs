@@ -2,9 +2,10 @@
 
 use super::wording::time;
 use super::{Decision, Outcome};
-use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::events::kind::{FactKind, kind_name};
 use crate::insight::observation::events::log;
-use crate::insight::observation::events::row::{Event, OccurrenceKind};
+use crate::insight::observation::events::log::producer_of;
+use crate::insight::observation::events::message::sentence;
 use crate::insight::observation::monitor::Monitor;
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind};
@@ -110,7 +111,7 @@ impl EventState {
 
 /// Why an alert that the expectation is about might have fired on a real cluster.
 pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
-    if !is_about(spec, OccurrenceKind::AlertFiring.into()) {
+    if !is_about(spec, FactKind::AlertFiring.name()) {
         return None;
     }
     if monitor.setup().groups.is_empty() && monitor.setup().skipped.is_empty() {
@@ -127,7 +128,7 @@ pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
 
 /// Why events of consumer groups may be missing.
 pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> {
-    const OF_GROUPS: [FactKind; 11] = [
+    const OF_GROUPS: [FactKind; 13] = [
         FactKind::ConsumerStarted,
         FactKind::ConsumerExited,
         FactKind::ConsumerFailed,
@@ -139,15 +140,10 @@ pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> 
         FactKind::OffsetReset,
         FactKind::CommitFailed,
         FactKind::OutOfOrderRead,
+        FactKind::StaticMemberRejoined,
+        FactKind::TruncationDetected,
     ];
-    let kinds = OF_GROUPS.map(FactKind::name).into_iter();
-    let others = [
-        OccurrenceKind::StaticMemberRejoined,
-        OccurrenceKind::TruncationDetected,
-    ];
-    kinds
-        .chain(others.map(Into::into))
-        .find(|it| is_about(spec, it))?;
+    OF_GROUPS.into_iter().find(|it| is_about(spec, it.name()))?;
     let config = simulation.config();
     let group = config
         .group_indices()
@@ -165,20 +161,11 @@ pub(super) fn is_about(spec: &Spec, kind: &str) -> bool {
 }
 
 /// Whether an event has the expected kind, producer and message.
-pub(crate) fn matches(
-    check: &EventCheck,
-    options: &Options,
-    event: Event<'_>,
-    config: &Config,
-) -> bool {
-    let fact = match event {
-        Event::Fact(fact) => Some(fact),
-        Event::Occurrence(_) => None,
-    };
-    let exception = || exception_of(fact?, config);
-    let producer = || event.producer();
+pub(crate) fn matches(check: &EventCheck, options: &Options, fact: &Fact, config: &Config) -> bool {
+    let exception = || exception_of(fact, config);
+    let producer = || producer_of(fact);
     let is_kind = match &check.event {
-        EventKind::Fact(name) => event.kind() == name,
+        EventKind::Fact(name) => kind_name(fact) == name,
         EventKind::Exception(class) => exception().is_some_and(|it| {
             it.class.is_a(*class) && options.subclass.is_none_or(|name| name == it.name())
         }),
@@ -192,7 +179,7 @@ pub(crate) fn matches(
         })
         && options.message.as_ref().is_none_or(|expected| {
             exception().is_some_and(|it| pattern::contains(expected, &it.text))
-                || pattern::contains(expected, &event.text(config))
+                || pattern::contains(expected, &sentence(fact, config))
         })
 }
 

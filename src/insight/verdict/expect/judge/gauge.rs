@@ -12,7 +12,7 @@ use crate::insight::verdict::expect::expectation::{
 use crate::insight::verdict::expect::spec::{Options, Spec};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
-use crate::sim::fact::event_batch::Emitted;
+use crate::sim::fact::Stamped;
 use crate::sim::time::SimTime;
 use crate::text::number;
 
@@ -99,10 +99,9 @@ impl Gauge {
         }
     }
 
-    pub(crate) fn observe(&mut self, events: &[Emitted], config: &Config) {
+    pub(crate) fn observe(&mut self, events: &[Stamped], config: &Config) {
         if let Source::Event(check) = &self.spec.source {
-            let counts =
-                |event: &&Emitted| matches(check, &self.spec.options, (*event).into(), config);
+            let counts = |event: &&Stamped| matches(check, &self.spec.options, &event.fact, config);
             self.events += events.iter().filter(counts).count() as u64;
         }
     }
