@@ -1,18 +1,22 @@
 //! Reads the user's input files and pipes, with size limits, encodings and normalized line ends.
 
 use std::fs::File;
-use std::io::{self, Cursor, ErrorKind, Read};
+use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use encoding_rs::{UTF_16BE, UTF_16LE};
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::Encoding;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use crate::compact::SortedMap;
 use crate::text::strings::escaped;
 
-/// The kind of an input file, which determines its size limit and fallback encoding.
+/// The bytes from which an imported file's encoding is detected, at about 4 MB/s.
+const SAMPLE_BYTES: usize = 16 << 10;
+
+/// The kind of an input file, which determines its size limit and encodings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileKind {
     Scenario,
@@ -104,7 +108,8 @@ fn read_once(path: &Path, kind: FileKind) -> io::Result<String> {
     decode(bytes, kind)
 }
 
-/// Opens a stream without its byte order mark. UTF-16 becomes UTF-8; other bytes pass unchanged.
+/// Opens a stream without its byte order mark. If that says UTF-16, the stream becomes UTF-8; other
+/// bytes pass unchanged.
 pub(crate) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
     let source: Box<dyn Read> = if path == Path::new("-") {
         Box::new(io::stdin())
@@ -113,54 +118,57 @@ pub(crate) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
     } else {
         Box::new(File::open(path)?)
     };
-    decoded(source)
+    Ok(decoded(source))
 }
 
 /// [`open`] for a stream that is already open.
-pub(crate) fn decoded(mut source: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
-    let mut head = Vec::new();
-    source.by_ref().take(4).read_to_end(&mut head)?;
-    let without_bom = match head[..] {
-        [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] => {
-            return Err(invalid("it is UTF-32; save it as UTF-8"));
-        }
-        [b'\t'..=b'~', 0, b'\t'..=b'~', 0] => Some(UTF_16LE),
-        [0, b'\t'..=b'~', 0, b'\t'..=b'~'] => Some(UTF_16BE),
-        _ => None,
-    };
-    Ok(Box::new(
+pub(crate) fn decoded(source: Box<dyn Read>) -> Box<dyn Read> {
+    Box::new(
         DecodeReaderBytesBuilder::new()
-            .encoding(without_bom)
             .utf8_passthru(true)
             .strip_bom(true)
-            .build(Cursor::new(head).chain(source)),
-    ))
+            .build(source),
+    )
 }
 
 fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
     if kind != FileKind::Data && bytes.contains(&0) {
-        return Err(invalid("it is not a text file"));
+        return Err(invalid(
+            "it is not a text file in UTF-8, or in UTF-16 with a byte order mark",
+        ));
     }
-    let text = match String::from_utf8(bytes) {
-        Ok(text) => text,
-        // ISO 8859-1, as `Properties.load(InputStream)` reads it.
-        Err(error) if matches!(kind, FileKind::Import | FileKind::State) => {
-            encoding_rs::mem::decode_latin1(error.as_bytes()).into_owned()
-        }
-        Err(error) => {
-            let bytes = error.as_bytes();
-            let at = error.utf8_error().valid_up_to();
-            let line = memchr::memchr_iter(b'\n', &bytes[..at]).count() + 1;
-            return Err(invalid(&format!(
-                "byte {at} (0x{:02x}, in line {line}) is not UTF-8; save the file as UTF-8",
-                bytes[at]
-            )));
-        }
+    let text = match kind {
+        FileKind::Import | FileKind::State => detected(&bytes),
+        FileKind::Scenario | FileKind::Data | FileKind::Script => utf8(bytes)?,
     };
     Ok(match (text.contains('\r'), text.contains('\n')) {
         (false, _) => text,
         (true, true) if kind == FileKind::Data => text.replace("\r\n", "\n"),
         (true, _) => text.replace("\r\n", "\n").replace('\r', "\n"),
+    })
+}
+
+/// The text in the encoding that `chardetng` finds, from the first character beyond ASCII on.
+fn detected(bytes: &[u8]) -> String {
+    // The letters before that character count towards the guess.
+    let rest = &bytes[Encoding::ascii_valid_up_to(bytes).saturating_sub(2)..];
+    let sample = &rest[..rest.len().min(SAMPLE_BYTES)];
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(sample, sample.len() == rest.len());
+    // A Western European domain favours ISO 8859-1, the encoding of Java's properties files.
+    let encoding = detector.guess(Some(b"de"), Utf8Detection::Allow);
+    encoding.decode_without_bom_handling(bytes).0.into_owned()
+}
+
+fn utf8(bytes: Vec<u8>) -> io::Result<String> {
+    String::from_utf8(bytes).map_err(|error| {
+        let bytes = error.as_bytes();
+        let at = error.utf8_error().valid_up_to();
+        let line = memchr::memchr_iter(b'\n', &bytes[..at]).count() + 1;
+        invalid(&format!(
+            "byte {at} (0x{:02x}, in line {line}) is not UTF-8; save the file as UTF-8",
+            bytes[at]
+        ))
     })
 }
 
@@ -198,18 +206,50 @@ mod tests {
 
     #[test]
     fn encodings_and_line_ends_give_the_same_text() {
-        for text in ["a=ü\nb\n", "\u{feff}a=ü\r\nb\r\n", "a=ü\rb\r"] {
-            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-            for bytes in [text.as_bytes().to_vec(), little, big] {
-                assert_eq!(read_bytes(&bytes, FileKind::Script).unwrap(), "a=ü\nb\n");
+        for text in ["a=ü\nb\n", "a=ü\r\nb\r\n", "a=ü\rb\r"] {
+            let marked = format!("\u{feff}{text}");
+            let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [text.as_bytes().to_vec(), marked.into_bytes(), little, big] {
+                for kind in [FileKind::Script, FileKind::Import] {
+                    assert_eq!(read_bytes(&bytes, kind).unwrap(), "a=ü\nb\n");
+                }
             }
         }
     }
 
     #[test]
+    fn a_stream_loses_its_byte_order_mark_and_keeps_other_bytes() {
+        let mut bytes = Vec::new();
+        let mut stream = decoded(Box::new(&b"\xef\xbb\xbfa\n\xff"[..]));
+        stream.read_to_end(&mut bytes).unwrap();
+        assert_eq!(bytes, b"a\n\xff");
+    }
+
+    #[test]
+    fn utf_32_and_unmarked_utf_16_are_refused_with_the_accepted_encodings() {
+        for bytes in [&b"a\0=\0"[..], b"\0a\0=", b"\xff\xfe\0\0a\0\0\0"] {
+            let error = read_bytes(bytes, FileKind::Scenario).unwrap_err();
+            assert!(error.to_string().contains("byte order mark"), "{error}");
+        }
+    }
+
+    #[test]
     fn latin_1_is_read_in_configurations_but_not_in_keys_whose_hash_would_change() {
-        assert_eq!(read_bytes(b"f\xfcr", FileKind::Import).unwrap(), "für");
-        assert!(read_bytes(b"f\xfcr", FileKind::Data).is_err());
+        for text in ["für", "# café", "# 5 µs\n", "a=pâte\n", "# ©2024\n"] {
+            let bytes = encoding_rs::mem::encode_latin1_lossy(text);
+            assert_eq!(read_bytes(&bytes, FileKind::Import).unwrap(), text);
+            assert!(read_bytes(&bytes, FileKind::Data).is_err());
+        }
+    }
+
+    #[test]
+    fn a_long_import_is_decoded_wherever_its_sample_begins_and_ends() {
+        let ascii = "a".repeat(2 * SAMPLE_BYTES);
+        let latin = [ascii.as_bytes(), b" f\xfcr"].concat();
+        assert!(detected(&latin).ends_with(" für"));
+        // The sample ends within a character.
+        let wide = format!("{ascii}{}", "€".repeat(SAMPLE_BYTES));
+        assert_eq!(detected(wide.as_bytes()), wide);
     }
 }

@@ -121,7 +121,6 @@ const UNRENDERED: &str =
 ///
 /// The files of one scenario share `work`.
 pub(crate) fn parse(text: &str, work: &Work) -> Result<Vec<Group>, RuleFileError> {
-    let text = text.trim_start_matches('\u{feff}');
     let groups = read(text, work).map_err(|error| {
         // Template actions can break the YAML anywhere, so name them as the cause.
         let line = text.lines().position(|line| {

@@ -47,7 +47,7 @@ fn every_form_gives_the_same_rule() {
     let json = r#"{"groups":[{"name":"g","rules":[{"alert":"Down","expr":"up\n  == 0","for":"90s","labels":{"tier":1}}]}]}"#;
     for text in [
         PLAIN.to_owned(),
-        format!("\u{feff}{}", PLAIN.replace('\n', "\r\n")),
+        PLAIN.replace('\n', "\r\n"),
         format!(
             "---\n---\n{}\n---\n{}\n---\n",
             resource("Service"),

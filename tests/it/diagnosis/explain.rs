@@ -291,7 +291,8 @@ fn arguments_stdin_and_files_in_any_encoding_are_all_explained() {
     let path = folder.path().join("my app.log");
     let name = path.to_str().expect("text");
     let text = format!("first\r\n{EXPIRED}\r\n");
-    let wide = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let marked = format!("\u{feff}{text}");
+    let wide = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let latin = [b"f\xfcr\n", EXPIRED.as_bytes()].concat();
     let with_hole = [&[0; 9_000][..], text.as_bytes()].concat();
     for bytes in [text.clone().into_bytes(), wide, latin, with_hole] {
