@@ -22,10 +22,8 @@ pub(crate) mod log;
 pub mod narration;
 pub(crate) mod operator;
 mod page;
-pub mod plan;
 pub mod playbook;
 pub(crate) mod result_note;
-pub(crate) mod review;
 pub mod score;
 pub mod script;
 mod steps;
@@ -58,7 +56,6 @@ use steps::{Progress, Sample};
 use watch::Watch;
 
 pub use operator::Mode;
-pub use review::Review;
 
 /// The most pages that are recorded.
 pub const PAGES_MAX: usize = 1_000;
@@ -140,6 +137,17 @@ pub enum Verdict {
         /// The reason for the loss.
         how: Loss,
     },
+}
+
+impl Verdict {
+    /// The verdict's name in a debrief and in stored attempts.
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Won { .. } => "won",
+            Self::Lost { .. } => "lost",
+            Self::UnderWay => "under way",
+        }
+    }
 }
 
 /// How a rehearsal is lost.

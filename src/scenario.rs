@@ -185,9 +185,6 @@ pub struct Scenario {
     /// The assertions about the run, in file order.
     #[doc(hidden)]
     pub expectations: Arc<[Spec]>,
-    /// The rehearsal plan, if the scenario is a rehearsal.
-    #[doc(hidden)]
-    pub plan: Option<Arc<Playbook>>,
     /// Empty unless the scenario is a rehearsal.
     #[doc(hidden)]
     pub playbook: Arc<Playbook>,
@@ -293,7 +290,6 @@ impl Scenario {
             config: Arc::clone(&lowered.setup.config),
             setup: lowered.setup,
             expectations: lowered.expectations.into(),
-            plan: lowered.plan,
             playbook: Arc::new(lowered.playbook),
             monitor: lowered.monitor,
             shell: lowered.shell,

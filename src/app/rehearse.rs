@@ -16,11 +16,12 @@ use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
+use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::debrief::page::Page;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
-use crate::rehearsal::{Mode, Review, Verdict};
+use crate::rehearsal::{Mode, Verdict};
 use crate::report::summary::summarized;
 use crate::scenario::Source;
 use crate::session::{Memory, Session, Trials};
@@ -128,7 +129,9 @@ pub(crate) fn execute(
         drop(progress);
         return Err(refuse(format!("error: {problem}")));
     }
-    let review = session.review().map(|it| summarized(it, &session));
+    let review = session
+        .compared_debrief()
+        .map(|it| summarized(it, &session));
     drop(progress);
     // The files that commands read are known only now.
     protect_inputs(request.debrief.as_deref(), [])?;
@@ -172,20 +175,20 @@ pub(crate) fn open_debrief<'a>(
 }
 
 /// Prints a review, and writes it to a file where one is named.
-pub fn publish_review(review: &Review, file: Option<Destination>, format: Format) -> Exit {
+pub fn publish_review(review: &Debrief, file: Option<Destination>, format: Format) -> Exit {
     write(&review.markdown(), &review.json(), file, format)
 }
 
 /// [`publish_review`] for a terminal, which gets only the opening unless it `is_verbose`.
 pub(crate) fn conclude(
-    review: &Review,
+    review: &Debrief,
     is_verbose: bool,
     file: Option<Destination>,
     format: Format,
 ) -> Exit {
     let text = match format {
         Format::Json => return publish_review(review, file, format),
-        Format::Text if is_verbose => Page::of(&review.debrief, Some(review)).plain(),
+        Format::Text if is_verbose => Page::of(review).plain(),
         Format::Text => Page::brief(review),
     };
     print(&text, &review.markdown(), file)
@@ -243,7 +246,7 @@ mod tests {
         let scenario = open_rehearsal(&source, None, &[]).unwrap();
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         play(&mut session, &[]).unwrap();
-        let review = summarized(session.quick_review().unwrap(), &session);
+        let review = summarized(session.debrief().unwrap(), &session);
 
         let brief = Page::brief(&review);
         for part in [

@@ -357,7 +357,7 @@ impl Rehearse {
         };
         let outcome = dashboard::show(Start::Run(Box::new(session)), screen, extras)?;
         let is_decided = outcome.run.as_ref().is_some_and(|run| run.is_decided());
-        let reviewed = outcome.run.and_then(|mut run| Some((run.review()?, run)));
+        let reviewed = outcome.run.and_then(|mut run| Some((run.debrief()?, run)));
         let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());
         };
@@ -368,7 +368,7 @@ impl Rehearse {
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),
             // Only a rehearsal that was won has a time of mitigation.
-            Exit::Held if review.debrief.times.mitigate.is_none() => Exit::Failed.into(),
+            Exit::Held if review.times.mitigate.is_none() => Exit::Failed.into(),
             exit => exit.into(),
         })
     }

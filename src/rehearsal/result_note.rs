@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use super::Review;
+use super::debrief::Debrief;
 
 const PREFIX: &str = "# result: ";
 const UNSCORED: &str = "unscored";
@@ -16,10 +16,10 @@ pub(crate) struct ResultNote {
 }
 
 impl ResultNote {
-    pub(crate) fn of(review: &Review) -> Self {
+    pub(crate) fn of(debrief: &Debrief) -> Self {
         Self {
-            verdict: review.debrief.verdict.to_owned(),
-            score: review.is_scored.then_some(review.debrief.score),
+            verdict: debrief.verdict.to_owned(),
+            score: debrief.is_scored.then_some(debrief.score),
         }
     }
 

@@ -20,7 +20,7 @@ use crate::insight::measurement::ending::Ending;
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::measurement::trend::Trend;
 use crate::insight::run_summary::{RowKind, RunSummary};
-use crate::rehearsal::Review;
+use crate::rehearsal::debrief::{Debrief, SummaryRows};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
@@ -151,17 +151,18 @@ impl SummaryTable {
     }
 }
 
-/// A review with the summary of the run that it is about.
-pub(crate) fn summarized(mut review: Review, session: &Session) -> Review {
+/// A debrief with the summary of the run that it is about.
+pub(crate) fn summarized(mut debrief: Debrief, session: &Session) -> Debrief {
     /// What the dashboard's sheet has in a terminal of 80 columns.
     const COLUMNS: usize = 74;
 
     let table = SummaryTable::of(session, &session.run_summary());
-    let text = table.text_within(COLUMNS, Style::default());
-    review.wording.summary = text.lines().map(str::to_owned).collect();
-    review.wording.brief_summary = table.brief_text(Style::default());
-    review.summary = Some(table.json());
-    review
+    debrief.summary = Some(SummaryRows {
+        json: table.json(),
+        text: table.text_within(COLUMNS, Style::default()),
+        brief_text: table.brief_text(Style::default()),
+    });
+    debrief
 }
 
 /// A figure as JSON and CSV have it. A delivered share is never rounded up to 1.

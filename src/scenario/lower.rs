@@ -53,7 +53,6 @@ use crate::insight::verdict::caveat::Caveat;
 use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
-use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::environment::Environment;
 use crate::sim::config::focus::Focus;
@@ -78,7 +77,6 @@ pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 pub(crate) struct Lowered {
     pub(crate) setup: Setup,
     pub(crate) expectations: Vec<Spec>,
-    pub(crate) plan: Option<Arc<Plan>>,
     pub(crate) playbook: Playbook,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
@@ -242,7 +240,6 @@ fn lower_run(
         shell,
         setup,
         expectations,
-        plan: playbook.as_ref().map(Plan::summarizing).map(Arc::new),
         playbook: playbook.unwrap_or_default(),
         view,
         narration,

@@ -248,7 +248,6 @@ impl Scenario {
         let host = self.setup.environment.clients.entry(client);
         host.or_default().principal = principal;
         self.edit_config(|config| give_way(config, producer));
-        self.plan = None;
         // The settings of its table still hold for a service's other instances.
         let own = Service {
             name: name.to_owned(),

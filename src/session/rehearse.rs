@@ -5,10 +5,10 @@ use std::sync::Arc;
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::command::{self, Parsed, prompt};
 use crate::compact::Sort;
-use crate::insight::observation::events::release;
+use crate::insight::observation::events::{action, release};
 use crate::insight::observation::monitor::and_more;
 use crate::os::interrupt;
-use crate::rehearsal::debrief::{Debrief, Moment};
+use crate::rehearsal::debrief::{Debrief, FaultLine, Played};
 use crate::rehearsal::handover::Handover;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Predicate};
@@ -16,7 +16,6 @@ use crate::rehearsal::script::ScriptLine;
 use crate::rehearsal::transcript::Input;
 use crate::rehearsal::{AlertState, Mode, Rehearsal, Verdict};
 use crate::secrets::Syntax;
-use crate::sim::command::operation::Operation;
 use crate::sim::command::{Command, ProducerFault};
 use crate::sim::time::SimTime;
 
@@ -160,57 +159,63 @@ impl Session {
     }
 
     /// The debrief of the rehearsal so far; `None` if the scenario is not a rehearsal.
+    /// [`Self::compared_debrief`] adds the other runs to its comparison.
     pub fn debrief(&self) -> Option<Debrief> {
-        self.debrief_of(&self.handover_at_verdict())
+        self.debrief_with(self.handover_at_verdict())
     }
 
-    pub(super) fn debrief_of(&self, handover: &Handover) -> Option<Debrief> {
-        self.debrief_with(handover, &|operation| operation.line.clone())
-    }
-
-    /// The debrief's faults, with releases described in Kafka's terms.
-    pub(super) fn described_faults(&self) -> Option<Vec<Moment>> {
-        let config = self.simulation.config();
-        let describe = |operation: &Operation| {
-            let release = operation
-                .commands
-                .iter()
-                .find_map(|it| release::words(it, config));
-            release.unwrap_or_else(|| operation.line.clone())
-        };
-        Some(self.debrief_with(&Handover::default(), &describe)?.faults)
-    }
-
-    fn debrief_with(
-        &self,
-        handover: &Handover,
-        describe: &dyn Fn(&Operation) -> String,
-    ) -> Option<Debrief> {
+    pub(super) fn debrief_with(&self, handover: Handover) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let mut debrief = Debrief::new(
-            &self.spec.scenario.name,
-            &self.spec.scenario.title,
+        let solution = rehearsal.playbook().solution.lines.iter();
+        let solution = solution.map(|line| match self.mode() {
+            Mode::Operator => self.as_operator(line).to_string(),
+            Mode::Practice => line.to_string(),
+        });
+        Some(Debrief::of(Played {
+            name: &self.spec.scenario.name,
+            title: &self.spec.scenario.title,
             rehearsal,
-            &self.spec.attempt,
+            attempt: &self.spec.attempt,
+            insight: &self.insight,
+            simulation: &self.simulation,
             handover,
-            &self.insight,
-            &self.simulation,
-        );
-        let operations = self.spec.scenario.config.timeline.iter();
-        let operations = operations.filter(|it| !it.1.command().is_some_and(Command::has_own_fact));
-        let operations = operations.map(|(at, it)| (*at, describe(it)));
-        for (at, text) in operations.chain(self.late_starts()) {
-            if at <= self.now() {
-                let at = at.as_seconds();
-                let index = debrief.faults.partition_point(|it| it.at <= at);
-                debrief.faults.insert(index, Moment { at, text });
+            clock: self.clock(),
+            focus: self.focus_note(),
+            faults: self.fault_lines(),
+            solution: solution.collect(),
+        }))
+    }
+
+    /// The timeline so far. Of one time, single commands come first, and clients that start last.
+    fn fault_lines(&self) -> Vec<FaultLine> {
+        let config = self.simulation.config();
+        let (mut commands, mut operations) = (Vec::new(), Vec::new());
+        for (at, operation) in &config.timeline {
+            if let Some(text) = operation.command().and_then(|it| action::words(it, config)) {
+                commands.push((*at, text, None));
+            } else {
+                let release = operation
+                    .commands
+                    .iter()
+                    .find_map(|it| release::words(it, config));
+                operations.push((*at, operation.line.clone(), release));
             }
         }
-        if self.spec.attempt.mode == Mode::Operator {
-            let lines = self.playbook().solution.lines.iter();
-            debrief.solution = lines.map(|it| self.as_operator(it).to_string()).collect();
-        }
-        Some(debrief)
+        let starts = self.late_starts().into_iter();
+        let starts = starts.map(|(at, text)| (at, text, None));
+        let mut faults: Vec<_> = commands
+            .into_iter()
+            .chain(operations)
+            .chain(starts)
+            .collect();
+        faults.retain(|it| it.0 <= self.now());
+        faults.stable_sort_by_key(|it| it.0);
+        let lines = faults.into_iter().map(|(at, text, release)| FaultLine {
+            at: at.as_seconds(),
+            text,
+            release,
+        });
+        lines.collect()
     }
 
     /// A script line as an operator types it: nobody crashes a service, but scales it to zero.

@@ -1,4 +1,4 @@
-//! Plays a script of timed commands in a rehearsal, and builds the review that compares an attempt
+//! Plays a script of timed commands in a rehearsal, and builds the debrief that compares an attempt
 //! with doing nothing and with the reference solution.
 
 use crate::command::prompt;
@@ -6,9 +6,10 @@ use crate::command::prompt::table::{Line, SessionCommand};
 use crate::insight::comparison::Summary;
 use crate::insight::measurement::delay;
 use crate::insight::run_summary::RunSummary;
+use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::debrief::comparison::Outcome;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
-use crate::rehearsal::review::{Outcome, Review};
 use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Verdict};
 use crate::sim::time::SimTime;
@@ -101,11 +102,11 @@ impl Session {
         }
     }
 
-    /// The reviewed attempt as a script with its result, and without the secrets known by now.
-    pub(crate) fn attempt_script(&self, review: &Review) -> String {
+    /// The debrief's attempt as a script with its result, and without the secrets known by now.
+    pub(crate) fn attempt_script(&self, debrief: &Debrief) -> String {
         let mask = |input: &str| self.shell.secrets.mask_for_replay(input);
-        let note = ResultNote::of(review).comment();
-        format!("{note}\n{}", review.transcript.script(&mask))
+        let note = ResultNote::of(debrief).comment();
+        format!("{note}\n{}", debrief.transcript.script(&mask))
     }
 
     /// Lets [`Session::play`] go on after an invalid line, as the operator of a saved attempt did.
@@ -113,7 +114,7 @@ impl Session {
         self.spec.attempt.is_saved = true;
     }
 
-    /// Lets [`Session::play`] go on after an inspection that fails, and list it in the review.
+    /// Lets [`Session::play`] go on after an inspection that fails, and list it in the debrief.
     pub(crate) fn expect_failed_inspections(&mut self) {
         self.spec.attempt.failures = Some(Vec::new());
     }
@@ -164,15 +165,15 @@ impl Session {
         prompt::parse(command, &self.names, &[prompt::Mode::Rehearsal])
     }
 
-    /// The debrief, with the mode, the diagnosis and a comparison with doing nothing and with the
-    /// reference solution. The comparison takes two more runs, unless their results are cached.
-    pub fn review(&self) -> Option<Review> {
-        let mut review = self.quick_review()?;
+    /// The debrief, compared with doing nothing and with the reference solution. That takes two
+    /// more runs, unless their results are cached.
+    pub fn compared_debrief(&self) -> Option<Debrief> {
+        let mut debrief = self.debrief()?;
         let summary = Summary::of_attempt(&self.simulation, &self.insight);
         let compared = |(outcome, other): &(Outcome, Summary)| outcome.compared(other, &summary);
         if let Some((_, outcomes)) = self.trials.as_ref().filter(|it| it.0 == self.mode()) {
-            review.comparison.extend(outcomes.iter().map(compared));
-            return Some(review);
+            debrief.comparison.extend(outcomes.iter().map(compared));
+            return Some(debrief);
         }
         let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
         let reference = (!solution.is_empty()).then_some((SOLVED, &solution[..]));
@@ -180,12 +181,12 @@ impl Session {
             let mut other = Self::open((*self.spec.scenario).clone(), Memory::ForwardsOnly);
             other.set_mode(self.mode());
             if other.play(lines).is_ok() {
-                review
+                debrief
                     .comparison
                     .extend(other.outcome(name).as_ref().map(compared));
             }
         }
-        Some(review)
+        Some(debrief)
     }
 
     /// The values by which this run is compared with another.
@@ -200,7 +201,7 @@ impl Session {
 
     fn outcome(&self, name: &'static str) -> Option<(Outcome, Summary)> {
         let summary = Summary::of_attempt(&self.simulation, &self.insight);
-        let debrief = self.debrief_of(&self.handover_for_score())?;
+        let debrief = self.debrief_with(self.handover_for_score())?;
         Some((Outcome::of(name, &debrief), summary))
     }
 
@@ -225,23 +226,5 @@ impl Session {
 
     pub(crate) fn set_trials(&mut self, trials: Option<Trials>) {
         self.trials = trials;
-    }
-
-    /// [`Session::review`] without the other runs.
-    pub(crate) fn quick_review(&self) -> Option<Review> {
-        let rehearsal = self.rehearsal.as_ref()?;
-        let handover = self.handover_at_verdict();
-        let mut review = Review::of(
-            self.debrief_of(&handover)?,
-            rehearsal,
-            &self.spec.attempt,
-            handover,
-            self.clock(),
-        );
-        review.wording.faults = self.described_faults()?;
-        review.focus = self.focus_note();
-
-        review.replay.clone_from(&self.spec.attempt.replay);
-        Some(review)
     }
 }

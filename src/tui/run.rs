@@ -36,7 +36,8 @@ use crate::command::prompt::table::RehearsalCommand;
 use crate::command::screen::Branch;
 use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
-use crate::rehearsal::{Mode, Review, Verdict};
+use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::{Mode, Verdict};
 use crate::report::summary::summarized;
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
@@ -155,13 +156,13 @@ impl Run {
     }
 
     /// The rehearsal's review, for use on exit. An undecided rehearsal is given up first.
-    pub fn review(&mut self) -> Option<Review> {
+    pub fn debrief(&mut self) -> Option<Debrief> {
         self.model.view().shift.review.clone().or_else(|| {
             self.session.give_up();
             // An interruption leaves the comparison out.
             let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
             let then = self.session.at_verdict()?;
-            Some(summarized(then.review()?, &then))
+            Some(summarized(then.compared_debrief()?, &then))
         })
     }
 

@@ -319,7 +319,7 @@ impl Journal {
         }
         self.file.rewind().map_err(failed)?;
         let input = self.file.try_clone().map_err(failed)?;
-        let reader = Reader::new(&path, input::decoded(Box::new(input))).map_err(refuse)?;
+        let reader = Reader::new(&path, Ok(input::decoded(Box::new(input)))).map_err(refuse)?;
         // A crash can leave zeros further on, in a torn last line.
         let encoding = (start.iter().take(4).any(|&byte| byte == 0))
             .then(|| "it is no longer UTF-8".to_owned());

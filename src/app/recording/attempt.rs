@@ -10,9 +10,10 @@ use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::{Exit, home, print_error};
+use crate::rehearsal::Mode;
+use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, Moment};
-use crate::rehearsal::{Mode, Review};
 use crate::scenario::select;
 use crate::session::Session;
 use crate::text::strings::escaped;
@@ -26,7 +27,7 @@ pub(crate) struct Attempt {
 /// Saves an operator-mode attempt in the state directory, and returns a message with the command
 /// that records it.
 /// `incident` has the arguments that select the incident, such as `slow-acks --variant 3`.
-pub(crate) fn save(session: &Session, review: &Review, incident: &str) -> Option<String> {
+pub(crate) fn save(session: &Session, review: &Debrief, incident: &str) -> Option<String> {
     let folder = home::state_folder().filter(|_| session.mode() == Mode::Operator)?;
     let file = folder.join("last-attempt.txt");
     let path = file.display().to_string();

@@ -3,7 +3,7 @@
 use crate::app::attempts::{self, Attempt};
 use crate::app::recording;
 use crate::os::print_error;
-use crate::rehearsal::Review;
+use crate::rehearsal::debrief::Debrief;
 use crate::tui::Run;
 use crate::tui::state::model::Rehearsing;
 
@@ -45,7 +45,7 @@ impl<'a> Recorder<'a> {
 
     /// Saves the script again, because later input can show that a value is secret, and prints the
     /// messages.
-    pub(super) fn finish(mut self, run: &Run, review: &Review) {
+    pub(super) fn finish(mut self, run: &Run, review: &Debrief) {
         let saved = recording::attempt::save(&run.session, review, self.arguments);
         if !self.is_stored {
             self.add_to_history(review);
@@ -55,11 +55,11 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    fn add_to_history(&mut self, review: &Review) {
+    fn add_to_history(&mut self, review: &Debrief) {
         let Some(file) = attempts::file().filter(|_| review.is_scored) else {
             return;
         };
-        let attempt = Attempt::of(&review.debrief, self.twist);
+        let attempt = Attempt::of(review, self.twist);
         let mut report = |message: &str| self.messages.push(message.to_owned());
         report(&attempts::compared(&attempt, &attempts::read(&file)));
         if let Err(error) = attempts::remember(&file, &attempt, &mut report) {

@@ -87,7 +87,7 @@ impl Page {
     }
 
     /// A section whose lines are shown as they are, unless it has none.
-    pub(crate) fn verbatim(&mut self, title: &str, lines: &[String]) {
+    pub(super) fn verbatim(&mut self, title: &str, lines: &[String]) {
         if lines.is_empty() {
             return;
         }
@@ -100,7 +100,7 @@ impl Page {
     }
 
     /// A table in Markdown, and a list on a terminal.
-    pub(crate) fn handover(&mut self, handover: &Handover) {
+    pub(super) fn handover(&mut self, handover: &Handover) {
         self.heading("Handover");
         if handover.rows().is_empty() {
             return self.paragraph(Handover::EMPTY);

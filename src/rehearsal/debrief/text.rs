@@ -2,12 +2,11 @@
 //! response times, goals, records and timeline.
 
 use super::page::{Page, Role};
-use super::{Debrief, Moment};
+use super::{Debrief, chain_lines, verdict_text};
 use crate::compact::Sort;
-use crate::rehearsal::clock::Clock;
 use crate::rehearsal::handover::{Row, Standing, code};
 use crate::rehearsal::playbook::Twist;
-use crate::rehearsal::{Review, score};
+use crate::rehearsal::score;
 use crate::text::number::{count, signed_count};
 use crate::text::strings::fold_rest;
 
@@ -21,77 +20,67 @@ const CHANGES_MAX: usize = 4;
 
 impl Page {
     /// The whole debrief.
-    pub(crate) fn of(debrief: &Debrief, review: Option<&Review>) -> Self {
-        Self::result(debrief, review).followed_by_all(debrief, review)
+    pub(crate) fn of(debrief: &Debrief) -> Self {
+        Self::result(debrief).followed_by_all(debrief)
     }
 
     /// The whole debrief for a screen, whose first page names the cause too.
-    pub(crate) fn for_screen(debrief: &Debrief, review: Option<&Review>) -> Self {
-        let mut page = Self::result(debrief, review);
-        page.short_cause(debrief, review);
-        page.followed_by_all(debrief, review)
+    pub(crate) fn for_screen(debrief: &Debrief) -> Self {
+        let mut page = Self::result(debrief);
+        page.short_cause(debrief);
+        page.followed_by_all(debrief)
     }
 
     /// About one screen, for a terminal.
-    pub(crate) fn brief(review: &Review) -> String {
-        let debrief = &review.debrief;
-        let summary: Vec<_> = review
-            .wording
-            .brief_summary
-            .lines()
-            .map(str::to_owned)
-            .collect();
-
-        let mut page = Self::result(debrief, Some(review));
-        page.short_cause(debrief, Some(review));
-        page.changes_and_summary(debrief, Some(review), &summary);
-        page.replay(Some(review));
+    pub(crate) fn brief(debrief: &Debrief) -> String {
+        let summary = debrief.summary.as_ref().map_or("", |it| &it.brief_text);
+        let mut page = Self::result(debrief);
+        page.short_cause(debrief);
+        page.changes_and_summary(debrief, summary);
+        page.replay(debrief);
         page.paragraph(MORE);
         page.compact()
     }
 
-    fn followed_by_all(mut self, debrief: &Debrief, review: Option<&Review>) -> Self {
-        let summary = review.map_or(&[][..], |it| &it.wording.summary);
-        self.changes_and_summary(debrief, review, summary);
-        self.cause(debrief, review);
-        self.replay(review);
-        details(debrief, review, &mut self);
+    fn followed_by_all(mut self, debrief: &Debrief) -> Self {
+        let summary = debrief.summary.as_ref().map_or("", |it| &it.text);
+        self.changes_and_summary(debrief, summary);
+        self.cause(debrief);
+        self.replay(debrief);
+        details(debrief, &mut self);
         self
     }
 
-    /// Lists the lines of a script that failed, if there are any.
-    pub(crate) fn failures(&mut self, failures: &[String]) {
-        if !failures.is_empty() {
-            list("Script lines that failed", failures, self);
-        }
-    }
-
     /// The verdict, the score and the diagnosis.
-    fn result(debrief: &Debrief, review: Option<&Review>) -> Self {
+    fn result(debrief: &Debrief) -> Self {
         let mut page = Self::default();
         page.push(Role::Title, format!("Debrief: {}", debrief.title));
-        page.paragraph(review.map_or(&debrief.verdict_text, |it| &it.wording.verdict));
-        let score = match review {
-            Some(it) if !it.is_scored => "Unscored practice: the run was rewound".to_owned(),
-            _ => format!("Score: {} of {}", debrief.score, score::FULL),
+        page.paragraph(verdict_text(
+            debrief.result,
+            &debrief.handover,
+            debrief.clock,
+        ));
+        let score = if debrief.is_scored {
+            format!("Score: {} of {}", debrief.score, score::FULL)
+        } else {
+            "Unscored practice: the run was rewound".to_owned()
         };
-        let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
+        let Debrief { seed, mode, .. } = debrief;
         let name = code(&debrief.scenario);
-        let seed = debrief.seed;
-        let twist = described_twist(review);
+        let twist = described_twist(debrief);
         let with = twist.map_or_else(String::new, |it| format!(" with {}", code(&it.name)));
         page.paragraph(format!(
-            "Scenario {name}{with}, seed {seed}{mode}. {score}."
+            "Scenario {name}{with}, seed {seed}, {mode} mode. {score}."
         ));
-        if let Some(line) = review.and_then(diagnosis) {
+        if let Some(line) = diagnosis(debrief) {
             page.paragraph(line);
         }
         page
     }
 
     /// The first sentences of the cause and of the twist.
-    fn short_cause(&mut self, debrief: &Debrief, review: Option<&Review>) {
-        let twist = described_twist(review).map_or("", |it| &it.description);
+    fn short_cause(&mut self, debrief: &Debrief) {
+        let twist = described_twist(debrief).map_or("", |it| &it.description);
         for (label, text) in [("Root cause", debrief.cause.as_str()), ("Twist", twist)] {
             if let Some(sentence) = text.split_inclusive(". ").next() {
                 self.push(
@@ -102,20 +91,16 @@ impl Page {
         }
     }
 
-    fn changes_and_summary(
-        &mut self,
-        debrief: &Debrief,
-        review: Option<&Review>,
-        summary: &[String],
-    ) {
-        let changes = changes(debrief, review);
+    fn changes_and_summary(&mut self, debrief: &Debrief, summary: &str) {
+        let changes = changes(debrief);
         if !changes.is_empty() {
             list("What to change", &changes, self);
         }
-        self.verbatim("Summary", summary);
+        let summary: Vec<_> = summary.lines().map(str::to_owned).collect();
+        self.verbatim("Summary", &summary);
     }
 
-    fn cause(&mut self, debrief: &Debrief, review: Option<&Review>) {
+    fn cause(&mut self, debrief: &Debrief) {
         if !debrief.cause.is_empty() {
             self.heading("Root cause");
         }
@@ -123,55 +108,53 @@ impl Page {
             self.push(Role::Text, line);
         }
 
-        if let Some(twist) = described_twist(review) {
+        if let Some(twist) = described_twist(debrief) {
             self.heading(&format!("Twist: {}", twist.name));
-            if review.is_some_and(|it| it.wording.ended_before_twist) {
+            if debrief.ended_before_twist {
                 self.paragraph("You stopped before it had played out. In a full rehearsal:");
             }
             self.push(Role::Text, &twist.description);
         }
     }
 
-    fn replay(&mut self, review: Option<&Review>) {
-        if let Some(command) = review.and_then(|it| it.replay.as_ref()) {
+    fn replay(&mut self, debrief: &Debrief) {
+        if let Some(command) = &debrief.replay {
             self.paragraph(format!("Replay: {}", code(command)));
         }
     }
 }
 
-fn described_twist(review: Option<&Review>) -> Option<&Twist> {
-    review?
-        .twist
-        .as_ref()
-        .filter(|it| !it.description.is_empty())
+fn described_twist(debrief: &Debrief) -> Option<&Twist> {
+    let twist = debrief.twist.as_ref();
+    twist.filter(|it| !it.description.is_empty())
 }
 
-fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
-    let clock = review.map_or(Clock(None), |it| it.wording.clock);
-    if let Some(review) = review {
-        page.handover(&review.handover);
-        comparison(review, page);
-        review.focus.iter().for_each(|it| page.paragraph(it));
-    }
-    times(debrief, clock, page);
-    goals(debrief, review, clock, page);
+fn details(debrief: &Debrief, page: &mut Page) {
+    let clock = debrief.clock;
+    page.handover(&debrief.handover);
+    comparison(debrief, page);
+    debrief.focus.iter().for_each(|it| page.paragraph(it));
+    times(debrief, page);
+    goals(debrief, page);
 
-    damage(debrief, review, page);
-    let actions = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
+    damage(debrief, page);
+    let actions = debrief.inputs.iter();
     let actions =
         actions.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
     list("Operator actions", &actions.collect::<Vec<_>>(), page);
-    if let Some(review) = review.filter(|it| !it.replies.is_empty()) {
-        list("Replies", &review.replies, page);
+    if !debrief.replies.is_empty() {
+        list("Replies", &debrief.replies, page);
     }
-    page.failures(review.map_or(&[], |it| &it.failures));
-    timeline(debrief, review, clock, page);
+    if !debrief.failures.is_empty() {
+        list("Script lines that failed", &debrief.failures, page);
+    }
+    timeline(debrief, page);
     page.verbatim("Reference solution", &debrief.solution);
     page.verbatim("Common fix that does not work", &debrief.trap);
 }
 
 /// The goals that a lost attempt has missed, and the mistakes.
-fn changes(debrief: &Debrief, review: Option<&Review>) -> Vec<String> {
+fn changes(debrief: &Debrief) -> Vec<String> {
     let unmet = debrief.goals.iter().filter(|it| !it.is_reached);
     let mut changes: Vec<_> = unmet
         .map(|it| format!("Goal not met: {}", it.name))
@@ -188,17 +171,17 @@ fn changes(debrief: &Debrief, review: Option<&Review>) -> Vec<String> {
             .map(|it| format!("−{}: {}", it.points, it.what)),
     );
     // A scored win already lists its mistakes among the deductions.
-    if let Some(review) = review.filter(|_| debrief.costs.is_empty()) {
-        let rows = review.handover.rows().iter();
+    if debrief.costs.is_empty() {
+        let rows = debrief.handover.rows().iter();
         let obstructions = rows.filter(|it| it.standing == Standing::Obstruction);
         changes.extend(obstructions.map(Row::cause));
-        changes.extend_from_slice(&review.mistakes);
+        changes.extend_from_slice(&debrief.mistakes);
     }
     changes
 }
 
-fn diagnosis(review: &Review) -> Option<String> {
-    let diagnosis = &review.diagnosis;
+fn diagnosis(debrief: &Debrief) -> Option<String> {
+    let diagnosis = &debrief.diagnosis;
     let named = diagnosis.named.as_deref().unwrap_or("none");
     let cause = diagnosis.accepted.join(" or ");
     let judgement = match diagnosis.is_correct {
@@ -211,16 +194,16 @@ fn diagnosis(review: &Review) -> Option<String> {
     Some(format!("Diagnosis: {named}{judgement}."))
 }
 
-fn comparison(review: &Review, page: &mut Page) {
-    if review.comparison.len() < 2 {
+fn comparison(debrief: &Debrief, page: &mut Page) {
+    if debrief.comparison.len() < 2 {
         return;
     }
     let header = [
         "", "Result", "Score", "Recovery", "Failed", "Lost", "Dupl.", "Late",
     ];
     let mut rows = vec![header.map(str::to_owned)];
-    for (index, run) in review.comparison.iter().enumerate() {
-        let is_scored = index > 0 || review.is_scored;
+    for (index, run) in debrief.comparison.iter().enumerate() {
+        let is_scored = index > 0 || debrief.is_scored;
         rows.push([
             run.run.to_owned(),
             run.verdict.to_owned(),
@@ -244,7 +227,11 @@ fn comparison(review: &Review, page: &mut Page) {
         Role::Text,
         "Late counts only the records that were acknowledged.",
     );
-    for other in review.comparison.iter().filter(|it| !it.changes.is_empty()) {
+    for other in debrief
+        .comparison
+        .iter()
+        .filter(|it| !it.changes.is_empty())
+    {
         let changes = other.changes.iter().take(CHANGES_MAX);
         let changes: Vec<_> = changes.map(|it| it.text("→")).collect();
         let name = other.run;
@@ -256,7 +243,8 @@ fn comparison(review: &Review, page: &mut Page) {
 }
 
 /// Formats a time, with its offset from the first page.
-fn since_page(debrief: &Debrief, clock: Clock, value: Option<f64>) -> String {
+fn since_page(debrief: &Debrief, value: Option<f64>) -> String {
+    let clock = debrief.clock;
     match (value, debrief.times.page) {
         (Some(value), Some(page)) => {
             format!(
@@ -270,8 +258,8 @@ fn since_page(debrief: &Debrief, clock: Clock, value: Option<f64>) -> String {
     }
 }
 
-fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
-    let times = &debrief.times;
+fn times(debrief: &Debrief, page: &mut Page) {
+    let Debrief { times, clock, .. } = debrief;
     let paged = times.page.map_or_else(
         || "never".to_owned(),
         |at| {
@@ -280,8 +268,7 @@ fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
             format!("{at} ({since:.1} s after the incident began)")
         },
     );
-    let [detect, mitigate] =
-        [times.detect, times.mitigate].map(|it| since_page(debrief, clock, it));
+    let [detect, mitigate] = [times.detect, times.mitigate].map(|it| since_page(debrief, it));
     page.heading("Response times");
     page.item(format!("Time to page: {paged}"));
     page.item(format!("Time to detect: {detect}"));
@@ -299,11 +286,11 @@ fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
 }
 
 /// Lists the victory goals and the playbook's requirements.
-fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Page) {
+fn goals(debrief: &Debrief, page: &mut Page) {
     page.heading("Goals");
-    for (index, goal) in debrief.goals.iter().enumerate() {
+    for goal in &debrief.goals {
         let mark = if goal.is_reached { "x" } else { " " };
-        let condition = review.and_then(|it| it.wording.conditions.get(index)?.as_ref());
+        let condition = goal.condition.as_ref();
         let unmet = condition
             .filter(|_| !goal.is_reached)
             .map(|it| format!(" ({it})"));
@@ -313,41 +300,40 @@ fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Pa
             unmet.unwrap_or_default()
         ));
     }
-    for (index, requirement) in debrief.requirements.iter().enumerate() {
-        let step = review.and_then(|it| it.steps.get(index));
-        let is_complete = step.map_or(requirement.done.is_some(), |it| it.is_complete);
-        let is_waived = step.is_some_and(|it| it.is_waived);
-        let mark = if is_complete || is_waived { "x" } else { " " };
+    for (requirement, step) in debrief.requirements.iter().zip(&debrief.steps) {
+        let mark = if step.is_complete || step.is_waived {
+            "x"
+        } else {
+            " "
+        };
         let when = match (
-            requirement.done.map(|it| clock.show(it)),
+            requirement.done.map(|it| debrief.clock.show(it)),
             requirement.is_missed,
         ) {
-            (Some(done), _) if step.is_some_and(|it| it.is_misdiagnosed) => {
+            (Some(done), _) if step.is_misdiagnosed => {
                 format!("tried at {done}, but the diagnosis was wrong")
             }
-            (Some(done), _) if !is_complete => {
+            (Some(done), _) if !step.is_complete => {
                 format!("tried at {done}, but the goals were not met")
             }
             (Some(done), false) => format!("done at {done}"),
             (Some(done), true) => format!("done too late, at {done}"),
             (None, true) => "missed".to_owned(),
-            (None, false) if is_waived => "waived: the goals were met without it".to_owned(),
-            (None, false) if is_complete => "done after the result".to_owned(),
+            (None, false) if step.is_waived => "waived: the goals were met without it".to_owned(),
+            (None, false) if step.is_complete => "done after the result".to_owned(),
             (None, false) => "not done".to_owned(),
         };
-        let step_text = step
-            .map(|it| it.say.trim_end_matches('.'))
-            .filter(|it| !it.is_empty());
+        let step_text = Some(step.say.trim_end_matches('.')).filter(|it| !it.is_empty());
         let what = step_text.unwrap_or(&requirement.what);
-        let command = step.and_then(|it| it.command.as_deref());
+        let command = step.command.as_deref();
         let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
         page.item(format!("[{mark}] playbook: {what}, {when}{command}"));
     }
 }
 
-fn damage(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
-    let unavoidable = review.map_or(0, |it| it.unavoidable);
-    let withheld = review.map_or(0, |it| it.handover.withheld);
+fn damage(debrief: &Debrief, page: &mut Page) {
+    let unavoidable = debrief.unavoidable;
+    let withheld = debrief.handover.withheld;
     let records = &debrief.records;
     let lines = [
         ("sent", records.sent),
@@ -398,20 +384,27 @@ fn list(title: &str, items: &[String], page: &mut Page) {
     }
 }
 
-fn timeline(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Page) {
-    let chains = review.map_or(&debrief.chains, |it| &it.wording.chains);
-    let faults = review.map_or(&debrief.faults, |it| &it.wording.faults);
-    let item_of = |it: &Moment| vec![format!("{}: {}", clock.show(it.at), it.text)];
-    let faults: Vec<_> = faults.iter().map(item_of).collect();
-    let mut warnings: Vec<_> = debrief.warnings.iter().map(item_of).collect();
+fn timeline(debrief: &Debrief, page: &mut Page) {
+    let item = |at: f64, text: &String| vec![format!("{}: {text}", debrief.clock.show(at))];
+    let faults = debrief.faults.iter();
+    let faults = faults.map(|it| item(it.at, it.release.as_ref().unwrap_or(&it.text)));
+    let chains = debrief
+        .chains
+        .iter()
+        .map(|it| chain_lines(it, debrief.clock));
+    let warnings = debrief.warnings.iter();
+    let mut warnings: Vec<_> = warnings.map(|it| item(it.at, &it.text)).collect();
     if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_MAX) {
         warnings.truncate(WARNINGS_MAX);
         warnings.push(vec![format!("and {more} more")]);
     }
     let parts = [
-        ("Faults and routine changes:", &faults[..]),
-        ("Warnings, by time first raised:", &warnings),
-        ("Causal chain, from the page to the fault:", chains),
+        ("Faults and routine changes:", faults.collect()),
+        ("Warnings, by time first raised:", warnings),
+        (
+            "Causal chain, from the page to the fault:",
+            chains.collect(),
+        ),
     ];
     for (index, (title, items)) in parts.iter().filter(|it| !it.1.is_empty()).enumerate() {
         if index == 0 {

@@ -12,8 +12,8 @@ use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
 use crate::sim::fact::symptom::{Symptom, Symptoms};
-use crate::sim::fact::{ErrorClass, Fact, Flow, Precedence, Stamped};
-use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
@@ -242,6 +242,8 @@ impl Hasher for Mix {
 mod tests {
     use super::*;
     use crate::sim::command::Command;
+    use crate::sim::fact::Precedence;
+    use crate::sim::ids::GroupIndex;
 
     #[test]
     fn the_digest_does_not_depend_on_the_order_between_entities() {

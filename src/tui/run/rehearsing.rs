@@ -49,9 +49,9 @@ pub(super) fn conclude(run: &mut Run) {
     let review = run.session.at_verdict().and_then(|then| {
         let is_quick = then.replay_time(then.end().since(SimTime::ZERO)) < COMPARISON_TIME_MAX;
         let review = if is_quick {
-            then.review()
+            then.compared_debrief()
         } else {
-            then.quick_review()
+            then.debrief()
         };
         Some(summarized(review?, &then))
     });

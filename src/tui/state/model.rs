@@ -9,7 +9,7 @@ use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
 use crate::insight::diagnosis::why::Chain;
-use crate::rehearsal::Review;
+use crate::rehearsal::debrief::Debrief;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::listing::{Listing, Order};
@@ -87,7 +87,7 @@ pub struct Model {
     /// The rehearsal's phase.
     pub rehearsing: Rehearsing,
     /// The debrief at the rehearsal's verdict. A later rewind does not change it.
-    pub debrief: Option<Review>,
+    pub debrief: Option<Debrief>,
 }
 
 /// The phase of a rehearsal.

@@ -12,7 +12,7 @@ use crate::command::prompt::Mode;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::observation::metrics::MetricId;
 use crate::os::output::has_extension;
-use crate::rehearsal::Review;
+use crate::rehearsal::debrief::Debrief;
 use crate::session::replay::offers::Offer;
 use crate::session::undo::TypedChange;
 use crate::sim::config::Peer;
@@ -265,5 +265,5 @@ pub(crate) struct Shift {
     pub(crate) has_prompted_for_diagnosis: bool,
     /// The number of completed actions and replies that were announced.
     pub(crate) announced: usize,
-    pub(crate) review: Option<Review>,
+    pub(crate) review: Option<Debrief>,
 }

@@ -181,7 +181,7 @@ fn check_agreement(name: &str) -> usize {
 
 fn check_library(tier: Tier) {
     let names = library::list().into_iter().map(|entry| entry.name);
-    let lessons = names.filter(|name| embedded(name).plan.is_none());
+    let lessons = names.filter(|name| !embedded(name).is_rehearsal());
     let lessons = tier.select(lessons, 8);
     let flags: usize = lessons.iter().map(|name| check_agreement(name)).sum();
     assert!(flags > 0, "no partition is flagged in {lessons:?}");

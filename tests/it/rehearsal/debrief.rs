@@ -122,7 +122,7 @@ fn an_escalation_in_a_variant_fixes_the_fault_only_if_it_names_the_right_broker(
         .unwrap();
     assert_eq!(wrong.replace('1', "3"), right);
     assert!(session.command("wait 15s").unwrap().contains("firewall"));
-    let review = session.review().unwrap().markdown();
+    let review = session.compared_debrief().unwrap().markdown();
     assert_eq!(review.matches("needless escalation").count(), 2);
 }
 
@@ -146,7 +146,7 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
             .unwrap()
             .starts_with("waited until 00:0")
     );
-    let review = session.review().unwrap().markdown();
+    let review = session.compared_debrief().unwrap().markdown();
     for part in [
         "−25: unsent records: `kubectl scale deploy/audit --replicas=0`",
         "producer audit exited with",
@@ -181,7 +181,7 @@ fn the_debrief_has_late_starts_and_changed_acls() {
             .unwrap();
     }
     session.command("wait 1s").unwrap();
-    let review = session.review().unwrap().markdown();
+    let review = session.compared_debrief().unwrap().markdown();
     for part in [
         "- 00:00:03: producer audit starts\n- 00:00:05: broker 2",
         "User:kept READ on TOPIC:LITERAL:orders is set (was not set)",

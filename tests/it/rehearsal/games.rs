@@ -57,10 +57,10 @@ fn a_needless_change_and_lowering_min_isr_each_count_as_a_mistake() {
     );
     let game = "rehearse failed-invoices --variant 1 --twist already-fixed";
     let line = format!("{game} --mode operator --script script.txt --format json");
-    let review = sandbox.run(&line, 0).json();
-    assert_eq!(review["twist"]["name"], "already-fixed");
-    assert_eq!(review["replay"], format!("kdrill {game}"));
-    let mistakes = review["mistakes"].to_string();
+    let debrief = sandbox.run(&line, 0).json();
+    assert_eq!(debrief["twist"]["name"], "already-fixed");
+    assert_eq!(debrief["replay"], format!("kdrill {game}"));
+    let mistakes = debrief["mistakes"].to_string();
     for mistake in ["needless change", "weaker durability"] {
         assert_eq!(mistakes.matches(mistake).count(), 1, "{mistakes}");
     }
@@ -86,11 +86,11 @@ fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
     sandbox.write("script.txt", script);
     let line = "rehearse failed-invoices --variant 1 --twist already-fixed --mode operator \
                 --script script.txt --format json";
-    let review = sandbox.run(line, 0).json();
-    let [attempt, idle] = [0, 1].map(|run| &review["comparison"][run]);
+    let debrief = sandbox.run(line, 0).json();
+    let [attempt, idle] = [0, 1].map(|run| &debrief["comparison"][run]);
     // 20 points for 540 s: a recovery of this length would cost one.
     assert!(attempt["recovery"].as_f64().expect("a win") > 13.5);
-    assert_eq!(attempt["score"], 100, "{}", review["costs"]);
+    assert_eq!(attempt["score"], 100, "{}", debrief["costs"]);
     // Doing nothing has the same failed records, and lacks only the diagnosis and the inspection.
     assert_eq!(idle["score"], 100 - 30 - 5);
 }
@@ -205,15 +205,15 @@ mod slow {
         sandbox.write("script.txt", script);
         let game = "rehearse two-addresses --variant 1232 --twist rotated-passwords";
         let line = format!("{game} --mode operator --script script.txt --format json");
-        let review = sandbox.run(&line, 1).json();
-        let goals = review["goals"].as_array().expect("goals").iter();
+        let debrief = sandbox.run(&line, 1).json();
+        let goals = debrief["goals"].as_array().expect("goals").iter();
         let unmet: Vec<_> = goals.filter(|it| it["is_reached"] == false).collect();
         assert!(
             unmet
                 .iter()
                 .any(|it| it["name"] == "no producer fails to authenticate")
         );
-        let left = review["left_behind"].to_string();
+        let left = debrief["left_behind"].to_string();
         assert!(left.contains("have expired"), "{left}");
     }
 
@@ -251,12 +251,12 @@ mod slow {
         ] {
             let line =
                 format!("rehearse {incident} --variant 1 --mode operator --script script.txt");
-            let review = sandbox.run(&format!("{line} --format json"), 1).json();
-            let mut left = review["left_behind"].as_array().expect("a list").iter();
+            let debrief = sandbox.run(&format!("{line} --format json"), 1).json();
+            let mut left = debrief["left_behind"].as_array().expect("a list").iter();
             let hangs = |text: &str| text.starts_with(process) && text.ends_with(" hangs");
             assert!(
                 left.any(|item| item.as_str().is_some_and(hangs)),
-                "{review}"
+                "{debrief}"
             );
         }
     }

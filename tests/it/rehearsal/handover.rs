@@ -56,7 +56,7 @@ fn played(fault: &str, lines: &[&str]) -> Session {
 }
 
 fn review(session: &Session) -> Value {
-    serde_json::from_str(&session.review().unwrap().json()).unwrap()
+    serde_json::from_str(&session.compared_debrief().unwrap().json()).unwrap()
 }
 
 /// The kinds of the rows, apart from the alert that always fires.

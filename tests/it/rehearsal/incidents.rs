@@ -49,7 +49,10 @@ const TABLE: [Row; 7] = [
         response: Response::Solution,
         more_seeds: MoreSeeds::ByPosition,
         holds: |debrief, _| {
-            let is_real = debrief.deeds.iter().all(|it| !it.line.starts_with("link "));
+            let is_real = debrief
+                .commands
+                .iter()
+                .all(|it| !it.line.starts_with("link "));
             debrief.verdict == "won" && debrief.score >= 70 && is_real
         },
     },
@@ -70,7 +73,11 @@ const TABLE: [Row; 7] = [
         response: Response::RestartEverything,
         more_seeds: MoreSeeds::ByPosition,
         holds: |debrief, scenario| {
-            let restarts = debrief.deeds.iter().filter(|it| it.kind == "acted").count();
+            let restarts = debrief
+                .commands
+                .iter()
+                .filter(|it| it.kind == "acted")
+                .count();
             debrief.score < 50 && restarts > scenario.config.brokers.len()
         },
     },

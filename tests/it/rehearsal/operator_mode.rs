@@ -173,7 +173,7 @@ fn acting_before_the_page_is_refused() {
         &script::parse("at 6s broker start 2").unwrap(),
     );
     assert_eq!(
-        (debrief.verdict, debrief.deeds[0].kind),
+        (debrief.verdict, debrief.commands[0].kind),
         ("lost", "refused")
     );
 }
@@ -273,15 +273,15 @@ fn rewinding_keeps_a_pending_action_and_makes_the_attempt_unscored() {
     let page = session.now();
     session.command("broker start 2").unwrap();
     session.command("wait 10s").unwrap();
-    assert!(session.review().unwrap().is_scored);
+    assert!(session.compared_debrief().unwrap().is_scored);
     session.rewind_to(page + SimSpan::from_seconds(5));
     session
         .command("topic config orders retention.ms=600000")
         .unwrap();
     session.command("wait 2m").unwrap();
-    let review = session.review().unwrap();
-    assert_eq!((review.debrief.verdict, review.debrief.score), ("won", 0));
-    assert!(!review.is_scored && review.markdown().contains("Unscored practice"));
+    let debrief = session.compared_debrief().unwrap();
+    assert_eq!((debrief.verdict, debrief.score), ("won", 0));
+    assert!(!debrief.is_scored && debrief.markdown().contains("Unscored practice"));
 }
 
 #[test]
@@ -330,8 +330,8 @@ fn the_debrief_waits_for_the_diagnosis_and_compares_three_runs() {
 
 #[test]
 fn quitting_gives_a_debrief() {
-    let review = stage(on_call(), (80, 24)).run.review().unwrap();
-    assert!(review.debrief.verdict == "lost" && review.markdown().contains("power supply"));
+    let debrief = stage(on_call(), (80, 24)).run.debrief().unwrap();
+    assert!(debrief.verdict == "lost" && debrief.markdown().contains("power supply"));
 }
 
 #[test]

@@ -114,7 +114,7 @@ fn a_fix_before_the_deadline_wins_and_the_debrief_has_the_response_times() {
         "the look is what detected it"
     );
     assert!(page + 2.0 < debrief.times.mitigate.unwrap());
-    let kinds: Vec<&str> = debrief.deeds.iter().map(|deed| deed.kind).collect();
+    let kinds: Vec<&str> = debrief.commands.iter().map(|it| it.kind).collect();
     assert_eq!(kinds, ["looked", "acted"]);
     assert!(debrief.requirements[0].done.is_some());
 }
@@ -141,7 +141,7 @@ fn hints_come_one_after_the_other_and_cost_points() {
         .debrief()
         .unwrap();
     assert_eq!(with.score + 5, without.score);
-    assert_eq!(with.deeds[0].line, "It is a broker.");
+    assert_eq!(with.commands[0].line, "It is a broker.");
 }
 
 #[test]

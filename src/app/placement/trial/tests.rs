@@ -189,9 +189,13 @@ fn check_cached_review(name: &str) {
     let arranged = arranged(name, 1);
     let scenario = open_rehearsal(&arranged.source, None, &[]).unwrap();
     let mut session = played(scenario, &[], Mode::Operator).unwrap();
-    let replayed = session.review().unwrap().comparison;
+    let replayed = session.compared_debrief().unwrap().comparison;
     session.set_trials(arranged.trials);
-    assert_eq!(session.review().unwrap().comparison, replayed, "{name}");
+    assert_eq!(
+        session.compared_debrief().unwrap().comparison,
+        replayed,
+        "{name}"
+    );
 }
 
 #[test]
@@ -247,9 +251,9 @@ fn a_run_that_began_during_the_trials_equals_one_that_begins_after_them() {
         let begin = |opening| {
             let mut session = begin_from(&scenario, None, opening).unwrap();
             let page = session.now();
-            let review = session.quick_review();
+            let review = session.debrief();
             session.rewind_to(page - SimSpan::from_seconds(1));
-            (page, review, session.digest(), session.quick_review())
+            (page, review, session.digest(), session.debrief())
         };
         assert_eq!(begin(arranged.opening), begin(None), "{name}");
     }

@@ -80,9 +80,9 @@ impl Operator {
 
     /// Leaves the screen, and returns the saved attempt, which must be a win.
     fn saved_win(&mut self) -> String {
-        let review = self.run.review().unwrap();
+        let review = self.run.debrief().unwrap();
         let script = self.run.session.attempt_script(&review);
-        assert_eq!(review.debrief.verdict, "won", "{script}");
+        assert_eq!(review.verdict, "won", "{script}");
         assert_eq!(ResultNote::find(&script), Some(ResultNote::of(&review)));
         script
     }

@@ -326,17 +326,18 @@ fn page_problems(idle: &Session) -> Vec<Problem> {
 }
 
 fn solution_problems(solved: &Session) -> Vec<Problem> {
-    let Some(review) = solved.quick_review() else {
+    let Some(review) = solved.debrief() else {
         return Vec::new();
     };
     let is_lost = matches!(solved.verdict(), Verdict::Lost { .. });
-    let goals = review.debrief.goals.iter().zip(&review.wording.conditions);
-    let unmet = goals
-        .filter(|it| is_lost && !it.0.is_reached)
-        .map(|(goal, condition)| {
-            let condition = condition.as_deref().unwrap_or("has no value at the end");
-            Flaw::UnmetGoal.with(format!("the goal \"{}\" {condition}", goal.name))
-        });
+    let goals = review.goals.iter();
+    let unmet = goals.filter(|it| is_lost && !it.is_reached).map(|goal| {
+        let condition = goal
+            .condition
+            .as_deref()
+            .unwrap_or("has no value at the end");
+        Flaw::UnmetGoal.with(format!("the goal \"{}\" {condition}", goal.name))
+    });
     let mut problems: Vec<_> = unmet.collect();
     if is_lost && problems.is_empty() {
         let text = "the goals did not hold together for long enough after the page".to_owned();

@@ -2,7 +2,8 @@
 //! for the diagnosis, and the debrief.
 
 use super::{Message, dashboard};
-use crate::rehearsal::{Review, Verdict};
+use crate::rehearsal::Verdict;
+use crate::rehearsal::debrief::Debrief;
 use crate::session::Session;
 use crate::tui::state::console::Kind;
 use crate::tui::state::model::{Layer, Model, Notice, Rehearsing, Sheet};
@@ -23,7 +24,7 @@ pub(crate) enum RehearsalMsg {
     },
     /// Ask for the diagnosis once, if the session waits for it.
     AwaitDiagnosis,
-    Decided(Option<Box<Review>>),
+    Decided(Option<Box<Debrief>>),
 }
 
 /// Whether an input inspects a pane.

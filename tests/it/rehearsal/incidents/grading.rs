@@ -104,7 +104,7 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
         let debrief = with(command);
         // Kafka's tools need a broker.
         let is_applied =
-            harmful.contains(command) && debrief.deeds.iter().all(|it| it.kind != "refused");
+            harmful.contains(command) && debrief.commands.iter().all(|it| it.kind != "refused");
         if (debrief.score < reference) != is_applied {
             failures.push(format!(
                 "{incident} {variant}, {command}: {reference}, {:?}",

@@ -113,9 +113,10 @@ fn assert_cost_ignores_cluster_size(incident: &str) {
         for command in [&each, "kubectl delete pod -l app=kafka"] {
             let mut session = started.clone();
             session.command(command).expect(command);
-            let review: Value =
-                serde_json::from_str(&session.review().expect("a rehearsal").json()).expect("JSON");
-            let rows = review["handover"]
+            let debrief: Value =
+                serde_json::from_str(&session.compared_debrief().expect("a rehearsal").json())
+                    .expect("JSON");
+            let rows = debrief["handover"]
                 .as_array()
                 .expect("rows")
                 .iter()
