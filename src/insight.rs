@@ -59,7 +59,7 @@ use measurement::history;
 use measurement::trend::recorder::Curves;
 use observation::events::log::{EventLog, exception_of, producer_of};
 use observation::ledger::{Aborted, Audit, Ledger};
-use observation::metrics::MetricId;
+use observation::metrics::Metric;
 use observation::metrics::latency::Latency;
 use observation::metrics::reading::{Reading, reading_of};
 use observation::metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
@@ -71,9 +71,9 @@ use observation::record_trace::batch_history::Diary;
 use observation::transaction_history::TransactionHistory;
 use observation::{events, load_scale};
 use verdict::caveat;
+use verdict::expect::expectation::Expectation;
 use verdict::expect::judge::gauge::{Gauge, GaugeSpec};
 use verdict::expect::judge::{Judge, Records};
-use verdict::expect::spec::Spec;
 
 /// The state of all analyses of a run.
 #[derive(Clone, Debug)]
@@ -124,12 +124,12 @@ pub struct Insight {
 
 impl Insight {
     /// The initial state, before any engine output.
-    pub(crate) fn from_specs(
+    pub(crate) fn new(
         config: &Arc<Config>,
         focus: &Focus,
-        expectations: &Arc<[Spec]>,
+        expectations: &Arc<[Expectation]>,
     ) -> Self {
-        let mut sampler = Sampler::focused(config, focus);
+        let mut sampler = Sampler::new(config, focus);
         let judge = Judge::new(expectations, &mut sampler, config);
         let producers = config.producers.len();
         let mut latency = Latency::new(producers);
@@ -173,7 +173,7 @@ impl Insight {
     }
 
     /// Replaces the expectations. The new ones are evaluated from now on.
-    pub(crate) fn expect(&mut self, expectations: &Arc<[Spec]>) {
+    pub(crate) fn expect(&mut self, expectations: &Arc<[Expectation]>) {
         self.judge = Judge::new(expectations, &mut self.sampler, &self.config);
     }
 
@@ -368,19 +368,19 @@ impl Insight {
     /// Samples `metric` from `start` on, a multiple of the sample interval. The run is unaffected.
     pub(crate) fn track(
         &mut self,
-        metric: MetricId,
+        metric: Metric,
         start: SimTime,
     ) -> Result<SeriesId, TooManySeries> {
         self.sampler.track(metric, start, &self.config)
     }
 
     /// Like [`Insight::watch`], but never keeps a series.
-    pub(crate) fn probe(&mut self, metrics: &[MetricId]) -> Vec<Watched> {
+    pub(crate) fn probe(&mut self, metrics: &[Metric]) -> Vec<Watched> {
         self.sampler.probe(metrics, &self.config)
     }
 
     /// Samples the metrics of a condition from the start.
-    pub(crate) fn watch(&mut self, metrics: &[MetricId]) -> Vec<Watched> {
+    pub(crate) fn watch(&mut self, metrics: &[Metric]) -> Vec<Watched> {
         self.sampler.watch(metrics, &self.config)
     }
 

@@ -9,10 +9,13 @@ mod answer;
 pub(crate) mod assessment;
 pub(crate) mod backfill;
 mod build;
+mod check;
+mod compared;
 mod csv;
-mod details;
 mod diagnosis;
-mod exposition;
+mod lesson;
+mod problems;
+
 mod fixes;
 mod focus;
 mod harms;
@@ -38,14 +41,15 @@ use crate::session::Session;
 use crate::session::replay::Budget;
 use backfill::Backfill;
 
-pub(crate) use details::Details;
 pub use model::{
-    ConsumerSummary, Expected, Fates, Happening, Latencies, LedgerSummary, Measured, MetricSummary,
-    PartitionSummary, ProducerSummary, RecordStory, Report, SeriesRow, StoryStep, Totals,
-    TransactionSummary, Warned,
+    ConsumerSummary, Expected, Fates, Happening, HotKey, KeyOnPartition, KeysSummary, Latencies,
+    LedgerSummary, Measured, MetricSummary, OutOfOrder, PartitionSummary, ProducerSummary,
+    RecordStory, Report, SeriesRow, SkewSummary, StoryStep, TopicSummary, Totals,
+    TransactionSummary,
 };
 pub(crate) use model::{FORMAT, rounded};
-pub(crate) use text::{Verbosity, text_so_far};
+pub(crate) use text::{Presentation, Verbosity, text_so_far};
+pub use warnings::Warned;
 
 /// The output format of a report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -72,26 +76,29 @@ impl Format {
 
 /// The result of one scenario of an invocation.
 #[derive(Clone, Debug)]
-pub enum Outcome {
-    /// The scenario ran, with this report.
+pub(crate) enum Outcome {
     Ran(Box<Report>),
-    /// The scenario could not be loaded.
+    /// `scenario` is its name or path, as given.
     Unloadable {
-        /// The scenario's name or path, as given.
         scenario: String,
-        /// The error message.
         problem: String,
+    },
+    /// It does not apply to the cluster of `--on`.
+    Skipped {
+        scenario: String,
+        reason: String,
     },
 }
 
-impl Outcome {
-    /// Collects what `format` shows of a finished session.
-    pub(crate) fn of(session: &Session, format: Format) -> Self {
-        Self::Ran(Box::new(match format {
-            Format::Csv => Report::with_series(session),
-            Format::Text => Report::without_producer_metrics(session),
-            _ => Report::of(session),
-        }))
+impl Report {
+    /// This report alone as a document.
+    #[doc(hidden)]
+    pub fn render(self, format: Format) -> String {
+        render(
+            &[Outcome::Ran(Box::new(self))],
+            format,
+            Presentation::default(),
+        )
     }
 }
 
@@ -107,33 +114,22 @@ pub fn render_session(session: &Session, format: Format) -> String {
         backfill.end(session);
         return backfill.text();
     }
-    let details = if format.shows_series() {
-        Details::default()
+    let budget = if format.shows_series() {
+        Budget::NONE
     } else {
-        Details::of(session, Budget::default())
+        Budget::default()
     };
-    let outcome = Outcome::of(session, format);
-    render_detailed(&[outcome], &[details], format, Verbosity::Verbose)
+    Report::tested(session, &session.run_summary(), budget, format).render(format)
 }
 
-/// Renders the outcomes of all scenarios of an invocation as one document. A [`Report`] has no
-/// answer, diagnosis or replays; [`render_session`] includes them.
-pub fn render(outcomes: &[Outcome], format: Format) -> String {
-    render_detailed(outcomes, &[], format, Verbosity::Verbose)
-}
-
-/// `details` has one element for each outcome, or none at all.
-pub(crate) fn render_detailed(
-    outcomes: &[Outcome],
-    details: &[Details],
-    format: Format,
-    verbosity: Verbosity,
-) -> String {
+/// Renders the outcomes of all scenarios of an invocation as one document.
+pub(crate) fn render(outcomes: &[Outcome], format: Format, presentation: Presentation) -> String {
     match format {
-        Format::Text => text::render(outcomes, details, verbosity),
-        Format::Json => json::render(outcomes, details),
-        Format::Junit => junit::render(outcomes, details),
+        Format::Text => text::render(outcomes, presentation),
+        Format::Json => json::render(outcomes),
+        Format::Junit => junit::render(outcomes),
         Format::Csv => csv::render(outcomes),
-        Format::Openmetrics => openmetrics::render(outcomes),
+        // Its samples are collected during the runs, and reports have none.
+        Format::Openmetrics => Backfill::default().text(),
     }
 }

@@ -58,7 +58,7 @@ use crate::import::config::PythonClient;
 use crate::insight::observation::exposition::Naming;
 use crate::insight::observation::monitor;
 use crate::insight::verdict::caveat::Caveat;
-use crate::insight::verdict::expect::spec::Spec;
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::{Playbook, Purpose, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
@@ -184,7 +184,7 @@ pub struct Scenario {
     pub setup: Setup,
     /// The assertions about the run, in file order.
     #[doc(hidden)]
-    pub expectations: Arc<[Spec]>,
+    pub expectations: Arc<[Expectation]>,
     /// Empty unless the scenario is a rehearsal.
     #[doc(hidden)]
     pub playbook: Arc<Playbook>,

@@ -56,8 +56,7 @@ use crate::insight::measurement::accounts::Accounts;
 use crate::insight::observation::events::action;
 use crate::insight::observation::events::log::Marker;
 use crate::insight::observation::exposition::Naming;
-use crate::insight::observation::metrics::MetricId;
-use crate::insight::observation::metrics::metric::Metric;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::sampler::{self, TooManySeries};
 use crate::insight::observation::monitor::Monitor;
 use crate::insight::observation::real_clients::RealClients;
@@ -124,7 +123,7 @@ pub struct Session {
     known: Known,
 
     /// Requested metrics, which are sampled again after a rewind.
-    tracked: Vec<MetricId>,
+    tracked: Vec<Metric>,
     is_finished: bool,
     /// For a changed lesson, the finished run of the unchanged one, once it has been played.
     unchanged: Option<Box<Self>>,
@@ -155,8 +154,7 @@ impl Session {
         }
 
         let config = Arc::clone(&scenario.config);
-        let mut insight =
-            Insight::from_specs(&config, &scenario.setup.focus, &scenario.expectations);
+        let mut insight = Insight::new(&config, &scenario.setup.focus, &scenario.expectations);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         insight.measure(&scenario.lesson.measures);
         // Every snapshot needs the history, or a rewind would lose it.
@@ -467,18 +465,13 @@ impl Session {
         self.journal().iter().any(|it| it.at == at)
     }
 
-    /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
-    pub fn ask(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
-        self.track(metric.into())
-    }
-
     /// Records the history for the dashboard's lanes. A session with snapshots always does.
     pub(crate) fn record_lanes(&mut self) {
         self.insight.record_lanes(self.next_sample);
     }
 
-    /// [`Session::ask`] for any metric.
-    pub fn track(&mut self, metric: MetricId) -> Result<sampler::SeriesId, TooManySeries> {
+    /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
+    pub fn track(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
         let id = self.insight.track(metric, self.next_sample)?;
         if !self.tracked.contains(&metric) {
             self.tracked.push(metric);

@@ -17,11 +17,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::{refuse, rendered, sweep, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::app::placement::{Placed, Skipped};
+use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge;
 use crate::report::backfill::Backfill;
-use crate::report::summary::SummaryTable;
 use crate::report::trace::entity;
-use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed, text_so_far};
+use crate::report::{Format, Outcome, Presentation, Report, Verbosity, text_so_far};
 use crate::scenario::{Overrides, Problems, Scenario, select};
 use crate::session::replay::Budget;
 use crate::session::replay::findings::Findings;
@@ -43,7 +43,7 @@ const EVENTS_PER_SLICE: u64 = 100_000;
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 
 /// Prints a report up to its summary, whose replays are still to come.
-type Preview<'a> = &'a mut dyn FnMut(&Report, &str);
+type Preview<'a> = &'a mut dyn FnMut(&Session, &RunSummary);
 type Selected = Vec<Result<Placed, select::NothingThere>>;
 
 /// The scenarios and options of a headless run.
@@ -85,19 +85,23 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     let mut outputs = Outputs::open(request)?;
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();
-    let mut all_details = Vec::new();
+
     let verbosity = options.verbosity().unwrap_or(Verbosity::of(&destination));
+    let presentation = Presentation {
+        verbosity,
+        style: options.style,
+    };
     let is_watched = destination.is_terminal() && request.format == Format::Text;
     let mut printed = 0;
     for wanted in scenarios {
-        let mut preview = |report: &Report, table: &str| {
-            let text = text_so_far((&outcomes, &all_details), verbosity, report, table);
+        let mut preview = |session: &Session, summary: &RunSummary| {
+            let text = text_so_far(&outcomes, presentation, session, summary);
             let _reported_by_the_last_write =
                 std::io::stdout().write_all(&text.as_bytes()[printed..]);
             printed = text.len();
         };
         let preview: Option<Preview<'_>> = is_watched.then_some(&mut preview);
-        let (outcome, details) = match wanted {
+        let outcome = match wanted {
             Ok(placed) => one(
                 placed,
                 request,
@@ -110,18 +114,15 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
             Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
         exit = exit.merge(match &outcome {
-            Outcome::Ran(report) => Exit::of_outcome(details.verdict(report)),
-            Outcome::Unloadable { .. } => Exit::Usage,
+            Outcome::Ran(report) => Exit::of(report),
+            Outcome::Unloadable { .. } | Outcome::Skipped { .. } => Exit::Usage,
         });
         outcomes.push(outcome);
-        all_details.push(details);
     }
     for Skipped { scenario, reason } in skipped {
         print_error(&format!("skipped: {reason}"));
         if matches!(request.format, Format::Json | Format::Junit) {
-            let problem = reason;
-            outcomes.push(Outcome::Unloadable { scenario, problem });
-            all_details.push(Details::skipped());
+            outcomes.push(Outcome::Skipped { scenario, reason });
         }
     }
     let nothing_ran = !outcomes
@@ -138,7 +139,7 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     if request.output.is_none() && outputs::prints_trace(&request.outputs) {
         return Ok(exit);
     }
-    let render = || render_detailed(&outcomes, &all_details, request.format, verbosity);
+    let render = || crate::report::render(&outcomes, request.format, presentation);
     let text = backfill.map_or_else(render, Backfill::text);
     let written = destination.write(&text[printed..]);
     written.map_err(|error| exit.merge(unwritten(error)))?;
@@ -195,12 +196,9 @@ fn listen_for_signals(outputs: &OutputArgs, options: &RunOptions) -> Arc<AtomicB
 }
 
 /// Prints why a scenario cannot run, and returns that for the report.
-fn unloadable(scenario: String, problem: String) -> (Outcome, Details) {
+fn unloadable(scenario: String, problem: String) -> Outcome {
     print_error(&problem);
-    (
-        Outcome::Unloadable { scenario, problem },
-        Details::default(),
-    )
+    Outcome::Unloadable { scenario, problem }
 }
 
 /// Runs one scenario. After an error, no further scenario runs and no report is written.
@@ -211,7 +209,7 @@ fn one(
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
     preview: Option<Preview<'_>>,
-) -> Result<(Outcome, Details), Exit> {
+) -> Result<Outcome, Exit> {
     let name = select::shown(&placed.source);
     let overrides = overrides(request);
 
@@ -253,7 +251,7 @@ fn one(
             Ok(scenario) => scenario,
             Err(problems) => return Ok(unloadable(name, rendered(&problems))),
         };
-        let (outcome, mut details) = report(
+        let mut outcome = report(
             scenario,
             &name,
             (request, options),
@@ -261,13 +259,14 @@ fn one(
             interrupted,
             None,
         )?;
-        details.add_seeds(seeds.clone());
-
-        // A replay can dispel the caveats of one seed, and leave those of a later one.
-        if details.fails_by_caveats() {
-            return Ok((outcome, details));
+        if let Outcome::Ran(report) = &mut outcome {
+            report.add_seeds(seeds.clone());
+            // A replay can dispel the caveats of one seed, and leave those of a later one.
+            if report.fails_by_caveats() {
+                return Ok(outcome);
+            }
         }
-        reported = reported.or(Ok((outcome, details)));
+        reported = reported.or(Ok(outcome));
     }
     reported
 }
@@ -280,7 +279,7 @@ fn report(
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
     preview: Option<Preview<'_>>,
-) -> Result<(Outcome, Details), Exit> {
+) -> Result<Outcome, Exit> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     if let Err(problem) = prepare(&mut session, request) {
         return Ok(unloadable(name.to_owned(), problem));
@@ -291,9 +290,12 @@ fn report(
 
     let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
     finish(&mut session, request, outputs, interrupted)?;
-    let outcome = Outcome::of(&session, request.format);
+
     if request.format.shows_series() && !options.is_strict {
-        return Ok((outcome, Details::default()));
+        return Ok(Outcome::Ran(Box::new(Report::untested(
+            &session,
+            request.format,
+        ))));
     }
 
     let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
@@ -308,26 +310,20 @@ fn report(
 
     // Without replays, the rest of the report follows at once.
     let has_replays = budget != Budget::NONE && Findings::needs_replays(&session, &summary);
-    if has_replays && let (Some(preview), Outcome::Ran(report)) = (preview, &outcome) {
-        preview(
-            report,
-            &SummaryTable::of(&session, &summary).text(options.style),
-        );
+    if has_replays && let Some(preview) = preview {
+        preview(&session, &summary);
     }
 
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
-    let mut details = Details::tested(&session, &summary, budget);
-    details.style = options.style;
-    if let Outcome::Ran(report) = &outcome
-        && (options.is_strict || options.seeds.is_some())
-    {
-        details.begin_check(report, options.is_strict);
+    let mut report = Report::tested(&session, &summary, budget, request.format);
+    if options.is_strict || options.seeds.is_some() {
+        report.begin_check(options.is_strict);
     }
     if !is_printed || request.format.shows_series() {
-        details.strict_failures().for_each(|it| print_error(&it));
+        report.strict_failures().for_each(|it| print_error(&it));
     }
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
-    Ok((outcome, details))
+    Ok(Outcome::Ran(Box::new(report)))
 }
 
 /// Checks `--trace-entity` and tracks each `--metric`. The error names what this run lacks.
@@ -386,11 +382,7 @@ fn finish(
 impl Exit {
     /// The exit code of one run.
     pub fn of(report: &Report) -> Self {
-        Self::of_outcome(report.verdict())
-    }
-
-    const fn of_outcome(outcome: judge::Outcome) -> Self {
-        match outcome {
+        match report.verdict() {
             judge::Outcome::Held => Self::Held,
             judge::Outcome::Failed => Self::Failed,
             judge::Outcome::Inconclusive | judge::Outcome::Pending => Self::Inconclusive,

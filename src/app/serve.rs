@@ -22,10 +22,9 @@ use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::serve::Exporter;
-use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
+use crate::report::{Format, Outcome, Presentation, Report, Verbosity, render};
 use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
 use crate::scenario::{Clients, Overrides, Scenario, Source, select};
-use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::command::ProducerFault;
 use crate::wire::{Listen, Server};
@@ -173,21 +172,6 @@ const fn note_of(fault: ProducerFault) -> &'static str {
     }
 }
 
-fn render_report(
-    report: Report,
-    session: &Session,
-    format: Format,
-    verbosity: Verbosity,
-) -> String {
-    let outcomes = [Outcome::Ran(Box::new(report))];
-    render_detailed(
-        &outcomes,
-        &[Details::of(session, Budget::NONE)],
-        format,
-        verbosity,
-    )
-}
-
 /// A run without the dashboard.
 pub(crate) struct Headless<'a> {
     /// The program and its arguments; empty if the user starts the clients.
@@ -245,10 +229,7 @@ impl Headless<'_> {
             server.serve_for(&mut session, STEP);
         }
         server.finish(&mut session);
-        let mut report = match self.format {
-            Format::Csv => Report::with_series(&session),
-            _ => Report::of(&session),
-        };
+        let mut report = Report::untested(&session, self.format);
         checks::add(&mut report.expectations, &session, status, unplayed);
         report
             .expectations
@@ -259,8 +240,12 @@ impl Headless<'_> {
         } else {
             Exit::of(&report)
         };
-        let verbosity = Verbosity::of(&destination);
-        let written = destination.write(&render_report(report, &session, self.format, verbosity));
+        let presentation = Presentation {
+            verbosity: Verbosity::of(&destination),
+            ..Presentation::default()
+        };
+        let outcomes = [Outcome::Ran(Box::new(report))];
+        let written = destination.write(&render(&outcomes, self.format, presentation));
         written
             .map(|()| exit)
             .map_err(|it| exit.merge(unwritten(it)))

@@ -9,8 +9,8 @@ use serde::Serialize;
 
 use crate::compact::SortedMap;
 use crate::insight::observation::measure::Pair;
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::insight::verdict::expect::spec::Spec;
 use crate::text::strings::escaped;
 
 pub(crate) use crate::insight::observation::measure::Measure;
@@ -272,35 +272,35 @@ fn expectations(before: &Summary, after: &Summary) -> Vec<Change> {
         Outcome::Failed => "failed",
         other => other.word(),
     };
-    let mut partners = vec![None; before.specs.len()];
+    let mut partners = vec![None; before.expectations.len()];
     let mut unpaired: Vec<_> = after.outcomes.iter().copied().map(Some).collect();
-    let keys: [fn(&Spec) -> Option<&String>; 2] = [
-        |it| Some(&it.expectation.name),
-        |it| it.unnamed_subject.as_ref(),
-    ];
+    let keys: [fn(&Expectation) -> Option<&String>; 2] =
+        [|it| Some(&it.name), |it| it.unnamed_subject.as_ref()];
     for key in keys {
         let mut later: SortedMap<_, Vec<_>> = SortedMap::new();
-        for (spec, outcome) in after.specs.iter().zip(&mut unpaired).rev() {
-            if let Some(key) = outcome.and(key(spec)) {
+        for (expectation, outcome) in after.expectations.iter().zip(&mut unpaired).rev() {
+            if let Some(key) = outcome.and(key(expectation)) {
                 later.entry(key).or_default().push(outcome);
             }
         }
-        for (spec, partner) in before.specs.iter().zip(&mut partners) {
-            *partner = partner.or_else(|| later.get_mut(&key(spec)?)?.pop()?.take());
+        for (expectation, partner) in before.expectations.iter().zip(&mut partners) {
+            *partner = partner.or_else(|| later.get_mut(&key(expectation)?)?.pop()?.take());
         }
     }
-    let earlier = before.specs.iter().zip(&before.outcomes);
-    let changed = earlier.zip(partners).filter_map(|((spec, old), new)| {
-        let new = new?;
-        (new != *old).then(|| Change {
-            name: "expectation",
-            subject: Some(spec.expectation.name.clone()),
-            values: Values::Expected {
-                count: 1,
-                before: word(*old),
-                after: word(new),
-            },
-        })
-    });
+    let earlier = before.expectations.iter().zip(&before.outcomes);
+    let changed = earlier
+        .zip(partners)
+        .filter_map(|((expectation, old), new)| {
+            let new = new?;
+            (new != *old).then(|| Change {
+                name: "expectation",
+                subject: Some(expectation.name.clone()),
+                values: Values::Expected {
+                    count: 1,
+                    before: word(*old),
+                    after: word(new),
+                },
+            })
+        });
     changed.collect()
 }

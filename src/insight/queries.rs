@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Aborted, Audit, Diary, EventLog, Insight, Latency, Ledger, MetricId, Monitor, Overview,
-    Reading, Sampler, TransactionHistory, Warnings, reading_of,
+    Aborted, Audit, Diary, EventLog, Insight, Latency, Ledger, Metric, Monitor, Overview, Reading,
+    Sampler, TransactionHistory, Warnings, reading_of,
 };
 use crate::insight::diagnosis::why;
 use crate::insight::observation::ledger::Account;
+use crate::insight::observation::metrics::OwnMetric;
 use crate::insight::observation::metrics::latency::by_record::Distribution;
 use crate::insight::observation::metrics::latency::windowed::Period;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
 use crate::insight::observation::metrics::series::Series;
 use crate::insight::observation::record_trace;
 use crate::insight::verdict::expect::judge::Judgement;
@@ -24,11 +24,11 @@ use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
 impl Insight {
     /// The series of a metric, if it is sampled.
     pub fn series(&self, metric: Metric) -> Option<&Series> {
-        self.sampler.find(metric)
+        self.sampler.series_of(metric)
     }
 
     /// The last sample of a metric, or its present value if it is not sampled.
-    pub(crate) fn value(&self, metric: MetricId, simulation: &Simulation) -> Option<f64> {
+    pub(crate) fn value(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
         self.sampler.latest(metric, &self.reading(simulation))
     }
 
@@ -46,7 +46,7 @@ impl Insight {
     }
 
     /// The series of one of kdrill's own producer metrics, if it is sampled.
-    pub fn own_series(&self, producer: ProducerIndex, metric: OwnFigure) -> Option<&Series> {
+    pub fn own_series(&self, producer: ProducerIndex, metric: OwnMetric) -> Option<&Series> {
         self.series(Metric::own(producer, metric))
     }
 
@@ -175,16 +175,6 @@ impl Insight {
     /// Whether the expectation with this index has `from`, although only its last sample counts.
     pub(crate) fn ignores_from(&self, index: usize) -> bool {
         self.judge.ignores_from(index)
-    }
-
-    /// The final observed value of the expectation with this index, without names and units.
-    pub(crate) fn plain_observed(&self, index: usize) -> Option<&str> {
-        self.judge.plain_observed(index)
-    }
-
-    /// The diff of the expectation with this index, if it is a failed `log` expectation.
-    pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
-        self.judge.log_diff(index)
     }
 
     /// The records for which a producer's application got an exception, by error class.

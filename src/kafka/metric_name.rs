@@ -3,7 +3,8 @@
 //! Invariants: the order is that of Kafka's documentation, and `ALL[metric as usize]` is `metric`,
 //! so that a plain array can be indexed by metric.
 //!
-//! The authentication metrics are in the metric registry, because these enums are released.
+//! These are the metrics that the simulated clients record. The metric registry adds those that it
+//! reads elsewhere, such as the authentication counts of the connections.
 
 /// The unit of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,11 +81,6 @@ macro_rules! metrics {
         impl $group {
             /// Every metric of the group.
             pub const ALL: &[Self] = &[$(Self::$variant,)+];
-
-            /// Every metric of the group, in the order of the documentation.
-            pub const fn all() -> &'static [Self] {
-                Self::ALL
-            }
 
             /// The name in JMX.
             pub const fn name(self) -> &'static str {
@@ -382,24 +378,24 @@ mod tests {
 
     #[test]
     fn every_metric_is_found_by_name_and_producer_metrics_are_listed_in_enum_order() {
-        for (place, metric) in ProducerMetric::all().iter().enumerate() {
+        for (place, metric) in ProducerMetric::ALL.iter().enumerate() {
             assert_eq!(ProducerMetric::from_name(metric.name()), Some(*metric));
             assert_eq!(*metric as usize, place);
         }
-        for metric in ProducerTopicMetric::all() {
+        for metric in ProducerTopicMetric::ALL {
             assert_eq!(ProducerTopicMetric::from_name(metric.name()), Some(*metric));
         }
-        for metric in ProducerNodeMetric::all() {
+        for metric in ProducerNodeMetric::ALL {
             assert_eq!(ProducerNodeMetric::from_name(metric.name()), Some(*metric));
         }
-        for metric in ConsumerMetric::all() {
+        for metric in ConsumerMetric::ALL {
             assert_eq!(ConsumerMetric::from_name(metric.name()), Some(*metric));
         }
     }
 
     #[test]
     fn a_producer_metric_name_ends_in_the_suffix_of_its_kind() {
-        for metric in ProducerMetric::all() {
+        for metric in ProducerMetric::ALL {
             let suffix = match metric.kind() {
                 MetricKind::Avg => "-avg",
                 MetricKind::Max => "-max",
@@ -425,7 +421,7 @@ mod tests {
 
     #[test]
     fn help_is_one_sentence() {
-        for metric in ProducerMetric::all() {
+        for metric in ProducerMetric::ALL {
             assert!(
                 metric.help().ends_with('.') && metric.help().len() < 100,
                 "{metric:?}"

@@ -10,7 +10,7 @@ use super::steps::Sample;
 use super::watch::Watch;
 use crate::compact::SortedMap;
 use crate::insight::Insight;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::sim::Simulation;
@@ -146,7 +146,7 @@ impl Exemptions {
     }
 
     /// Whether a metric is the latency of a producer that has exited, but should run.
-    fn is_silenced(&self, metric: MetricId, insight: &Insight) -> bool {
+    fn is_silenced(&self, metric: Metric, insight: &Insight) -> bool {
         let Some(producer) = metric.timed_producer() else {
             return false;
         };
@@ -157,20 +157,20 @@ impl Exemptions {
 }
 
 /// The metrics on which a condition puts an upper bound.
-fn limited(predicate: &Predicate) -> &[MetricId] {
+fn limited(predicate: &Predicate) -> &[Metric] {
     match predicate {
         Predicate::Metric { metrics, bound, .. } if !matches!(bound, Bound::Above(_)) => metrics,
         _ => &[],
     }
 }
 
-fn is_lag(metric: MetricId) -> bool {
+fn is_lag(metric: Metric) -> bool {
     let name = metric.definition().name;
     LAG_SUMS.contains(&name) || LAG_MAXIMA.contains(&name)
 }
 
 /// A lower bound for a lag metric, from the records that were really not consumed.
-fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
+fn unconsumed(metric: Metric, backlogs: &Backlogs, config: &Config) -> u64 {
     let total = |it: &Backlog| it.waiting + it.skipped;
     let of = |group: GroupIndex| {
         backlogs

@@ -158,10 +158,7 @@ fn describe(watch: &Watch, insight: &Insight, config: &Config) -> (Vec<Subject>,
             )
         }
         Predicate::Warning(kind) => {
-            let warnings = insight
-                .warnings()
-                .active()
-                .filter(|it| it.kind() == Some(kind));
+            let warnings = insight.warnings().active().filter(|it| it.kind == kind);
             (warnings.map(|it| it.subject).collect(), since)
         }
         Predicate::Metric { .. } => {

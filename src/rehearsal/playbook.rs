@@ -4,10 +4,9 @@
 use super::script::ScriptLine;
 use super::subject::Subject;
 use crate::insight::diagnosis::warning::WarningKind;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::monitor::RuleId;
-use crate::insight::verdict::expect::expectation::{Bound, EventCheck};
-use crate::insight::verdict::expect::spec::{Across, Options};
+use crate::insight::verdict::expect::expectation::{Across, Bound, EventCheck};
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::operation::{BROKER_START, Operation, Verb};
 use crate::sim::command::{BrokerFault, Command};
@@ -188,12 +187,12 @@ pub(crate) fn brokers_stopped(operation: &Operation) -> usize {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Predicate {
     Metric {
-        metrics: Vec<MetricId>,
+        metrics: Vec<Metric>,
         across: Across,
         bound: Bound,
         growth: Option<SimSpan>,
     },
-    Event(EventCheck, Options),
+    Event(EventCheck),
     /// The alert with this index fires.
     Alert(usize),
     /// This warning is active for any subject.
@@ -290,7 +289,7 @@ impl Escalation {
 
 impl Check {
     /// The metric, its bound and `increase-over`, if it is about exactly one metric.
-    pub(crate) fn metric(&self) -> Option<(MetricId, Bound, Option<SimSpan>)> {
+    pub(crate) fn metric(&self) -> Option<(Metric, Bound, Option<SimSpan>)> {
         match self.predicate {
             Predicate::Metric {
                 ref metrics,

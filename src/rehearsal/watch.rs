@@ -7,10 +7,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::sampler::Watched;
+use crate::insight::verdict::expect::expectation::Across;
 use crate::insight::verdict::expect::judge;
-use crate::insight::verdict::expect::spec::Across;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -57,7 +57,7 @@ impl Watch {
     fn with(
         predicate: Predicate,
         config: &Config,
-        watch: impl FnOnce(&[MetricId]) -> Vec<Watched>,
+        watch: impl FnOnce(&[Metric]) -> Vec<Watched>,
     ) -> Self {
         let mut tracks = Vec::new();
         let mut lookback = 0;
@@ -89,8 +89,8 @@ impl Watch {
 
     #[inline]
     pub(super) fn observe(&mut self, event: &Fact, config: &Config) {
-        if let Predicate::Event(check, options) = &*self.predicate {
-            self.events += u64::from(judge::matches(check, options, event, config));
+        if let Predicate::Event(check) = &*self.predicate {
+            self.events += u64::from(judge::matches(check, event, config));
         }
     }
 
@@ -104,7 +104,7 @@ impl Watch {
         &mut self,
         insight: &Insight,
         (now, firing): (SimTime, &[bool]),
-        correct: &dyn Fn(MetricId, f64) -> Option<f64>,
+        correct: &dyn Fn(Metric, f64) -> Option<f64>,
     ) {
         let holds = match &*self.predicate {
             Predicate::Metric {
@@ -133,7 +133,7 @@ impl Watch {
                 (self.since, self.seen) = deciding.map_or((None, None), |it| (it.since, it.seen));
                 return;
             }
-            Predicate::Event(check, _) => {
+            Predicate::Event(check) => {
                 self.seen = Some(self.events as f64);
                 (check.at_least..=check.at_most.unwrap_or(u64::MAX)).contains(&self.events)
             }
@@ -143,10 +143,7 @@ impl Watch {
                 self.is_firing = Some(active.is_some_and(|it| it.is_firing));
                 return;
             }
-            Predicate::Warning(kind) => insight
-                .warnings()
-                .active()
-                .any(|it| it.kind() == Some(*kind)),
+            Predicate::Warning(kind) => insight.warnings().active().any(|it| it.kind == *kind),
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
         self.since = holds.then(|| self.since.unwrap_or(now));
@@ -157,7 +154,7 @@ impl Watch {
     }
 
     /// The metrics that meet the condition now.
-    pub(super) fn holding(&self) -> impl Iterator<Item = &MetricId> {
+    pub(super) fn holding(&self) -> impl Iterator<Item = &Metric> {
         let groups = match &*self.predicate {
             Predicate::Metric {
                 metrics, across, ..

@@ -3,9 +3,9 @@
 
 use serde_json::{Value, json};
 
-use super::details::{Described, Details};
 use super::fixes::{self, Tried};
 use super::model::rounded;
+use super::problems::Described;
 use super::replays::{command, sentence_case};
 use super::text::{COLUMNS, Verbosity};
 use super::{Report, harms, result};
@@ -35,7 +35,6 @@ const COMMANDS_MAX: usize = 3;
 
 pub(super) struct Answer<'a> {
     report: &'a Report,
-    details: &'a Details,
     /// The most harmful first.
     sections: Vec<Section<'a>>,
 }
@@ -61,16 +60,16 @@ struct Advice<'a> {
 }
 
 impl<'a> Answer<'a> {
-    pub(super) fn of(report: &'a Report, details: &'a Details) -> Self {
-        let findings = &details.findings;
+    pub(super) fn of(report: &'a Report) -> Self {
+        let findings = &report.findings;
         // A failed expectation without a cause of its own is already in the result.
         let is_explained = |it: &Described<'_>| {
             !it.tested.explained.cause.links().is_empty()
                 || it.tested.lead().symptom != Symptom::Expectations
                 || findings.problems.len() == 1
         };
-        let problems = details.problems().filter(is_explained);
-        let mut sections: Vec<_> = problems.map(|it| Section::of(it, details)).collect();
+        let problems = report.problems().filter(is_explained);
+        let mut sections: Vec<_> = problems.map(|it| Section::of(it, report)).collect();
 
         sections.extend(findings.intended().map(|intended| {
             let explained = &intended.explained;
@@ -80,7 +79,7 @@ impl<'a> Answer<'a> {
                 .map(|it| findings.faults[it].clone());
             let symptom = intended.finding.symptom;
             Section {
-                root: root(symptom, &explained.cause, fault.as_slice(), details.now),
+                root: root(symptom, &explained.cause, fault.as_slice(), report.now),
                 chain: chain(symptom, &explained.cause, &[]),
                 fix: Advice {
                     before: Some(remedy::NONE_NEEDED.to_owned()),
@@ -89,11 +88,7 @@ impl<'a> Answer<'a> {
                 ..Section::default()
             }
         }));
-        Self {
-            report,
-            details,
-            sections,
-        }
+        Self { report, sections }
     }
 
     pub(super) fn main(&self) -> Option<&Section<'a>> {
@@ -101,7 +96,7 @@ impl<'a> Answer<'a> {
     }
 
     pub(super) fn json(&self) -> Value {
-        let details = self.details;
+        let report = self.report;
         let part = |text: String| (!text.is_empty()).then_some(text);
         let others = self.sections.iter().skip(1).map(|section| {
             let lead = section.problem.map(|it| it.tested.lead());
@@ -114,10 +109,10 @@ impl<'a> Answer<'a> {
         });
 
         json!({
-            "question": part(one_line(&details.question)),
-            "result": result::with_counts(self.report, details, true),
-            "lesson": details.conclusion.as_deref().map(one_line),
-            "measured": details.measured,
+            "question": part(one_line(&report.lesson.question)),
+            "result": result::with_counts(self.report, true),
+            "lesson": report.lesson.conclusion.as_deref().map(one_line),
+            "measured": report.lesson.measured,
             "why": self.cause().and_then(part),
             "replay": self.main().and_then(|it| it.replay.as_ref()),
             "fix": self.main().map(Section::fix).and_then(part),
@@ -128,7 +123,7 @@ impl<'a> Answer<'a> {
     /// The cause of the main problem. It begins with its victims, unless they are beyond doubt.
     pub(super) fn cause(&self) -> Option<String> {
         let main = self.main()?;
-        let is_ambiguous = self.sections.len() > 1 || self.details.services.len() > 1;
+        let is_ambiguous = self.sections.len() > 1 || self.report.services.len() > 1;
         let headline = main
             .problem
             .filter(|_| is_ambiguous)
@@ -137,7 +132,7 @@ impl<'a> Answer<'a> {
     }
 
     pub(super) fn write(&self, text: &mut String, verbosity: Verbosity) {
-        let details = self.details;
+        let report = self.report;
         let is_shown = |it: &&Section<'_>| it.problem.is_none_or(|it| !it.is_side_effect);
         let shown: Vec<_> = self
             .sections
@@ -147,23 +142,19 @@ impl<'a> Answer<'a> {
             .collect();
         let (headline, why) = shown.first().map(|it| it.opening()).unwrap_or_default();
 
-        row(text, "Asked", &one_line(&details.question));
+        row(text, "Asked", &one_line(&report.lesson.question));
         let main = shown.first().and_then(|it| it.problem).map(|it| it.tested);
-        row(
-            text,
-            "Result",
-            &result::text(self.report, details, &headline, main),
-        );
-        *text += &details.assumptions.text();
+        row(text, "Result", &result::text(self.report, &headline, main));
+        *text += &report.assumptions.text();
         row(
             text,
             "Measured",
-            details.measured.as_deref().unwrap_or_default(),
+            report.lesson.measured.as_deref().unwrap_or_default(),
         );
         row(
             text,
             "Lesson",
-            &one_line(details.conclusion.as_deref().unwrap_or_default()),
+            &one_line(report.lesson.conclusion.as_deref().unwrap_or_default()),
         );
 
         if let [main, others @ ..] = &shown[..] {
@@ -171,7 +162,7 @@ impl<'a> Answer<'a> {
             if verbosity == Verbosity::Verbose {
                 row(text, "Replay", main.replay.as_deref().unwrap_or_default());
             }
-            main.write_fix(text, details);
+            main.write_fix(text, report);
             for (index, section) in others.iter().enumerate() {
                 if !section.only_repeats(main) {
                     section.write_briefly(text, &shown[..=index]);
@@ -210,7 +201,7 @@ impl<'a> Answer<'a> {
 }
 
 impl<'a> Section<'a> {
-    fn of(problem: Described<'a>, details: &'a Details) -> Self {
+    fn of(problem: Described<'a>, report: &'a Report) -> Self {
         let tested = problem.tested;
         let symptom = tested.lead().symptom;
         let cause = &tested.explained.cause;
@@ -218,7 +209,7 @@ impl<'a> Section<'a> {
             Conclusion::Combined(_) if tested.faults.is_empty() => {
                 Some("Several commands of the timeline cause it together".to_owned())
             }
-            _ => root(symptom, cause, &tested.faults, details.now),
+            _ => root(symptom, cause, &tested.faults, report.now),
         };
         let mut chain = chain(symptom, cause, &tested.problem.notes);
         let relaxed = relaxed(tested);
@@ -243,11 +234,11 @@ impl<'a> Section<'a> {
 
         Self {
             problem: Some(problem),
-            replay: details
+            replay: report
                 .replays(symptom, &tested.causes)
                 .evidence(tested)
                 .or(relaxed),
-            fix: Advice::of(tested, root.is_some() || !chain.is_empty(), details),
+            fix: Advice::of(tested, root.is_some() || !chain.is_empty(), report),
             root,
             chain,
         }
@@ -321,7 +312,7 @@ impl<'a> Section<'a> {
         (headline, why.join(" ").trim().to_owned())
     }
 
-    fn write_fix(&self, text: &mut String, details: &Details) {
+    fn write_fix(&self, text: &mut String, report: &Report) {
         let Some(tried) = self.fix.tried else {
             return row(text, "Fix", &self.fix());
         };
@@ -338,7 +329,7 @@ impl<'a> Section<'a> {
         *text += &table;
 
         let command =
-            wrap::wrapped_command(&details.command_line.with(&tried.trial.fix), LABEL_COLUMNS);
+            wrap::wrapped_command(&report.command_line.with(&tried.trial.fix), LABEL_COLUMNS);
         append(text, format_args!("  Try it   {}\n", command.trim()));
         row(
             text,
@@ -394,11 +385,11 @@ impl<'a> Section<'a> {
 }
 
 impl<'a> Advice<'a> {
-    fn of(tested: &'a TestedProblem, has_cause: bool, details: &Details) -> Self {
+    fn of(tested: &'a TestedProblem, has_cause: bool, report: &Report) -> Self {
         let advice = tested.advice.first();
         let untested = advice.map(|it| format!("{} No replay can test that.", it.advice()));
         let better = tested.better_advice();
-        let is_advised = details.real_clients.is_some()
+        let is_advised = report.real_clients.is_some()
             || advice.is_some_and(|it| it.approach() == Approach::Setting);
 
         let (before, after) = match tested.proposed_fix() {
@@ -412,13 +403,13 @@ impl<'a> Advice<'a> {
             None => (
                 advice
                     .map(|it| it.advice().to_owned())
-                    .or_else(|| ended(&tested.faults, details.now)),
+                    .or_else(|| ended(&tested.faults, report.now)),
                 Some(fixes::failures(&tested.trials)),
             ),
         };
         Self {
             before,
-            tried: tested.proposed_fix().map(|it| details.tried(it)),
+            tried: tested.proposed_fix().map(|it| report.tried(it)),
             after,
         }
     }

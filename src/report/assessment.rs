@@ -1,9 +1,8 @@
 //! The short diagnosis of a finished run that the dashboard's end card shows for a scenario without
 //! a lesson: the report's result and cause, and the fixes to try.
 
-use super::Report;
 use super::answer::{Answer, Section};
-use super::details::Details;
+use super::{Format, Report};
 use crate::compact::Sort;
 use crate::session::Session;
 use crate::session::fix::Fix;
@@ -32,11 +31,15 @@ pub(crate) struct Proposal {
 impl Assessment {
     /// Replays the run within the default budget, as `kdrill run` does.
     pub(crate) fn of(session: &Session) -> Self {
-        let details = Details::with(session, &session.run_summary(), session.tested_findings());
-        let report = Report::without_producer_metrics(session);
-        let answer = Answer::of(&report, &details);
+        let report = Report::new(
+            session,
+            &session.run_summary(),
+            session.tested_findings(),
+            Format::Text,
+        );
+        let answer = Answer::of(&report);
         let mut trials = Vec::new();
-        for problem in &details.findings.problems {
+        for problem in &report.findings.problems {
             let useful = problem
                 .trials
                 .iter()
@@ -49,7 +52,7 @@ impl Assessment {
         for (_, trial) in trials {
             let evidence = match trial.verdict {
                 FixVerdict::Untested => format!("{} Enter tests it.", escaped(&trial.fix.advice())),
-                _ => details.tried(trial).paragraph(),
+                _ => report.tried(trial).paragraph(),
             };
             if fixes.iter().all(|it| it.fix != trial.fix) {
                 fixes.push(Proposal {
@@ -59,9 +62,9 @@ impl Assessment {
                 });
             }
         }
-        let main = details.findings.problems.first();
+        let main = report.findings.problems.first();
         Self {
-            result: super::result::with_counts(&report, &details, false),
+            result: super::result::with_counts(&report, false),
             cause: answer.cause().unwrap_or_default(),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {

@@ -9,7 +9,7 @@ use super::build::series;
 use super::openmetrics::{Families, RunNames, labels};
 use super::serve::targets::Targets;
 use crate::insight::observation::exposition::{Kind, Profile, Role, UP};
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -70,7 +70,7 @@ impl Backfill {
     pub(crate) fn end(&mut self, session: &Session) {
         let naming = session.naming();
         let sampler = session.insight().sampler();
-        let keeps = |metric: MetricId, at| match naming.profile {
+        let keeps = |metric: Metric, at| match naming.profile {
             Profile::Kdrill => metric
                 .exporting_broker()
                 .is_none_or(|it| sampler.was_serving(it, at)),

@@ -6,18 +6,32 @@ mod topics;
 
 use std::collections::BTreeMap;
 
-use super::exposition::Exposed;
+use super::diagnosis::Diagnosis;
+use super::fixes::CommandLine;
+use super::focus::FocusSummary;
+use super::lesson::Lesson;
+use super::problems::Description;
+use super::served::RealClients;
+use super::summary::SummaryTable;
+use super::{Format, Warned, outlook};
+use crate::insight::diagnosis::why;
+use crate::insight::measurement::accounts::thresholds::is_remarkable;
+use crate::insight::run_summary::RunSummary;
+use crate::session::assumptions::Assumptions;
+use crate::session::replay::Budget;
+use crate::session::replay::findings::Findings;
+
 use super::model::{
     ConsumerSummary, Expected, FORMAT, Happening, KeyOnPartition, KeysSummary, Latencies, Measured,
     MetricSummary, OutOfOrder, PartitionSummary, ProducerSummary, Report, SeriesRow, Totals,
-    TransactionSummary, Warned, rounded,
+    TransactionSummary, rounded,
 };
 use crate::compact::Sort;
 use crate::insight::observation::events::kind::kind_name;
 use crate::insight::observation::events::log::Row;
 use crate::insight::observation::events::message::sentence;
 use crate::insight::observation::ledger::LedgerField;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::latency::Stage;
 use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::metrics::sampler::reported;
@@ -30,27 +44,55 @@ use crate::sim::fact::Precedence;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;
-use crate::sim::view::{PartitionView, TransactionView};
+use crate::sim::view::{GroupView, PartitionView, TransactionView};
 
 impl Report {
     /// The report of `session`, which should be finished: expectations that are still pending count
-    /// as inconclusive.
+    /// as inconclusive. It does not replay the run, so its causes and fixes are untested.
     pub fn of(session: &Session) -> Self {
-        let mut report = Self::without_producer_metrics(session);
-        let config = session.simulation().config();
-        for producer in session.simulation().exact_producers() {
-            if let Some(summary) = report.producers.get_mut(names::producer(config, producer)) {
-                summary.metrics = producer_metrics(session, producer);
-            }
-        }
-        report
+        Self::untested(session, Format::Json)
     }
 
-    /// [`Report::of`] for a format that does not show [`ProducerSummary::metrics`], which are most
-    /// of the work for a fleet.
-    pub(crate) fn without_producer_metrics(session: &Session) -> Self {
-        let config = session.simulation().config();
-        let by_topic = topics::totals(session);
+    /// Like [`Report::of`], but with every sampled series.
+    pub fn with_series(session: &Session) -> Self {
+        Self {
+            series: series(session, |_, _| true),
+            ..Self::of(session)
+        }
+    }
+
+    /// What `format` shows of a session, without replays.
+    pub(crate) fn untested(session: &Session, format: Format) -> Self {
+        Self::tested(session, &session.run_summary(), Budget::NONE, format)
+    }
+
+    /// What `format` shows of a session, which is replayed within `budget`.
+    pub(crate) fn tested(
+        session: &Session,
+        summary: &RunSummary,
+        budget: Budget,
+        format: Format,
+    ) -> Self {
+        Self::new(
+            session,
+            summary,
+            Findings::test(session, summary, budget),
+            format,
+        )
+    }
+
+    pub(super) fn new(
+        session: &Session,
+        summary: &RunSummary,
+        findings: Findings,
+        format: Format,
+    ) -> Self {
+        let simulation = session.simulation();
+        let config = simulation.config();
+        let real_clients = RealClients::of(session);
+        let is_served = real_clients.is_some();
+        let diagnoses = findings.diagnoses.iter();
+        let caveats = findings.outlook.caveats(session).into_iter();
         Self {
             format: FORMAT,
             scenario: session.scenario().name.clone(),
@@ -60,51 +102,58 @@ impl Report {
             simulated_seconds: rounded(session.now().as_seconds()),
             ended: session.is_over(),
             digest: format!("{:016x}", session.digest()),
-            totals: totals(session),
-            producers: session
-                .simulation()
-                .exact_producers()
-                .map(|producer| {
-                    (
-                        names::producer(config, producer).to_owned(),
-                        of_producer(session, producer),
-                    )
-                })
-                .collect(),
-            partitions: session
-                .simulation()
-                .partition_views()
-                .iter()
-                .map(|view| {
-                    (
-                        names::partition(config, view.index),
-                        of_partition(session, view, &by_topic),
-                    )
-                })
-                .collect(),
-            ledger: ledger::of(session),
+            totals: totals(session, summary, is_served),
+            ledger: ledger::of(session, is_served),
+            producers: producers(session, format, is_served),
+            partitions: partitions(session, is_served),
             topics: topics::of(session),
             keys: keys(session),
             consumers: config
                 .group_indices()
-                .filter(|&group| !session.simulation().is_only_named(group))
+                .filter(|&group| !simulation.is_only_named(group))
                 .map(|group| of_group(session, group))
                 .collect(),
             transactions: transactions(session),
             expectations: expectations(session),
-            warnings: warnings(session),
+            warnings: Warned::all(session, &findings),
             happenings: happenings(session),
-            start_epoch_ms: session.simulation().config().start_epoch_ms,
-            series: Vec::new(),
+            series: match format {
+                Format::Csv => series(session, |_, _| true),
+                _ => Vec::new(),
+            },
+            summary: SummaryTable::of(session, summary),
+            diagnosis: diagnoses
+                .map(|it| Diagnosis::new(it, &findings, config))
+                .collect(),
+            services: summary.services.clone(),
+            assumptions: Assumptions::of(session, false),
+            focus: FocusSummary::of(simulation),
+            real_clients,
+            seeds: None,
+            descriptions: Description::all(&findings, session, summary),
+            lesson: Lesson::of(session),
+            own_waiting: own_waiting(session),
+            outlook: outlook::sentences(&findings.outlook, session),
+            caveats: caveats.chain(session.lesson_caveat()).collect(),
+            is_strict: false,
+            command_line: CommandLine::of(session),
+            now: session.now(),
+            findings,
         }
     }
+}
 
-    /// Like [`Report::of`], but with every sampled series.
-    pub fn with_series(session: &Session) -> Self {
-        let mut report = Self::of(session);
-        report.series = series(session, |_, _| true);
-        report
-    }
+/// How a producer waits for its own results: the first that has no rate limit, or misses over 1%
+/// of its rate.
+fn own_waiting(session: &Session) -> Option<String> {
+    let simulation = session.simulation();
+    let is_limited = |&producer: &_| {
+        let skipped = simulation.records_unsent(producer).in_ordinary_waits;
+        simulation.is_unpaced(producer)
+            || is_remarkable(skipped, simulation.producer_totals(producer).records_sent)
+    };
+    let mut limited = simulation.exact_producers().filter(is_limited);
+    limited.find_map(|it| why::own_waiting(it, simulation))
 }
 
 fn transactions(session: &Session) -> BTreeMap<String, TransactionSummary> {
@@ -121,7 +170,7 @@ fn transactions(session: &Session) -> BTreeMap<String, TransactionSummary> {
     views.map(summary).collect()
 }
 
-fn totals(session: &Session) -> Totals {
+fn totals(session: &Session, summary: &RunSummary, has_real_clients: bool) -> Totals {
     let simulation = session.simulation();
     let account = session.insight().account(simulation);
     let refusals = simulation
@@ -129,6 +178,7 @@ fn totals(session: &Session) -> Totals {
         .producer_indices()
         .map(|producer| simulation.producer_totals(producer).records_refused)
         .sum();
+    let unsent = ledger::unsent(simulation);
     Totals {
         refusals,
         records_sent: account.field(LedgerField::Sent),
@@ -141,7 +191,29 @@ fn totals(session: &Session) -> Totals {
         records_lost_acknowledged: account.field(LedgerField::LostAcknowledged),
         records_duplicated: account.field(LedgerField::Duplicated),
         records_reordered: account.field(LedgerField::Reordered),
+        records_aborted_acknowledged: session.insight().aborted().total(),
+        records_late: summary.services.iter().map(|it| it.late.records).sum(),
+        records_unsent: unsent.total(),
+        records_unsent_backlog: unsent.backlog,
+        has_real_clients,
     }
+}
+
+fn producers(
+    session: &Session,
+    format: Format,
+    is_served: bool,
+) -> BTreeMap<String, ProducerSummary> {
+    let simulation = session.simulation();
+    let all = simulation.exact_producers().map(|producer| {
+        let is_real = is_served && simulation.external_producer() == Some(producer);
+        let name = names::producer(simulation.config(), producer);
+        (
+            name.to_owned(),
+            of_producer(session, producer, format, is_real),
+        )
+    });
+    all.collect()
 }
 
 fn producer_metrics(session: &Session, producer: ProducerIndex) -> BTreeMap<String, MetricSummary> {
@@ -169,10 +241,19 @@ fn producer_metrics(session: &Session, producer: ProducerIndex) -> BTreeMap<Stri
     metrics
 }
 
-fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
+fn of_producer(
+    session: &Session,
+    producer: ProducerIndex,
+    format: Format,
+    is_real: bool,
+) -> ProducerSummary {
     let insight = session.insight();
     let errors = insight.errors(producer).iter();
-    let latencies = Stage::ALL.into_iter().filter_map(|stage| {
+    // Brokers cannot see how long a record stays in a real client.
+    let stages = Stage::ALL
+        .into_iter()
+        .filter(|&it| !is_real || it != Stage::Accumulator);
+    let latencies = stages.filter_map(|stage| {
         let found = insight.latency().percentiles(producer, stage)?;
         let latencies = Latencies {
             batches: found.batches,
@@ -184,7 +265,11 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
         Some((stage.name().replace(' ', "_"), latencies))
     });
     ProducerSummary {
-        metrics: BTreeMap::new(),
+        // They are most of the work for a fleet.
+        metrics: match format {
+            Format::Json => producer_metrics(session, producer),
+            _ => BTreeMap::new(),
+        },
         errors: errors
             .map(|(class, count)| (class.name().to_owned(), *count))
             .collect(),
@@ -202,7 +287,22 @@ fn summary(samples: Option<&Bucket>, last: Option<f64>) -> MetricSummary {
     }
 }
 
-fn of_partition(session: &Session, view: &PartitionView, by_topic: &[u64]) -> PartitionSummary {
+fn partitions(session: &Session, is_served: bool) -> BTreeMap<String, PartitionSummary> {
+    let by_topic = topics::totals(session);
+    let views = session.simulation().partition_views();
+    let all = views.iter().map(|view| {
+        let name = names::partition(session.simulation().config(), view.index);
+        (name, of_partition(session, view, &by_topic, is_served))
+    });
+    all.collect()
+}
+
+fn of_partition(
+    session: &Session,
+    view: &PartitionView,
+    by_topic: &[u64],
+    is_served: bool,
+) -> PartitionSummary {
     let total = by_topic.get(view.topic.index()).copied().unwrap_or(0);
     let brokers = &session.simulation().config().brokers;
     let id = |broker: BrokerIndex| brokers.get(broker.index()).map(|broker| broker.id);
@@ -215,7 +315,7 @@ fn of_partition(session: &Session, view: &PartitionView, by_topic: &[u64]) -> Pa
         last_stable_offset: view.last_stable_offset,
         records_in: view.records_in,
         bytes_in: view.bytes_in,
-        queued_bytes: view.queued_bytes,
+        queued_bytes: (!is_served).then_some(view.queued_bytes),
         share: Measured::new((0 < total).then(|| view.records_in as f64 / total as f64)),
     }
 }
@@ -267,13 +367,15 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
     let members = (0..config.consumers.len() as u16)
         .map(|place| simulation.consumer(ConsumerIndex(place)))
         .filter(|view| view.group == group);
+    let consumed = members.map(|view| view.totals.records).sum::<u64>()
+        + simulation.consumed_in_background(group);
+    let sampled = session.insight().groups().get(group.index());
     let summary = ConsumerSummary {
         state: view.state.name(),
         generation: view.generation,
         members: view.members,
         idle_members: view.idle,
-        records_consumed: members.map(|view| view.totals.records).sum::<u64>()
-            + simulation.consumed_in_background(group),
+        records_consumed: (!simulation.has_real_members(group)).then_some(consumed),
         lag: lag.collect(),
         out_of_order: simulation
             .reads_out_of_order(group)
@@ -281,39 +383,30 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
                 records: reads.records,
                 keys: reads.keys,
             }),
+        has_committed: sampled.is_none_or(GroupView::has_committed),
     };
     (names::group(config, group).to_owned(), summary)
 }
 
 fn expectations(session: &Session) -> Vec<Expected> {
-    let judgements = session.insight().judgements().iter();
-    judgements
-        .enumerate()
-        .map(|(index, judgement)| Expected {
-            name: judgement.name.clone(),
-            held: match judgement.outcome {
-                Outcome::Held => Some(true),
-                Outcome::Failed => Some(false),
-                Outcome::Pending | Outcome::Inconclusive => None,
+    let all = session.insight().judgements().iter().map(|judgement| {
+        let held = match judgement.outcome {
+            Outcome::Held => Some(true),
+            Outcome::Failed => Some(false),
+            Outcome::Pending | Outcome::Inconclusive => None,
+        };
+        let description = &judgement.observed;
+        match &judgement.diff {
+            Some(diff) => Expected::new(&judgement.name, held, format!("{description}\n{diff}")),
+            None => Expected {
+                name: judgement.name.clone(),
+                held,
+                observed: judgement.plain.as_ref().unwrap_or(description).clone(),
+                description: description.clone(),
             },
-            observed: match session.insight().log_diff(index) {
-                Some(diff) => format!("{}\n{diff}", judgement.observed),
-                None => judgement.observed.clone(),
-            },
-        })
-        .collect()
-}
-
-fn warnings(session: &Session) -> Vec<Warned> {
-    let warnings = session.insight().warnings().all().iter();
-    warnings
-        .map(|warning| Warned {
-            name: warning.name.to_owned(),
-            text: warning.text.clone(),
-            first_seconds: rounded(warning.first.as_seconds()),
-            last_seconds: rounded(warning.last.as_seconds()),
-        })
-        .collect()
+        }
+    });
+    all.collect()
 }
 
 fn happenings(session: &Session) -> Vec<Happening> {
@@ -347,18 +440,12 @@ fn happenings(session: &Session) -> Vec<Happening> {
 }
 
 /// The buckets that `keeps` accepts, given their metric and the time of their last sample.
-pub(super) fn series(
-    session: &Session,
-    keeps: impl Fn(MetricId, SimTime) -> bool,
-) -> Vec<SeriesRow> {
+pub(super) fn series(session: &Session, keeps: impl Fn(Metric, SimTime) -> bool) -> Vec<SeriesRow> {
     let config = session.simulation().config();
     let mut rows = Vec::new();
     for (metric, series) in session.insight().sampler().tracked() {
         let path = metric.path(config);
-        let exposed = Exposed {
-            name: metric.definition().prometheus.clone(),
-            labels: metric.labels(config),
-        };
+        let labels = metric.labels(config);
         for (start, bucket) in series.timed().filter(|(_, bucket)| !bucket.is_empty()) {
             // The last bucket may not be full.
             let last = (start + series.bucket_span() - config.sample).min(session.now());
@@ -367,7 +454,8 @@ pub(super) fn series(
             }
             rows.push(SeriesRow {
                 path: path.clone(),
-                exposed: exposed.clone(),
+                prometheus_name: &metric.definition().prometheus,
+                prometheus_labels: labels.clone(),
                 from_seconds: rounded(start.as_seconds()),
                 to_seconds: rounded((start + series.bucket_span()).as_seconds()),
                 last_seconds: rounded(last.as_seconds()),

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::model::rounded;
 use super::text::line;
-use super::{Details, harms};
+use super::{Report, harms};
 use crate::compact::Sort;
 use crate::insight::diagnosis::triage::{Class, Role, Symptom};
 use crate::insight::diagnosis::why::Link;
@@ -193,13 +193,13 @@ impl Group<'_> {
 }
 
 /// One group for each chain of a finding, the largest first.
-fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
-    let tested = &details.findings.symptoms[index];
+fn chains_of(index: usize, report: &Report) -> Vec<Group<'_>> {
+    let tested = &report.findings.symptoms[index];
     let finding = &tested.finding;
     let group = |headline, explained| Group {
         headlines: vec![headline],
         explained,
-        status: Status::of(explained.attribution, finding.symptom, &details.findings),
+        status: Status::of(explained.attribution, finding.symptom, &report.findings),
         symptom: index,
     };
     let undated = |amount, explained| {
@@ -217,7 +217,7 @@ fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
     let is_stall = Symptom::STALLS.contains(&finding.symptom);
     if finding.role == Role::Problem && (is_stall || matches!(finding.symptom, Symptom::Ending(_)))
     {
-        let problems = details.findings.problems.iter();
+        let problems = report.findings.problems.iter();
         let own = problems.filter(|it| it.lead().symptom == finding.symptom);
         return own
             .map(|it| undated(it.lead().amount, &it.explained))
@@ -228,7 +228,7 @@ fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
         return vec![undated(finding.amount, &tested.explained)];
     }
 
-    let mut chains: Vec<_> = details.diagnosis.iter().collect();
+    let mut chains: Vec<_> = report.diagnosis.iter().collect();
     chains.retain(|it| it.symptom == finding.symptom);
     chains.stable_sort_by_key(|it| Reverse(it.records));
     chains
@@ -238,11 +238,11 @@ fn chains_of(index: usize, details: &Details) -> Vec<Group<'_>> {
 }
 
 /// The chains, replays and fixes of each problem. The lesser outcomes of a root share its chain.
-pub(super) fn text(details: &Details, shown: Option<&Trial>) -> String {
-    let symptoms = &details.findings.symptoms;
+pub(super) fn text(report: &Report, shown: Option<&Trial>) -> String {
+    let symptoms = &report.findings.symptoms;
     let mut groups: Vec<Group<'_>> = Vec::new();
     for (index, tested) in symptoms.iter().enumerate() {
-        for (rank, chain) in chains_of(index, details).into_iter().enumerate() {
+        for (rank, chain) in chains_of(index, report).into_iter().enumerate() {
             let is_lesser = rank > 0 || tested.finding.role != Role::Problem;
             match groups
                 .iter_mut()
@@ -266,7 +266,7 @@ pub(super) fn text(details: &Details, shown: Option<&Trial>) -> String {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");
         }
         let symptom = symptoms[own[0].symptom].finding.symptom;
-        write_replays(&mut text, details, (symptom, shown), |label| {
+        write_replays(&mut text, report, (symptom, shown), |label| {
             format!("  {label:>11}  ")
         });
     }
@@ -277,14 +277,14 @@ pub(super) fn text(details: &Details, shown: Option<&Trial>) -> String {
 /// one that the answer has `shown`. `head` formats a label as a line prefix.
 pub(super) fn write_replays(
     text: &mut String,
-    details: &Details,
+    report: &Report,
     (symptom, shown): (Symptom, Option<&Trial>),
     head: impl Fn(&str) -> String,
 ) {
-    let findings = &details.findings;
+    let findings = &report.findings;
     let causes = findings
         .of_symptom(symptom)
-        .map(|it| details.replays(symptom, &it.causes).causes());
+        .map(|it| report.replays(symptom, &it.causes).causes());
     let mut label = "Replays";
     for sentence in causes.unwrap_or_default() {
         line(text, &head(std::mem::take(&mut label)), &sentence);
@@ -297,7 +297,7 @@ pub(super) fn write_replays(
     let trials = problems.flat_map(|it| &it.trials);
     label = "Fixes";
     for trial in trials.filter(|&it| shown.is_none_or(|shown| !std::ptr::eq(shown, it))) {
-        let tried = details.tried(trial);
+        let tried = report.tried(trial);
         line(text, &head(std::mem::take(&mut label)), &tried.paragraph());
         if trial.verdict == FixVerdict::Helps {
             // Not wrapped, so that they can be copied.

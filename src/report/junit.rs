@@ -10,19 +10,21 @@ use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::seeds::Seeds;
 use super::served;
-use super::{Details, Expected, Outcome, Report, diagnosis};
+use super::{Expected, Outcome, Report, diagnosis};
 
 /// All outcomes as XML.
-pub(super) fn render(outcomes: &[Outcome], details: &[Details]) -> String {
-    let suites = outcomes
-        .iter()
-        .enumerate()
-        .map(|(index, outcome)| match outcome {
-            Outcome::Ran(report) => of_run(report, details.get(index)),
-            Outcome::Unloadable { scenario, problem } => {
-                of_problem(scenario, problem, details.get(index))
-            }
-        });
+pub(super) fn render(outcomes: &[Outcome]) -> String {
+    let suites = outcomes.iter().map(|outcome| match outcome {
+        Outcome::Ran(report) => of_run(report),
+        Outcome::Unloadable { scenario, problem } => {
+            let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+            status
+                .set_message("the scenario could not be loaded")
+                .set_description(problem.as_str());
+            single_case(scenario, "loads", status)
+        }
+        Outcome::Skipped { scenario, reason } => single_case(scenario, "applies", skipped(reason)),
+    });
     document("kdrill", suites.collect())
 }
 
@@ -41,23 +43,23 @@ pub(crate) fn test_case(class: &str, name: &str, status: TestCaseStatus) -> Test
     case
 }
 
-fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
+fn of_run(report: &Report) -> TestSuite {
     let mut suite = TestSuite::new(report.scenario.as_str());
     let case = |name: &str, status| test_case(&report.scenario, name, status);
     if report.expectations.is_empty() {
         suite.add_test_case(case("the run", TestCaseStatus::success()));
     }
-    if let Some(focus) = details.and_then(|it| it.focus.as_ref()) {
+    if let Some(focus) = &report.focus {
         suite.add_property(("focus", focus.text().as_str()));
     }
     let expectations = report.expectations.iter();
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
-    if let Some(seeds) = details.and_then(|it| it.seeds.as_ref()) {
+    if let Some(seeds) = &report.seeds {
         suite.add_test_case(case("every seed", of_seeds(seeds, report.seed)));
     }
-    for caveat in details.iter().flat_map(|it| it.shown_caveats()) {
+    for caveat in report.shown_caveats() {
         match caveat.kind {
-            _ if details.is_some_and(|it| it.is_strict) => {
+            _ if report.is_strict => {
                 suite.add_test_case(case(&caveat.summary, failure(&caveat.detail)))
             }
             CaveatKind::FaultRefitted | CaveatKind::LessonChanged => {
@@ -66,7 +68,7 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
             _ => suite.add_test_case(case(&caveat.summary, skipped(&caveat.detail))),
         };
     }
-    let real = details.and_then(|it| it.real_clients.as_ref());
+    let real = report.real_clients.as_ref();
     for name in real.iter().flat_map(|it| &it.not_applicable) {
         let status = skipped("not applicable: it needs a simulated client");
         suite.add_test_case(case(name, status));
@@ -79,10 +81,8 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
         let status = skipped(served::COMMAND_IS_DOWN);
         suite.add_test_case(case(served::COMMAND_SUCCEEDS, status));
     }
-    if let Some(text) = details
-        .map(|it| diagnosis::text(it, None))
-        .filter(|text| !text.is_empty())
-    {
+    let text = diagnosis::text(report, None);
+    if !text.is_empty() {
         suite.set_system_out(text.trim_start());
     }
     suite
@@ -129,16 +129,8 @@ fn status(expected: &Expected) -> TestCaseStatus {
     status
 }
 
-fn of_problem(scenario: &str, problem: &str, details: Option<&Details>) -> TestSuite {
+fn single_case(scenario: &str, name: &str, status: TestCaseStatus) -> TestSuite {
     let mut suite = TestSuite::new(scenario);
-    let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
-    status
-        .set_message("the scenario could not be loaded")
-        .set_description(problem);
-    suite.add_test_case(if details.is_some_and(|it| it.is_skipped) {
-        test_case(scenario, "applies", skipped(problem))
-    } else {
-        test_case(scenario, "loads", status)
-    });
+    suite.add_test_case(test_case(scenario, name, status));
     suite
 }

@@ -1,6 +1,7 @@
 //! A report's latency by record: a table of the services, and the sentence on their late records.
 
-use serde_json::{Value, json};
+use serde::Serializer;
+use serde_json::json;
 
 use super::model::rounded;
 use crate::insight::comparison::Measure;
@@ -103,27 +104,29 @@ pub(super) fn write(text: &mut String, services: &[ServiceLatency]) {
     }
 }
 
-pub(super) fn extend_json(report: &mut Value, services: &[ServiceLatency]) {
+/// Serializes the services as a map by name.
+pub(super) fn serialize<S: Serializer>(
+    services: &[ServiceLatency],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     let millis = |span: SimSpan| rounded(span.as_seconds() * 1e3);
-    report["totals"]["records_late"] =
-        json!(services.iter().map(|it| it.late.records).sum::<u64>());
-    report["record_latency"] = json!({});
-    for service in services {
+    serializer.collect_map(services.iter().map(|service| {
         let late = service.late;
-        let mut object = json!({
+        let [p50, p95, p99, max] = service
+            .quantiles
+            .map(|it| (service.records > 0).then(|| millis(it)));
+        let fields = json!({
             "records": service.records,
             "records_late": late.records,
             "records_late_pending": late.pending,
             "records_late_before_send": service.backlog.records,
             "late_limit_ms": millis(service.limit),
             "late_max_ms": (late.records > 0).then(|| millis(late.max)),
+            "p50_ms": p50,
+            "p95_ms": p95,
+            "p99_ms": p99,
+            "max_ms": max,
         });
-        for (name, quantile) in ["p50_ms", "p95_ms", "p99_ms", "max_ms"]
-            .into_iter()
-            .zip(service.quantiles)
-        {
-            object[name] = json!((service.records > 0).then(|| millis(quantile)));
-        }
-        report["record_latency"][&service.name] = object;
-    }
+        (&service.name, fields)
+    }))
 }

@@ -5,16 +5,33 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::exposition::Exposed;
+use super::diagnosis::Diagnosis;
+use super::fixes::CommandLine;
+use super::focus::FocusSummary;
+use super::lesson::Lesson;
+use super::problems::Description;
+use super::seeds::Seeds;
+use super::served::RealClients;
+use super::summary::SummaryTable;
+use super::warnings::Warned;
+use crate::insight::measurement::delay::ServiceLatency;
+use crate::insight::verdict::caveat::Caveat;
+use crate::session::assumptions::Assumptions;
+use crate::session::replay::findings::Findings;
+use crate::sim::time::SimTime;
+
 use crate::insight::verdict::expect::judge::Outcome;
 
 /// The version of the format.
 pub(crate) const FORMAT: u32 = 1;
 
 /// The results of one run.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+///
+/// It serializes to the JSON report, apart from the sections that are worded from its findings,
+/// such as `answer` and `problems`. [`render_session`](super::render_session) has those too.
+#[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The version of the report format, [`FORMAT`].
+    /// The version of the JSON format.
     pub format: u32,
     /// The scenario's name.
     pub scenario: String,
@@ -53,12 +70,52 @@ pub struct Report {
     pub warnings: Vec<Warned>,
     /// Notable events, in time order.
     pub happenings: Vec<Happening>,
-    /// The simulated wall-clock time at the start, in milliseconds since the Unix epoch.
-    #[serde(skip)]
-    pub start_epoch_ms: i64,
-    /// Every sampled series; only filled for formats that show them.
+    /// Every sampled series; empty unless the report comes from [`Report::with_series`].
     #[serde(skip)]
     pub series: Vec<SeriesRow>,
+
+    pub(super) summary: SummaryTable,
+    /// In the order in which the harm began.
+    pub(super) diagnosis: Vec<Diagnosis>,
+    /// Those with late records first.
+    #[serde(
+        rename = "record_latency",
+        serialize_with = "super::latency::serialize"
+    )]
+    pub(super) services: Vec<ServiceLatency>,
+    #[serde(flatten)]
+    pub(super) assumptions: Assumptions,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) focus: Option<FocusSummary>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) real_clients: Option<RealClients>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) seeds: Option<Seeds>,
+
+    /// The problems, with as many replays as the report's budget allowed.
+    #[serde(skip)]
+    pub(super) findings: Findings,
+    /// One for each problem.
+    #[serde(skip)]
+    pub(super) descriptions: Vec<Description>,
+    #[serde(skip)]
+    pub(super) lesson: Lesson,
+    /// How an application falls short of its rate by waiting for its own results.
+    #[serde(skip)]
+    pub(super) own_waiting: Option<String>,
+    /// Sentences on what is still in force at the end, escaped and without full stops.
+    #[serde(skip)]
+    pub(super) outlook: Vec<String>,
+    #[serde(skip)]
+    pub(super) caveats: Vec<Caveat>,
+    /// Whether a caveat fails the run.
+    #[serde(skip)]
+    pub(super) is_strict: bool,
+    #[serde(skip)]
+    pub(super) command_line: CommandLine,
+    /// The end of the run.
+    #[serde(skip)]
+    pub(super) now: SimTime,
 }
 
 /// The keys of one topic.
@@ -118,7 +175,7 @@ pub struct KeyOnPartition {
 }
 
 /// Record counts by outcome, over all producers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     /// Accepted by `send()` into a client's buffer.
     pub records_sent: u64,
@@ -142,6 +199,16 @@ pub struct Totals {
     pub records_duplicated: u64,
     /// Appended after a later record of the same producer and partition.
     pub records_reordered: u64,
+    /// Acknowledged, but in a transaction that was aborted.
+    pub records_aborted_acknowledged: u64,
+    /// Acknowledged late, or pending and already late.
+    pub records_late: u64,
+    /// Called for by a load's rate, but neither accepted nor dropped by `send()`.
+    pub records_unsent: u64,
+    /// Those of them that are in the application's backlog.
+    pub records_unsent_backlog: u64,
+    /// Whether it covers real clients. JSON then has `null` for what only a client can count.
+    pub(super) has_real_clients: bool,
 }
 
 /// The outcome of every record, checked against the partition logs.
@@ -158,7 +225,7 @@ pub struct LedgerSummary {
 }
 
 /// Record counts by outcome. The classes are exclusive, except for duplicates and reordering.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fates {
     /// Acknowledged, and in the log.
     pub records_acked_present: u64,
@@ -184,6 +251,12 @@ pub struct Fates {
     pub duplicated: BTreeMap<String, u64>,
     /// Appended after a later record of the same producer and partition.
     pub records_reordered: u64,
+    /// Called for by a load's rate, but neither accepted nor dropped by `send()`.
+    pub records_unsent: u64,
+    /// Those of them that are in the application's backlog.
+    pub records_unsent_backlog: u64,
+    /// Whether it covers real clients. JSON then has `null` for what only a client can count.
+    pub(super) has_real_clients: bool,
 }
 
 /// The metrics, errors and latencies of one producer.
@@ -261,8 +334,9 @@ pub struct PartitionSummary {
     pub records_in: u64,
     /// Bytes appended.
     pub bytes_in: u64,
-    /// Bytes in producers' batches for this partition that are not yet acknowledged.
-    pub queued_bytes: u64,
+    /// Bytes in producers' batches for this partition that are not yet acknowledged; `None` in a
+    /// run with real clients.
+    pub queued_bytes: Option<u64>,
     /// Its share of the topic's records.
     pub share: Measured,
 }
@@ -322,14 +396,16 @@ pub struct ConsumerSummary {
     pub members: u32,
     /// The number of members without assigned partitions.
     pub idle_members: u32,
-    /// Records delivered to the group's applications.
-    pub records_consumed: u64,
+    /// Records delivered to the group's applications; `None` if it has real members.
+    pub records_consumed: Option<u64>,
     /// Records between the committed offset and the readable end of the log, by `TOPIC-N`.
     pub lag: BTreeMap<String, u64>,
     /// Records consumed after a later record of the same key, in topics whose records are tracked
     /// individually.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_of_order: Option<OutOfOrder>,
+    #[serde(skip)]
+    pub(super) has_committed: bool,
 }
 
 /// The records that a group consumed after a later record of the same key.
@@ -359,16 +435,29 @@ pub struct Expected {
     pub name: String,
     /// Whether it held; `None` if the run ended before it was decided.
     pub held: Option<bool>,
-    /// The observed value. For a failed `log` expectation, further lines hold a diff.
+    /// The observed value, in a stable wording without names and units. For a failed `log`
+    /// expectation, further lines hold a diff.
     pub observed: String,
+    /// The same as the text report words it.
+    pub description: String,
 }
 
 impl Expected {
-    /// The first line of `observed`, and the diff, which may be empty.
+    /// The result of a check whose observed value has only one wording.
+    pub(crate) fn new(name: &str, held: Option<bool>, observed: String) -> Self {
+        Self {
+            name: name.to_owned(),
+            held,
+            description: observed.clone(),
+            observed,
+        }
+    }
+
+    /// The first line of `description`, and the diff, which may be empty.
     pub(super) fn summary_and_diff(&self) -> (&str, &str) {
-        self.observed
+        self.description
             .split_once('\n')
-            .unwrap_or((&self.observed, ""))
+            .unwrap_or((&self.description, ""))
     }
 
     /// The result's display name.
@@ -379,19 +468,6 @@ impl Expected {
             None => Outcome::Inconclusive.word(),
         }
     }
-}
-
-/// One warning raised during the run.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Warned {
-    /// The name of the kind of warning.
-    pub name: String,
-    /// The warning's latest message.
-    pub text: String,
-    /// When the warning was first raised, in seconds.
-    pub first_seconds: f64,
-    /// When its condition last held, in seconds.
-    pub last_seconds: f64,
 }
 
 /// One notable event, or a series of repeats of it.
@@ -414,8 +490,8 @@ pub struct Happening {
 pub struct SeriesRow {
     /// The metric's path.
     pub path: String,
-    /// Its name and labels for Prometheus.
-    pub exposed: Exposed,
+    pub(super) prometheus_name: &'static str,
+    pub(super) prometheus_labels: Vec<(&'static str, String)>,
     /// The time of the bucket's first sample.
     pub from_seconds: f64,
     /// The time of the next bucket's first sample.
@@ -434,13 +510,5 @@ pub(crate) fn rounded(value: f64) -> f64 {
         value
     } else {
         (value * SCALE).round() / SCALE
-    }
-}
-
-impl Report {
-    /// The verdict over all expectations.
-    pub(crate) fn verdict(&self) -> Outcome {
-        let expectations = self.expectations.iter();
-        Outcome::overall(expectations.map(|it| it.held.map_or(Outcome::Inconclusive, Outcome::of)))
     }
 }

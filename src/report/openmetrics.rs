@@ -8,7 +8,7 @@ use crate::compact::SortedMap;
 use crate::text::strings::escaped_lines;
 use std::fmt::Write as _;
 
-use super::{Measured, Outcome, SeriesRow};
+use super::{Measured, SeriesRow};
 use crate::insight::observation::exposition::Kind;
 
 /// Samples by label set: values, and their timestamps in seconds since the Unix epoch.
@@ -42,10 +42,10 @@ impl Families {
         start_epoch_ms: i64,
         row: &SeriesRow,
     ) {
-        let labels = labels(Some(run), &row.exposed.labels, added);
+        let labels = labels(Some(run), &row.prometheus_labels, added);
         let at = start_epoch_ms as f64 / 1e3 + row.last_seconds;
         self.push(
-            (&row.exposed.name, Kind::Gauge),
+            (row.prometheus_name, Kind::Gauge),
             labels,
             row.values.last,
             Some(at),
@@ -102,22 +102,6 @@ impl RunNames {
             _ => format!("{scenario}#{number}"),
         }
     }
-}
-
-/// All series of all runs.
-pub(super) fn render(outcomes: &[Outcome]) -> String {
-    let mut families = Families::default();
-    let mut names = RunNames::default();
-    for outcome in outcomes {
-        let Outcome::Ran(report) = outcome else {
-            continue;
-        };
-        let run = names.next(&report.scenario);
-        for row in &report.series {
-            families.push_row((&run, &[]), report.start_epoch_ms, row);
-        }
-    }
-    families.openmetrics()
 }
 
 /// Formats `{scenario="…",client_id="…"}`; empty if there are no labels.

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::harms;
 use super::model::rounded;
 use crate::compact::Sort;
-use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::diagnosis::triage::{Role, Symptom};
 use crate::session::faults::Fault;
 use crate::session::replay::causes::{Causes, Conclusion, Tested};
 use crate::session::replay::problem::TestedProblem;
@@ -210,14 +210,17 @@ impl Replays<'_> {
         }
     }
 
-    pub(super) fn json(self) -> Value {
+    pub(super) fn json(self, role: Role, fixes: &[Value]) -> Value {
         let causes = self.causes;
         let fault = |index: usize| fault_json(&self.faults[index]);
         let tested = |&(index, amount): &Tested, has_effect: bool| {
-            let mut value = fault(index);
-            value["amount"] = json!(amount);
-            value["has_effect"] = json!(has_effect);
-            value
+            let fault = &self.faults[index];
+            json!({
+                "command": fault.line,
+                "seconds": rounded(fault.at.as_seconds()),
+                "amount": amount,
+                "has_effect": has_effect,
+            })
         };
         let effects = causes.effects.iter().map(|it| tested(it, true));
         let without: Vec<_> = effects
@@ -235,6 +238,8 @@ impl Replays<'_> {
         json!({
             "symptom": harms::name(self.symptom),
             "amount": self.total,
+            "role": role,
+            "fixes": fixes,
             "conclusion": <&str>::from(&causes.conclusion),
             "causes": named,
             "without": without,

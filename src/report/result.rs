@@ -1,6 +1,5 @@
 //! The `Result` of a report's opening: what happened to the records, and to the expectations.
 
-use super::details::Details;
 use super::{Report, harms, latency};
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
@@ -18,20 +17,15 @@ use crate::text::strings::{capitalized, escaped};
 const WARNINGS_MAX: usize = 3;
 
 /// The result below a summary. `headline` is that of the `main` problem.
-pub(super) fn text(
-    report: &Report,
-    details: &Details,
-    headline: &str,
-    main: Option<&TestedProblem>,
-) -> String {
+pub(super) fn text(report: &Report, headline: &str, main: Option<&TestedProblem>) -> String {
     let mut harms = main.iter().flat_map(|it| &it.problem.harms);
-    let error = harms.find_map(|it| details.findings.error_of(it.symptom, &it.whole()));
+    let error = harms.find_map(|it| report.findings.error_of(it.symptom, &it.whole()));
 
-    let mut sentences = of_check(report, details);
+    let mut sentences = of_check(report);
     sentences.extend(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
     sentences.extend(error.map(|(name, _)| format!("The main error was {name}")));
-    match details
+    match report
         .caveats
         .iter()
         .filter(|it| it.is_about_verdict())
@@ -41,7 +35,7 @@ pub(super) fn text(
         1 => sentences.push("A verdict may mislead; see the caveat".to_owned()),
         _ => sentences.push("Some verdicts may mislead; see the caveats".to_owned()),
     }
-    sentences.extend(conclusions(report, details));
+    sentences.extend(conclusions(report));
     if sentences.is_empty()
         && let Some(Symptom::Warning(kind)) = main.map(|it| it.lead().symptom)
     {
@@ -50,9 +44,9 @@ pub(super) fn text(
     if sentences.is_empty() {
         let reason = if main.is_some() {
             "The run has a problem"
-        } else if !details.summary.is_clear() {
+        } else if !report.summary.is_clear() {
             "Not every row of the summary is clear"
-        } else if details.findings.intended().is_some() {
+        } else if report.findings.intended().is_some() {
             "Unfinished transactional work was discarded, which is no problem"
         } else if report.ended {
             "The scenario has no expectations"
@@ -65,9 +59,9 @@ pub(super) fn text(
 }
 
 /// The result for JSON and the end card, which is complete without a summary.
-pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances: bool) -> String {
-    let harms = harm_counts(details);
-    let warned = details
+pub(super) fn with_counts(report: &Report, has_circumstances: bool) -> String {
+    let harms = harm_counts(report);
+    let warned = report
         .findings
         .symptoms
         .iter()
@@ -76,7 +70,7 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
             _ => None,
         });
     let mut warnings: Vec<_> = warned.collect();
-    let mut sentences = vec![records(report, details, &harms)];
+    let mut sentences = vec![records(report, &harms)];
     if harms.is_empty() && !warnings.is_empty() {
         let more = format!("{} more", warnings.len().saturating_sub(WARNINGS_MAX));
         if warnings.len() > WARNINGS_MAX {
@@ -89,30 +83,30 @@ pub(super) fn with_counts(report: &Report, details: &Details, has_circumstances:
         Some(unmet) => sentences.insert(0, unmet),
         None => sentences.extend(held(report)),
     }
-    sentences.splice(..0, of_check(report, details));
+    sentences.splice(..0, of_check(report));
 
-    sentences.extend(circumstances(details).filter(|_| has_circumstances));
-    sentences.extend(latency::sentences(&details.services));
-    let leads = details.findings.problems.iter().map(TestedProblem::lead);
+    sentences.extend(circumstances(report).filter(|_| has_circumstances));
+    sentences.extend(latency::sentences(&report.services));
+    let leads = report.findings.problems.iter().map(TestedProblem::lead);
     let hazards = leads.filter(|it| matches!(it.symptom, Symptom::Ending(_)));
     sentences.extend(hazards.map(|it| capitalized(&harms::clause(it.symptom, it.amount))));
-    sentences.extend(first_caveat(details, Caveat::is_about_verdict));
-    sentences.extend(conclusions(report, details));
+    sentences.extend(first_caveat(report, Caveat::is_about_verdict));
+    sentences.extend(conclusions(report));
     sentences.join(". ") + "."
 }
 
 /// The sentences on what `--strict` and `--seeds` add to the verdict.
-fn of_check(report: &Report, details: &Details) -> Vec<String> {
+fn of_check(report: &Report) -> Vec<String> {
     let mut sentences = Vec::new();
-    if let Some(first) = details.caveats.first().filter(|_| details.is_strict)
-        && report.verdict() != Outcome::Failed
+    if let Some(first) = report.caveats.first().filter(|_| report.is_strict)
+        && report.verdict_of_expectations() != Outcome::Failed
     {
-        let caveats = and_more(&first.summary, details.caveats.len());
+        let caveats = and_more(&first.summary, report.caveats.len());
         sentences.push(format!(
             "The check fails, because --strict counts a caveat: {caveats}"
         ));
     }
-    if let Some(seeds) = details
+    if let Some(seeds) = report
         .seeds
         .as_ref()
         .filter(|_| !report.expectations.is_empty())
@@ -123,19 +117,19 @@ fn of_check(report: &Report, details: &Details) -> Vec<String> {
 }
 
 /// The sentences on what the run leaves open, or else that it needs no change.
-fn conclusions(report: &Report, details: &Details) -> Vec<String> {
-    let is_troubled = !details.findings.problems.is_empty();
+fn conclusions(report: &Report) -> Vec<String> {
+    let is_troubled = !report.findings.problems.is_empty();
     let mut sentences = Vec::new();
     if !is_troubled {
-        sentences.extend(details.own_waiting.as_deref().map(escaped));
+        sentences.extend(report.own_waiting.as_deref().map(escaped));
     }
-    let continuation = details.findings.outlook.continuation.as_ref();
+    let continuation = report.findings.outlook.continuation.as_ref();
     let has_longer_run =
-        !details.outlook.is_empty() && continuation.is_some_and(|it| !it.problems.is_empty());
-    sentences.extend(details.summary.conclusions(has_longer_run));
-    sentences.extend_from_slice(&details.outlook);
-    sentences.extend(untested(details));
-    if !is_troubled && harm_counts(details).is_empty() && is_conclusive(report, details) {
+        !report.outlook.is_empty() && continuation.is_some_and(|it| !it.problems.is_empty());
+    sentences.extend(report.summary.conclusions(has_longer_run));
+    sentences.extend_from_slice(&report.outlook);
+    sentences.extend(untested(report));
+    if !is_troubled && harm_counts(report).is_empty() && is_conclusive(report) {
         sentences.push("No change is needed".to_owned());
     }
     sentences
@@ -147,15 +141,15 @@ fn held(report: &Report) -> Option<String> {
 }
 
 /// What happened to the records.
-fn records(report: &Report, details: &Details, harms: &[String]) -> String {
-    let is_troubled = !details.findings.problems.is_empty();
-    let at_risk = details.summary.count(Measure::AtRisk);
+fn records(report: &Report, harms: &[String]) -> String {
+    let is_troubled = !report.findings.problems.is_empty();
+    let at_risk = report.summary.count(Measure::AtRisk);
     let mut records = vec![format!(
         "{} acknowledged",
         count(report.totals.records_acked, "record")
     )];
     // Brokers cannot see the records that a real client drops.
-    if harms.is_empty() && details.real_clients.is_none() && at_risk == 0 {
+    if harms.is_empty() && report.real_clients.is_none() && at_risk == 0 {
         records.push("none failed, lost or duplicated".to_owned());
     }
     records.extend(harms.iter().cloned());
@@ -163,7 +157,7 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
         records.push(format!("{} possibly lost", number::count(at_risk)));
     }
     for measure in [Measure::NeverSent, Measure::Skipped] {
-        let unsent = details.summary.count(measure);
+        let unsent = report.summary.count(measure);
         if unsent > 0 && (is_troubled || is_remarkable(unsent, report.totals.records_sent)) {
             records.push(format!("{} {}", number::count(unsent), measure.label()));
         }
@@ -178,17 +172,17 @@ fn records(report: &Report, details: &Details, harms: &[String]) -> String {
 }
 
 /// Whether a run without a problem has shown that there is none. A lesson draws its own conclusion.
-fn is_conclusive(report: &Report, details: &Details) -> bool {
+fn is_conclusive(report: &Report) -> bool {
     report.ended
         && report.totals.records_acked > 0
         && unmet(report).is_none()
-        && untested(details).next().is_none()
-        && !details.caveats.iter().any(Caveat::is_about_verdict)
-        && details.real_clients.is_none()
-        && details.summary.is_clear()
-        && details.outlook.is_empty()
-        && details.findings.intended().is_none()
-        && details.conclusion.is_none()
+        && untested(report).next().is_none()
+        && !report.caveats.iter().any(Caveat::is_about_verdict)
+        && report.real_clients.is_none()
+        && report.summary.is_clear()
+        && report.outlook.is_empty()
+        && report.findings.intended().is_none()
+        && report.lesson.conclusion.is_none()
 }
 
 /// The sentence on failed expectations, or else on inconclusive ones.
@@ -209,31 +203,31 @@ fn unmet(report: &Report) -> Option<String> {
 }
 
 /// Sentences on the commands and expectations that the run did not test.
-fn untested(details: &Details) -> impl Iterator<Item = String> {
-    let caveats = details.caveats.iter();
+fn untested(report: &Report) -> impl Iterator<Item = String> {
+    let caveats = report.caveats.iter();
     let left_out = caveats
         .filter(|it| it.kind == CaveatKind::ExpectationLeftOut)
         .count() as u64;
     let left_out = (left_out > 0).then(|| format!("{} left out", count(left_out, "expectation")));
     left_out
         .into_iter()
-        .chain(first_caveat(details, Caveat::is_about_command))
+        .chain(first_caveat(report, Caveat::is_about_command))
 }
 
 /// The first caveat of some kinds, and how many follow it.
-fn first_caveat(details: &Details, is_wanted: fn(&Caveat) -> bool) -> Option<String> {
-    let all: Vec<_> = details.caveats.iter().filter(|it| is_wanted(it)).collect();
+fn first_caveat(report: &Report, is_wanted: fn(&Caveat) -> bool) -> Option<String> {
+    let all: Vec<_> = report.caveats.iter().filter(|it| is_wanted(it)).collect();
     Some(and_more(&all.first()?.summary, all.len()))
 }
 
 /// When a buffer filled, the error of the worst problem, and how far consumers fell behind.
-fn circumstances(details: &Details) -> impl Iterator<Item = String> {
-    let findings = &details.findings;
+fn circumstances(report: &Report) -> impl Iterator<Item = String> {
+    let findings = &report.findings;
     let full = findings
         .buffer_full
         .filter(|_| !findings.problems.is_empty())
         .map(|it| format!("A producer's buffer was first full at {it:.1} s"));
-    let peak_lag = details.summary.count(Measure::PeakLag);
+    let peak_lag = report.summary.count(Measure::PeakLag);
     let is_lagging = peak_lag > 0
         && findings
             .symptoms
@@ -255,22 +249,22 @@ fn main_error(findings: &Findings) -> Option<String> {
     ))
 }
 
-fn harm_counts(details: &Details) -> Vec<String> {
+fn harm_counts(report: &Report) -> Vec<String> {
     let mut harms = Vec::new();
 
-    for tested in &details.findings.symptoms {
+    for tested in &report.findings.symptoms {
         if let Symptom::Records(measure) = tested.finding.symptom {
-            let amount = details.summary.count(measure);
+            let amount = report.summary.count(measure);
             harms.push(match measure {
                 Measure::Refused => format!("{} refused", count(amount, "send() call")),
                 _ => format!("{} {}", number::count(amount), measure.label()),
             });
         }
     }
-    if let deleted @ 1.. = details.summary.count(Measure::Deleted) {
+    if let deleted @ 1.. = report.summary.count(Measure::Deleted) {
         harms.push(format!("{} deleted with a topic", number::count(deleted)));
     }
-    if let skipped @ 1.. = details.summary.count(Measure::OffsetsSkipped) {
+    if let skipped @ 1.. = report.summary.count(Measure::OffsetsSkipped) {
         harms.push(format!("{} skipped by consumers", count(skipped, "offset")));
     }
     harms

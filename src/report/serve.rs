@@ -13,7 +13,6 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::insight::observation::exposition::Profile;
 use crate::session::Session;
 
 use http::{Request, Response, Server, Status};
@@ -24,10 +23,6 @@ use scrape::{DISCOVERY_PATH, PATH, Page, Scrape};
 pub struct Exporter {
     server: Server,
     latest: Arc<Mutex<Option<Arc<Scrape>>>>,
-    /// Replaces each run's profile. Only the released API sets this and `labels`.
-    pub profile: Option<Profile>,
-    /// `NAME=VALUE` labels in addition to each run's.
-    pub(crate) labels: Vec<String>,
 }
 
 impl Exporter {
@@ -50,12 +45,7 @@ impl Exporter {
         };
         let handler = move |request: &Request<'_>| respond(request, &page);
         match Server::start(address, Arc::new(handler)) {
-            Ok(server) => Ok(Self {
-                server,
-                latest,
-                profile: None,
-                labels: Vec::new(),
-            }),
+            Ok(server) => Ok(Self { server, latest }),
             Err(cause) => Err(BindError { address, cause }),
         }
     }
@@ -74,13 +64,9 @@ impl Exporter {
     /// or have been rewound. Cheap enough to call on every frame.
     pub fn publish(&self, session: &Session) {
         let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut naming = session.naming().clone();
+
         let previous = latest().clone();
-        naming.profile = self.profile.unwrap_or(naming.profile);
-        for label in &self.labels {
-            let _skipped_if_invalid = naming.set_label(label);
-        }
-        let scrape = Scrape::of(session, naming, previous.as_deref());
+        let scrape = Scrape::of(session, session.naming().clone(), previous.as_deref());
         *latest() = Some(Arc::new(scrape));
     }
 }

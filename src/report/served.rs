@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::kafka::error::ErrorCode;
 use crate::session::Session;
@@ -13,20 +12,6 @@ use crate::sim::time::SimTime;
 /// The name of the check on the exit status of `-- COMMAND`.
 pub(crate) const COMMAND_SUCCEEDS: &str = "the command succeeds";
 pub(super) const COMMAND_IS_DOWN: &str = "the timeline left the command paused or dead";
-
-/// The fields of a report's totals and ledgers that only a client can count.
-const CLIENT_COUNTS: [&str; 10] = [
-    "records_abandoned",
-    "records_abandoned_absent",
-    "records_abandoned_present",
-    "records_failed",
-    "records_failed_absent",
-    "records_failed_present",
-    "records_refused",
-    "records_unsent",
-    "records_unsent_backlog",
-    "refusals",
-];
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct RealClients {
@@ -100,37 +85,5 @@ impl RealClients {
             groups: groups.collect(),
             are_alone: simulation.config().producers.len() == 1,
         })
-    }
-
-    /// Adds this section to a report's JSON object, and nulls the fields that brokers cannot know.
-    pub(super) fn extend(&self, report: &mut Value) {
-        report["real_clients"] = json!(self);
-        for group in &self.groups {
-            forget(&mut report["consumers"][group], &["records_consumed"]);
-        }
-        forget(&mut report["totals"], &CLIENT_COUNTS);
-        forget(&mut report["totals"], &["records_late"]);
-        forget(&mut report["ledger"]["all"], &CLIENT_COUNTS);
-        forget(
-            &mut report["ledger"]["producers"][&self.producer],
-            &CLIENT_COUNTS,
-        );
-        if let Some(partitions) = report["partitions"].as_object_mut() {
-            for partition in partitions.values_mut() {
-                forget(partition, &["queued_bytes"]);
-            }
-        }
-        if let Some(stages) = report["producers"][&self.producer]["latency_ms"].as_object_mut() {
-            stages.remove("accumulator");
-        }
-    }
-}
-
-/// Sets those of `fields` that the object has to null.
-fn forget(object: &mut Value, fields: &[&str]) {
-    for field in fields {
-        if let Some(value) = object.get_mut(field) {
-            *value = Value::Null;
-        }
     }
 }

@@ -7,7 +7,7 @@ mod cluster;
 mod sparkline;
 mod text;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 use strum::VariantArray;
 
@@ -148,6 +148,12 @@ impl SummaryTable {
             rows.insert(row.key(), fields);
         }
         rows.into()
+    }
+}
+
+impl Serialize for SummaryTable {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.json().serialize(serializer)
     }
 }
 

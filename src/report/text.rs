@@ -2,10 +2,15 @@
 
 use std::fmt::Write as _;
 
+use super::summary::Style;
+use crate::insight::run_summary::RunSummary;
+use crate::session::Session;
+use crate::session::replay::findings::Findings;
+
 use super::answer::Answer;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
-use super::{Details, Expected, Happening, Outcome, Report, diagnosis, latency, warnings};
+use super::{Expected, Format, Happening, Outcome, Report, diagnosis, latency, warnings};
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::observation::ledger::DuplicateCause;
 use crate::insight::verdict::expect::judge;
@@ -22,11 +27,12 @@ const STORIES_MAX: usize = 3;
 /// The most events listed. Beyond this, only the earliest and latest are shown, half each.
 const HAPPENINGS_MAX: usize = 24;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Verbosity {
     /// The summary, the answer, the caveats and the expectations that did not hold.
     Brief,
     /// The details too.
+    #[default]
     Verbose,
 }
 
@@ -40,45 +46,48 @@ impl Verbosity {
     }
 }
 
+/// How the text format looks.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Presentation {
+    pub(crate) verbosity: Verbosity,
+    pub(crate) style: Style,
+}
+
 /// All outcomes, with a summary line when there are several.
-pub(super) fn render(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> String {
-    let mut text = reports(outcomes, details, verbosity);
+pub(super) fn render(outcomes: &[Outcome], presentation: Presentation) -> String {
+    let mut text = reports(outcomes, presentation);
     if 1 < outcomes.len() {
-        summary(&mut text, outcomes, details);
+        summary(&mut text, outcomes);
     }
     text
 }
 
-/// The start of the final text: the finished outcomes, and the `next` one up to its summary.
+/// The start of the final text: the finished outcomes, and the report of the `next` run up to its
+/// summary, which needs no replay.
 pub(crate) fn text_so_far(
-    (outcomes, details): (&[Outcome], &[Details]),
-    verbosity: Verbosity,
-    next: &Report,
-    table: &str,
+    outcomes: &[Outcome],
+    presentation: Presentation,
+    next: &Session,
+    summary: &RunSummary,
 ) -> String {
-    let mut text = reports(outcomes, details, verbosity);
+    let mut text = reports(outcomes, presentation);
     if !outcomes.is_empty() {
         text.push('\n');
     }
-    heading(&mut text, next);
-    text + "\n" + table
+    let report = Report::new(next, summary, Findings::default(), Format::Text);
+    heading(&mut text, &report);
+    text + "\n" + &report.summary.text(presentation.style)
 }
 
-fn reports(outcomes: &[Outcome], details: &[Details], verbosity: Verbosity) -> String {
+fn reports(outcomes: &[Outcome], presentation: Presentation) -> String {
     let mut text = String::new();
-    let none = Details::default();
     for (index, outcome) in outcomes.iter().enumerate() {
         if 0 < index {
             text.push('\n');
         }
         match outcome {
-            Outcome::Ran(report) => one(
-                &mut text,
-                report,
-                details.get(index).unwrap_or(&none),
-                verbosity,
-            ),
-            Outcome::Unloadable { scenario, .. } => {
+            Outcome::Ran(report) => one(&mut text, report, presentation),
+            Outcome::Unloadable { scenario, .. } | Outcome::Skipped { scenario, .. } => {
                 line(
                     &mut text,
                     "",
@@ -104,64 +113,58 @@ fn heading(text: &mut String, report: &Report) {
     line(text, "  ", &run);
 }
 
-fn one(text: &mut String, report: &Report, details: &Details, verbosity: Verbosity) {
-    let answer = Answer::of(report, details);
+fn one(text: &mut String, report: &Report, presentation: Presentation) {
+    let Presentation { verbosity, style } = presentation;
+    let answer = Answer::of(report);
     heading(text, report);
-    if details.is_known {
-        text.extend(["\n", &details.summary.text(details.style), "\n"]);
-        answer.write(text, verbosity);
-    }
-    if let Some(focus) = &details.focus {
+    text.extend(["\n", &report.summary.text(style), "\n"]);
+    answer.write(text, verbosity);
+    if let Some(focus) = &report.focus {
         line(text, "  ", &focus.text());
     }
 
-    if let Some(seeds) = &details.seeds {
+    if let Some(seeds) = &report.seeds {
         append(text, format_args!("\n{}\n", seeds.heading()));
         line(text, "  ", &seeds.sentences(report.seed));
         if let Some(command) = seeds.command() {
             append(text, format_args!("{}\n", wrapped_command(command, 4)));
         }
     }
-    if !details.caveats.is_empty() {
+    if !report.caveats.is_empty() {
         text.push_str("\nCaveats\n");
     }
-    for caveat in details.shown_caveats() {
+    for caveat in report.shown_caveats() {
         line(text, "  - ", &caveat.text());
     }
 
     if verbosity == Verbosity::Verbose {
-        return sections(
-            text,
-            report,
-            details,
-            answer.shown_trial().map(|it| it.trial),
-        );
+        return sections(text, report, answer.shown_trial().map(|it| it.trial));
     }
     expectations(text, report, |it| it.held != Some(true));
-    not_applicable(text, details);
-    if let Some(real) = &details.real_clients {
+    not_applicable(text, report);
+    if let Some(real) = &report.real_clients {
         real_records(text, real);
     }
 }
 
 /// The details. They leave out the trial that the answer has `shown`.
-fn sections(text: &mut String, report: &Report, details: &Details, shown: Option<&Trial>) {
-    text.push_str(&diagnosis::text(details, shown));
-    warnings::write(text, &report.warnings, details, shown);
+fn sections(text: &mut String, report: &Report, shown: Option<&Trial>) {
+    text.push_str(&diagnosis::text(report, shown));
+    warnings::write(text, report, shown);
     expectations(text, report, |_| true);
     let head = |label: &str| format!("  {label:<12}  ");
-    diagnosis::write_replays(text, details, (Symptom::Expectations, shown), head);
-    not_applicable(text, details);
+    diagnosis::write_replays(text, report, (Symptom::Expectations, shown), head);
+    not_applicable(text, report);
     happenings(text, report);
     skew(text, report);
-    if let Some(real) = &details.real_clients {
+    if let Some(real) = &report.real_clients {
         real_records(text, real);
     }
-    if !details.real_clients.as_ref().is_some_and(|it| it.are_alone) {
-        records(text, report, details);
+    if !report.real_clients.as_ref().is_some_and(|it| it.are_alone) {
+        records(text, report);
     }
     keys(text, report);
-    consumers(text, report, details);
+    consumers(text, report);
 }
 
 /// Lists the partitions and offsets of traced keys, for topics that have any.
@@ -217,7 +220,7 @@ fn record_story(text: &mut String, story: &RecordStory) {
 }
 
 /// Lists the consumer groups, with their members, records consumed and lag.
-fn consumers(text: &mut String, report: &Report, details: &Details) {
+fn consumers(text: &mut String, report: &Report) {
     if report.consumers.is_empty() {
         return;
     }
@@ -226,7 +229,7 @@ fn consumers(text: &mut String, report: &Report, details: &Details) {
         let total = number::count(summary.lag.values().sum());
         let lag = if summary.lag.is_empty() {
             "no committed offsets".to_owned()
-        } else if details.groups_without_commit.contains(group) {
+        } else if !summary.has_committed {
             format!("no committed offsets, lag {total}")
         } else {
             format!("lag {total}")
@@ -236,9 +239,9 @@ fn consumers(text: &mut String, report: &Report, details: &Details) {
             0 => String::new(),
             idle => format!(", {idle} idle"),
         };
-        let consumed = match &details.real_clients {
-            Some(real) if real.groups.contains(group) => "real consumers".to_owned(),
-            _ => number::count(summary.records_consumed) + " records consumed",
+        let consumed = match summary.records_consumed {
+            Some(records) => number::count(records) + " records consumed",
+            None => "real consumers".to_owned(),
         };
         let said = format!(
             "{}: {}, {members}{idle}, generation {}; {consumed}, {lag}",
@@ -346,8 +349,8 @@ fn expectation(text: &mut String, expected: &Expected) {
     }
 }
 
-fn not_applicable(text: &mut String, details: &Details) {
-    let Some(real) = &details.real_clients else {
+fn not_applicable(text: &mut String, report: &Report) {
+    let Some(real) = &report.real_clients else {
         return;
     };
     for (reason, names) in [
@@ -410,20 +413,24 @@ fn real_records(text: &mut String, real: &RealClients) {
     line(text, "  ", &limit);
 }
 
-fn records(text: &mut String, report: &Report, details: &Details) {
+fn records(text: &mut String, report: &Report) {
     let totals = &report.totals;
-    let scope = match (&details.real_clients, &details.focus) {
+    let scope = match (&report.real_clients, &report.focus) {
         (Some(_), _) => " of real and simulated clients",
         (None, Some(_)) => " in focus",
         (None, None) => "",
     };
     let _written = writeln!(text, "\nRecords{scope}");
-    let unsent = details.unsent();
-    record_line_if_any(text, "due, but never sent", unsent.total());
-    record_line_if_any(text, "  in the application's backlog", unsent.backlog);
+
+    record_line_if_any(text, "due, but never sent", totals.records_unsent);
+    record_line_if_any(
+        text,
+        "  in the application's backlog",
+        totals.records_unsent_backlog,
+    );
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);
-    let [failed, pending, refused] = match details.real_clients {
+    let [failed, pending, refused] = match report.real_clients {
         Some(_) => [
             "failed, if simulated",
             "others unacknowledged",
@@ -442,7 +449,11 @@ fn records(text: &mut String, report: &Report, details: &Details) {
         "acknowledged but lost",
         totals.records_lost_acknowledged,
     );
-    record_line_if_any(text, "acknowledged but aborted", details.records_aborted);
+    record_line_if_any(
+        text,
+        "acknowledged but aborted",
+        totals.records_aborted_acknowledged,
+    );
     record_line(text, "duplicated", totals.records_duplicated);
     for cause in DuplicateCause::ALL {
         if let Some(count) = report.ledger.all.duplicated.get(cause.name()) {
@@ -453,7 +464,7 @@ fn records(text: &mut String, report: &Report, details: &Details) {
     if let Some(difference) = &report.ledger.difference {
         line(text, "  ledger audit failed: ", &escaped(difference));
     }
-    latency::write(text, &details.services);
+    latency::write(text, &report.services);
 }
 
 fn record_line(text: &mut String, what: &str, count: u64) {
@@ -470,20 +481,18 @@ fn record_line_if_any(text: &mut String, what: &str, count: u64) {
     }
 }
 
-fn summary(text: &mut String, outcomes: &[Outcome], details: &[Details]) {
+fn summary(text: &mut String, outcomes: &[Outcome]) {
     let mut failed = 0;
     let mut inconclusive = 0;
     let mut unloadable = 0;
-    for (index, outcome) in outcomes.iter().enumerate() {
+    for outcome in outcomes {
         match outcome {
             Outcome::Ran(report) => {
-                let verdict = details
-                    .get(index)
-                    .map_or(report.verdict(), |it| it.verdict(report));
+                let verdict = report.verdict();
                 failed += usize::from(verdict == judge::Outcome::Failed);
                 inconclusive += usize::from(verdict == judge::Outcome::Inconclusive);
             }
-            Outcome::Unloadable { .. } => unloadable += 1,
+            Outcome::Unloadable { .. } | Outcome::Skipped { .. } => unloadable += 1,
         }
     }
     let held = outcomes.len() - failed - inconclusive - unloadable;

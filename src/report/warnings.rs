@@ -1,40 +1,51 @@
 //! A report's Warnings section: each warning's periods, messages, cause and fix.
 
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::Details;
+use crate::session::replay::chains::Explained;
+
+use super::Report;
 use super::diagnosis::{Status, write_replays};
-use super::model::{Warned, rounded};
+use super::model::rounded;
 use super::replays::command;
 use super::text::line;
 use crate::compact::Sort;
 use crate::insight::diagnosis::triage::{Role, Symptom};
-use crate::insight::diagnosis::warning::{Standing, Subject, Total, Warning, WarningKind};
+use crate::insight::diagnosis::warning::{Standing, Total, Warning, WarningKind};
 use crate::insight::observation::events::message::count;
-use crate::insight::observation::names;
 use crate::session::Session;
 use crate::session::replay::findings::Findings;
 use crate::session::replay::fixes::Trial;
 use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 
-/// The data on a warning that the public [`Warned`] has no field for.
+/// One warning raised during the run.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct WarningDetails {
+pub struct Warned {
+    /// The name of the kind of warning.
+    pub name: String,
+    /// The warning's latest message.
+    pub text: String,
+    /// When the warning was first raised, in seconds.
+    pub first_seconds: f64,
+    /// When its condition last held, in seconds.
+    pub last_seconds: f64,
     /// The earliest periods and the latest.
     periods: Vec<Period>,
-    times_raised: usize,
-    total_seconds: f64,
-    fix: String,
+    /// The number of periods in which its condition held.
+    pub times_raised: usize,
+    /// The length of all those periods, in seconds.
+    pub total_seconds: f64,
+    /// The advice for it; empty if there is none.
+    pub fix: String,
     /// The command or setting at the end of the warning's causal chain.
-    cause: Option<String>,
+    pub cause: Option<String>,
     replay: Status,
     /// The index of the fault that caused it.
     #[serde(skip)]
     fault: Option<usize>,
     #[serde(skip)]
-    kind: Option<WarningKind>,
+    kind: WarningKind,
     /// The service of the producer that it is about.
     #[serde(skip)]
     service: Option<String>,
@@ -50,7 +61,7 @@ struct Period {
     first_text: String,
 }
 
-impl WarningDetails {
+impl Warned {
     /// Whether both are the same warning, from the same fault, about instances of one service.
     fn is_repeated_by(&self, other: &Self) -> bool {
         self.kind == other.kind
@@ -61,7 +72,7 @@ impl WarningDetails {
 
     /// Whether a problem's fix relieves it, or was proposed for its fault or for its harm.
     fn has_listed_fix(&self, findings: &Findings) -> bool {
-        let symptom = self.kind.map(Symptom::Warning);
+        let symptom = Symptom::Warning(self.kind);
         let mut fixed = findings
             .problems
             .iter()
@@ -69,58 +80,62 @@ impl WarningDetails {
         let is_owner = |tested: &TestedProblem| {
             let mut harms = tested.problem.harms.iter();
             self.fault == tested.explained.attribution.fault
-                && (self.fault.is_some() || harms.any(|it| Some(it.symptom) == symptom))
+                && (self.fault.is_some() || harms.any(|it| it.symptom == symptom))
         };
-        symptom.is_some_and(|it| tested_fix(it, findings).is_some()) || fixed.any(is_owner)
+        tested_fix(symptom, findings).is_some() || fixed.any(is_owner)
     }
 
-    /// In the order of the report's warnings.
-    pub(super) fn of(session: &Session, findings: &Findings) -> Vec<Self> {
-        let warnings = session
-            .insight()
-            .warnings()
-            .with_history()
-            .zip(&findings.warnings);
-        let details = warnings.map(|((warning, history), explained)| Self {
-            periods: history
-                .periods
-                .iter()
-                .map(|it| Period {
-                    first_seconds: rounded(it.first.as_seconds()),
-                    last_seconds: rounded(it.last.as_seconds()),
-                    first_text: it.text.to_string(),
-                })
-                .collect(),
+    /// In the order in which they were first raised.
+    pub(super) fn all(session: &Session, findings: &Findings) -> Vec<Self> {
+        let warnings = session.insight().warnings().all().iter().enumerate();
+        let all = warnings
+            .map(|(index, it)| Self::of(it, findings.warnings.get(index), session, findings));
+        all.collect()
+    }
+
+    fn of(
+        warning: &Warning,
+        explained: Option<&Explained>,
+        session: &Session,
+        findings: &Findings,
+    ) -> Self {
+        let Warning { kind, history, .. } = warning;
+        let periods = history.periods.iter().map(|it| Period {
+            first_seconds: rounded(it.first.as_seconds()),
+            last_seconds: rounded(it.last.as_seconds()),
+            first_text: it.text.to_string(),
+        });
+        let fault = explained.and_then(|it| it.attribution.fault);
+        Self {
+            name: kind.name().to_owned(),
+            text: warning.text.clone(),
+            first_seconds: rounded(warning.first.as_seconds()),
+            last_seconds: rounded(warning.last.as_seconds()),
+            periods: periods.collect(),
             times_raised: history.count,
             total_seconds: rounded(history.held.as_seconds()),
             fix: fix(warning, session, findings).unwrap_or_default(),
-            cause: match explained.attribution.fault {
+            cause: match fault {
                 Some(fault) => Some(command(&findings.faults[fault])),
-                None => explained.root().map(|root| escaped(&root.text)),
+                None => explained
+                    .and_then(Explained::root)
+                    .map(|it| escaped(&it.text)),
             },
-            replay: warning.kind().map_or(Status::Untested, |kind| {
-                Status::of(explained.attribution, Symptom::Warning(kind), findings)
+            replay: explained.map_or(Status::Untested, |it| {
+                Status::of(it.attribution, Symptom::Warning(*kind), findings)
             }),
-            kind: warning.kind(),
+            fault,
+            kind: *kind,
+            service: warning.service(session.simulation()).map(str::to_owned),
             is_last_text_best: warning.standing == Standing::Active
-                || warning
-                    .kind()
-                    .is_some_and(|it| !matches!(it.definition().total, Total::None)),
-            fault: explained.attribution.fault,
-            service: match warning.subject {
-                Subject::Producer(it) => {
-                    Some(names::service_of(session.simulation(), it).to_owned())
-                }
-                _ => None,
-            },
-        });
-        details.collect()
+                || !matches!(kind.definition().total, Total::None),
+        }
     }
 }
 
 /// The tested fix of the problem that a warning belongs to, or else advice for its own cause.
 fn fix(warning: &Warning, session: &Session, findings: &Findings) -> Option<String> {
-    let symptom = Symptom::Warning(warning.kind()?);
+    let symptom = Symptom::Warning(warning.kind);
     let own = &findings.of_symptom(symptom)?.finding;
     let part = own.part_of(warning.subject)?;
     Some(tested_fix(symptom, findings).map_or_else(
@@ -137,22 +152,13 @@ fn tested_fix(symptom: Symptom, findings: &Findings) -> Option<&Trial> {
     })
 }
 
-/// Adds the details to the `warnings` of a JSON report.
-pub(super) fn extend_json(report: &mut Value, details: &[WarningDetails]) {
-    let warnings = report["warnings"].as_array_mut().into_iter().flatten();
-    for (warning, details) in warnings.zip(details) {
-        if let (Value::Object(fields), Value::Object(more)) = (warning, json!(details)) {
-            fields.extend(more);
-        }
-    }
-}
-
 /// Writes the text report's Warnings section, grouped by cause.
-pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown: Option<&Trial>) {
+pub(super) fn write(text: &mut String, report: &Report, shown: Option<&Trial>) {
+    let warnings = &report.warnings;
     if !warnings.is_empty() {
         text.push_str("\nWarnings\n");
     }
-    let cause = |index: usize| all.warnings.get(index).and_then(|it| it.cause.as_deref());
+    let cause = |index: usize| warnings[index].cause.as_deref();
     let mut order: Vec<usize> = (0..warnings.len()).collect();
     let first_with_cause = |index| (0..=index).find(|&other| cause(other) == cause(index));
     let groups: Vec<_> = order
@@ -160,9 +166,9 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown
         .map(|&it| (cause(it).is_none(), first_with_cause(it)))
         .collect();
     let instances = |index: usize| {
-        let own = all.warnings.get(index);
-        let others = all.warnings.iter().enumerate();
-        others.filter_map(move |(other, it)| own?.is_repeated_by(it).then_some(other))
+        let own = &warnings[index];
+        let others = warnings.iter().enumerate();
+        others.filter_map(move |(other, it)| own.is_repeated_by(it).then_some(other))
     };
     order.retain(|&index| instances(index).next().is_none_or(|first| first == index));
     order.stable_sort_by_key(|&index| groups[index]);
@@ -172,7 +178,7 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown
     for group in order.chunk_by(|&one, &other| groups[one] == groups[other]) {
         match cause(group[0]) {
             Some(cause) => {
-                let statuses = group.iter().map(|&index| all.warnings[index].replay);
+                let statuses = group.iter().map(|&index| warnings[index].replay);
                 let note = statuses.min().map_or("", Status::note);
                 line(text, "  ", &format!("Cause: {cause}{note}"));
             }
@@ -181,12 +187,11 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown
         }
         let indent = if has_causes { "    " } else { "  " };
         for &index in group {
-            let details = all.warnings.get(index);
-            write_one(text, indent, &warnings[index], details);
-            let Some(details) = details else { continue };
+            let warning = &warnings[index];
+            write_one(text, indent, warning);
             let indent = format!("{indent}  ");
             if let (Some(service), more @ 1..) =
-                (&details.service, instances(index).skip(1).count())
+                (&warning.service, instances(index).skip(1).count())
             {
                 let more = count(more as u64, "more instance");
                 line(
@@ -196,18 +201,18 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown
                 );
             }
             // A fleet has the same warning many times, and a fix is listed with its problem.
-            if !details.has_listed_fix(&all.findings) && !fixes.contains(&&details.fix) {
-                fixes.push(&details.fix);
-                line(text, &indent, &format!("Fix: {}", details.fix));
+            if !warning.has_listed_fix(&report.findings) && !fixes.contains(&&warning.fix) {
+                fixes.push(&warning.fix);
+                line(text, &indent, &format!("Fix: {}", warning.fix));
             }
-            let kind = details.kind.filter(|kind| !kinds.contains(kind));
+            let kind = Some(warning.kind).filter(|kind| !kinds.contains(kind));
             kinds.extend(kind);
-            let finding = kind.and_then(|kind| all.findings.of_symptom(Symptom::Warning(kind)));
+            let finding = kind.and_then(|kind| report.findings.of_symptom(Symptom::Warning(kind)));
             if let Some(finding) = finding
                 .map(|it| &it.finding)
                 .filter(|it| it.role == Role::Problem)
             {
-                write_replays(text, all, (finding.symptom, shown), |label| {
+                write_replays(text, report, (finding.symptom, shown), |label| {
                     format!("{indent}{label:<9}")
                 });
             }
@@ -215,21 +220,23 @@ pub(super) fn write(text: &mut String, warnings: &[Warned], all: &Details, shown
     }
 }
 
-fn write_one(text: &mut String, indent: &str, warning: &Warned, details: Option<&WarningDetails>) {
+fn write_one(text: &mut String, indent: &str, warning: &Warned) {
     let name = &warning.name;
     let first = warning.first_seconds;
     let last = warning.last_seconds;
-    let heading = match details.filter(|it| 1 < it.times_raised) {
-        Some(it) => format!(
-            "{name}, {} times, for {:.1} s in total, from {first:.1} s to {last:.1} s",
-            it.times_raised, it.total_seconds
+    let heading = match warning.times_raised {
+        times @ 2.. => format!(
+            "{name}, {times} times, for {:.1} s in total, from {first:.1} s to {last:.1} s",
+            warning.total_seconds
         ),
-        None => format!("{name}, from {first:.1} s to {last:.1} s"),
+        _ => format!("{name}, from {first:.1} s to {last:.1} s"),
     };
     line(text, indent, &heading);
-    let periods = details
-        .filter(|it| !it.is_last_text_best)
-        .map_or(&[][..], |it| &it.periods);
+    let periods = if warning.is_last_text_best {
+        &[][..]
+    } else {
+        &warning.periods
+    };
     let length = |it: &Period| it.last_seconds - it.first_seconds;
     let message = match periods
         .iter()

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::Scenario;
 use crate::command::Names;
-use crate::insight::verdict::expect::spec::Spec;
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
@@ -40,7 +40,7 @@ pub(crate) struct Challenge {
 pub(crate) struct Choice {
     pub(crate) answer: String,
     /// The expectation that holds in the unchanged run if this answer is right.
-    pub(crate) spec: Spec,
+    pub(crate) spec: Expectation,
     /// The text shown as evidence in that case; if empty, the observed value is shown.
     pub(crate) evidence: String,
 }

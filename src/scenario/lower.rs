@@ -50,7 +50,7 @@ use crate::import::config::PythonClient;
 use crate::insight::observation::exposition::Naming;
 use crate::insight::observation::monitor;
 use crate::insight::verdict::caveat::Caveat;
-use crate::insight::verdict::expect::spec::Spec;
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
@@ -76,7 +76,7 @@ pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
 pub(crate) struct Lowered {
     pub(crate) setup: Setup,
-    pub(crate) expectations: Vec<Spec>,
+    pub(crate) expectations: Vec<Expectation>,
     pub(crate) playbook: Playbook,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,

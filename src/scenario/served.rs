@@ -7,12 +7,10 @@ pub(crate) mod placeholders;
 use std::sync::Arc;
 
 use super::{Clients, Overrides, Problems, Scenario, Source, open_for};
-use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::metrics::pattern;
 use crate::insight::observation::outcome::RecordOutcome;
-use crate::insight::verdict::expect::expectation::{Check, EventKind, Window};
+use crate::insight::verdict::expect::expectation::{Check, EventKind, Expectation, Window};
 use crate::insight::verdict::expect::limit::LimitKind;
-use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::environment::ClientIndex;
@@ -109,7 +107,7 @@ pub(super) fn suggest_serve(
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
     /// The expectations that apply, with times counted from the first real record.
-    specs: Vec<Spec>,
+    specs: Vec<Expectation>,
     /// The names of those that need a simulated client.
     pub(crate) not_applicable: Vec<String>,
     /// The names of those that describe a library scenario's own clients.
@@ -120,36 +118,36 @@ pub(crate) struct Served {
 
 impl Served {
     /// Sorts a scenario's expectations into those that apply to real clients and those that do not.
-    fn new(all: &[Spec], real: ProducerIndex, setup: &Setup, is_open_ended: bool) -> Self {
+    fn new(all: &[Expectation], real: ProducerIndex, setup: &Setup, is_open_ended: bool) -> Self {
         let mut served = Self {
             specs: Vec::new(),
             not_applicable: Vec::new(),
             of_lesson: Vec::new(),
             is_open_ended,
         };
-        for spec in all {
-            let name = spec.expectation.name.clone();
-            let (seen, unseen): (Vec<_>, Vec<_>) = spec
-                .forbidden
+        for expectation in all {
+            let name = expectation.name.clone();
+            let (seen, unseen): (Vec<_>, Vec<_>) = expectation
+                .forbidden()
                 .iter()
                 .partition(|it| is_seen_by_brokers(**it));
-            if spec.is_lesson {
+            if expectation.is_lesson {
                 served.of_lesson.push(name);
             } else if !seen.is_empty() && !unseen.is_empty() {
                 // The list's own name would claim more than is judged.
-                served.specs.push(Spec::forbidding(seen));
+                served.specs.push(Expectation::forbidding(seen, None));
                 served.not_applicable.push(RecordOutcome::describe(&unseen));
-            } else if applies(spec, real, setup) {
-                served.specs.push(spec.clone());
+            } else if applies(expectation, real, setup) {
+                served.specs.push(expectation.clone());
             } else {
                 served.not_applicable.push(name);
             }
         }
         if !all.is_empty() && served.of_lesson.len() == all.len() {
-            served.specs.push(Spec {
-                only: Some(real),
-                ..Spec::forbidding(vec![RecordOutcome::AcknowledgedLoss])
-            });
+            let outcomes = vec![RecordOutcome::AcknowledgedLoss];
+            served
+                .specs
+                .push(Expectation::forbidding(outcomes, Some(real)));
         }
         served
     }
@@ -164,7 +162,7 @@ impl Served {
         let times = self
             .specs
             .iter()
-            .filter_map(|spec| match &spec.expectation.check {
+            .filter_map(|expectation| match &expectation.check {
                 Check::Metric(check) => match check.window {
                     Window::At(end) | Window::Reduced { to: end, .. }
                         if end < SimTime::ZERO + duration =>
@@ -175,22 +173,21 @@ impl Served {
                     Window::At(_) => None,
                 },
                 Check::Event(check) => check.first_at.map(|(at, within)| at + within),
-                Check::Log { .. } | Check::No(_) => spec.limit.as_ref().map(|it| match it.to {
-                    SimTime::NEVER => it.from,
-                    to => to,
-                }),
+                Check::Limit(limit) if limit.to == SimTime::NEVER => Some(limit.from),
+                Check::Limit(limit) => Some(limit.to),
+                Check::Log { .. } | Check::No { .. } => None,
             });
         times.max().unwrap_or_default()
     }
 
     /// The expectations for a timeline that starts at `start`. Those about the scenario's end wait
     /// for the run's.
-    pub(crate) fn specs(&self, start: SimTime, duration: SimSpan) -> Arc<[Spec]> {
+    pub(crate) fn specs(&self, start: SimTime, duration: SimSpan) -> Arc<[Expectation]> {
         let shift = |at: &mut SimTime| *at += start.since(SimTime::ZERO);
-        let shifted = |mut spec: Spec| {
+        let shifted = |mut expectation: Expectation| {
             // The real application decides when the run ends.
-            spec.end = SimTime::ZERO;
-            match &mut spec.expectation.check {
+            expectation.end = SimTime::ZERO;
+            match &mut expectation.check {
                 Check::Metric(check) => {
                     if let Window::Reduced { from, .. } = &mut check.window {
                         shift(from);
@@ -203,13 +200,13 @@ impl Served {
                     }
                 }
                 Check::Event(check) => check.first_at.iter_mut().for_each(|it| shift(&mut it.0)),
-                Check::Log { .. } | Check::No(_) => {}
+                Check::Limit(limit) => {
+                    shift(&mut limit.from);
+                    shift(&mut limit.to);
+                }
+                Check::Log { .. } | Check::No { .. } => {}
             }
-            if let Some(limit) = &mut spec.limit {
-                shift(&mut limit.from);
-                shift(&mut limit.to);
-            }
-            spec
+            expectation
         };
         self.specs.iter().cloned().map(shifted).collect()
     }
@@ -268,9 +265,11 @@ impl Scenario {
             .served
             .iter_mut()
             .flat_map(|served| &mut Arc::make_mut(served).specs);
-        specs
-            .filter(|spec| !spec.forbidden.is_empty())
-            .for_each(|spec| spec.only = real);
+        for expectation in specs {
+            if let Check::No { only, .. } = &mut expectation.check {
+                *only = real;
+            }
+        }
         self
     }
 
@@ -310,25 +309,18 @@ fn give_way(config: &mut Config, producer: ProducerIndex) {
 }
 
 /// Whether the expectation can be judged from what brokers observe.
-fn applies(spec: &Spec, real: ProducerIndex, setup: &Setup) -> bool {
+fn applies(expectation: &Expectation, real: ProducerIndex, setup: &Setup) -> bool {
     let config = &*setup.config;
-    if let Some(limit) = &spec.limit {
-        let service = setup.focus.service_of(real);
-        return limit.kind == LimitKind::MaxLag
-            || !service.is_none_or(|it| limit.selects(&it.name));
-    }
-    match &spec.expectation.check {
+    match &expectation.check {
         Check::Metric(check) => pattern::expand(&check.path, config)
             .is_ok_and(|metrics| !metrics.iter().any(|it| it.needs_client(real, config))),
-        Check::Event(check) => match (check.producer, &spec.options.producers, &check.event) {
+        Check::Event(check) => match (check.producer, &check.producers, &check.event) {
             (Some(producer), ..) => producer != real,
             (_, Some(names), _) => {
                 !text::pattern::matches(names, &config.producers[real.index()].name)
             }
             (.., EventKind::Exception(_)) => false,
-            (.., EventKind::Fact(name)) => {
-                !FactKind::from_name(name).is_some_and(FactKind::is_about_producers)
-            }
+            (.., EventKind::Fact(kind)) => !kind.is_about_producers(),
         },
         Check::Log { partition, .. } => {
             let own = &config.producers[real.index()];
@@ -339,7 +331,11 @@ fn applies(spec: &Spec, real: ProducerIndex, setup: &Setup) -> bool {
                 .map(|it| &*config.topics[it.topic.index()].name);
             own.script.is_empty() && topics.all(|it| Some(it) != topic)
         }
-        Check::No(_) => spec.forbidden.iter().all(|it| is_seen_by_brokers(*it)),
+        Check::No { outcomes, .. } => outcomes.iter().all(|it| is_seen_by_brokers(*it)),
+        Check::Limit(limit) => {
+            let service = setup.focus.service_of(real);
+            limit.kind == LimitKind::MaxLag || !service.is_none_or(|it| limit.selects(&it.name))
+        }
     }
 }
 

@@ -252,7 +252,7 @@ impl Session {
         let finding = triage
             .findings
             .iter()
-            .find(|it| Some(it.symptom) == warning.kind().map(Symptom::Warning))?;
+            .find(|it| it.symptom == Symptom::Warning(warning.kind))?;
         Some(self.advice(
             finding,
             finding.part_of(warning.subject)?,

@@ -4,8 +4,8 @@
 use super::Session;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom, SymptomPart, Triage};
 use crate::insight::diagnosis::warning::Subject;
-use crate::insight::observation::metrics::metric::{GroupFigure, Metric, OwnFigure};
 use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::metrics::{GroupMetric, Metric, OwnMetric};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A delay or lag is at its height from this share of its peak on. The peak itself is often the
@@ -82,11 +82,11 @@ impl Session {
             }
             // The delay lasts until the backlog has drained, which is after `send()` recovers.
             (Symptom::Unsent, Subject::Producer(it)) => {
-                let waits = self.insight.own_series(it, OwnFigure::TrueWaitShare);
+                let waits = self.insight.own_series(it, OwnMetric::TrueWaitShare);
                 waits.and_then(|it| near_peak(it).last())
             }
             (_, Subject::Group(it)) => {
-                let lag = self.insight.series(Metric::Group(it, GroupFigure::Lag));
+                let lag = self.insight.series(Metric::group(it, GroupMetric::Lag));
                 lag.and_then(|it| near_peak(it).next())
             }
             (Symptom::Records(_), _) => Some((part.last - MARGIN).max(part.first + MARGIN)),

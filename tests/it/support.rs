@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use kdrill::insight::diagnosis::why::{Question, why};
 use kdrill::insight::verdict::expect::judge::Outcome;
-use kdrill::report::{self, Format, Report};
+use kdrill::report::{Format, Report};
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::Progress;
@@ -95,10 +95,7 @@ pub fn assert_kept(session: &Session) {
 
 /// The text report.
 pub fn report_of(session: &Session) -> String {
-    report::render(
-        &[report::Outcome::Ran(Box::new(Report::of(session)))],
-        Format::Text,
-    )
+    Report::of(session).render(Format::Text)
 }
 
 /// A scenario at its start, with the keys that only `scenario::open` keeps.

@@ -13,18 +13,6 @@ use super::Side;
 
 /// The version of the JSON format.
 const FORMAT: u32 = 1;
-/// Report fields that are not compared: those that identify the run, and the event and key lists.
-const LEFT_OUT: [&str; 9] = [
-    "format",
-    "scenario",
-    "title",
-    "seed",
-    "version",
-    "digest",
-    "happenings",
-    "keys",
-    "simulated_seconds",
-];
 
 /// Two runs and their differences.
 #[derive(Clone, Debug)]
@@ -115,9 +103,8 @@ fn of_side(side: &Side) -> Value {
 
 /// The report's comparable values as a tree. Lists of named items become objects keyed by name.
 fn figures_of(side: &Side) -> Value {
-    let mut value = serde_json::to_value(&side.report).unwrap_or(Value::Null);
+    let mut value = side.report.compared_values();
     if let Value::Object(fields) = &mut value {
-        fields.retain(|key, _| !LEFT_OUT.contains(&key.as_str()));
         for list in fields.values_mut().filter(|value| value.is_array()) {
             *list = by_name(list.take());
         }

@@ -2,7 +2,7 @@
 //! settings to one of them.
 
 use crate::explain::{self, Diagnosis, Settings};
-use crate::insight::diagnosis::warning::{Warning, WarningKind};
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::diagnosis::why::Harm;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::version::KafkaVersion;
@@ -212,12 +212,7 @@ impl Trial {
             key_moment: session.key_condition_met(),
             first_warning: insight.warnings().all().iter().map(|it| it.first).min(),
             harms: insight.diagnoses().all().iter().map(|it| it.harm).collect(),
-            warnings: insight
-                .warnings()
-                .all()
-                .iter()
-                .filter_map(Warning::kind)
-                .collect(),
+            warnings: insight.warnings().all().iter().map(|it| it.kind).collect(),
         })
     }
 

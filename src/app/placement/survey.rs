@@ -105,10 +105,7 @@ pub(super) fn survey(setting: &Setting<'_>) -> Result<Host, String> {
     let obstacle = warnings
         .active()
         .filter(|it| matches!(it.subject, Subject::Producer(_)))
-        .min_by_key(|it| {
-            it.kind()
-                .is_none_or(|kind| kind.definition().cause.is_empty())
-        });
+        .min_by_key(|it| it.kind.definition().cause.is_empty());
     Ok(Host {
         obstacle: obstacle.map(|it| it.text.clone()),
         producer_rates: acked

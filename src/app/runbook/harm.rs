@@ -9,9 +9,8 @@ use super::report::{Checked, Effects, Played};
 use super::run::{Damage, JUDGING, Run, SETTLING, Trouble, owner};
 use crate::app::{refuse, rendered};
 use crate::compact::SortedSet;
-use crate::insight::verdict::expect::expectation::Check;
+use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::insight::verdict::expect::spec::Spec;
 use crate::os::{Exit, interrupt};
 use crate::rehearsal::handover::{Handover, Standing};
 use crate::rehearsal::script::ScriptLine;
@@ -67,12 +66,12 @@ fn unsimulated(session: &Session) -> Vec<String> {
 }
 
 /// Whether an expectation is a user's limit, and no description of what the fault does.
-fn is_limit(spec: &Spec) -> bool {
+fn is_limit(spec: &Expectation) -> bool {
     !spec.is_lesson
-        && match &spec.expectation.check {
+        && match &spec.check {
             Check::Event(check) => check.at_least == 0,
             Check::Log { .. } => false,
-            Check::Metric(_) | Check::No(_) => true,
+            Check::Metric(_) | Check::No { .. } | Check::Limit(_) => true,
         }
 }
 

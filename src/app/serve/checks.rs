@@ -15,11 +15,7 @@ use crate::text::strings::listed;
 const NAMED_MAX: usize = 4;
 
 fn inconclusive(name: &str, observed: String) -> Expected {
-    Expected {
-        name: name.to_owned(),
-        held: None,
-        observed,
-    }
+    Expected::new(name, None, observed)
 }
 
 fn start_of(session: &Session) -> TimelineStart {
@@ -72,14 +68,13 @@ pub(super) fn add(
 ) {
     let has_started = session.simulation().timeline_start().is_some();
     for expected in all.iter_mut().filter(|_| !has_started) {
-        expected.held = None;
-        expected.observed = never_started(session);
+        *expected = inconclusive(&expected.name, never_started(session));
     }
-    all.extend(status.map(|status| Expected {
-        name: COMMAND_SUCCEEDS.to_owned(),
-        held: Some(status.success()),
-        observed: status.to_string(),
-    }));
+    all.extend(
+        status.map(|status| {
+            Expected::new(COMMAND_SUCCEEDS, Some(status.success()), status.to_string())
+        }),
+    );
     if let Some(unplayed) = unplayed {
         all.push(unplayed);
     } else if !has_started {

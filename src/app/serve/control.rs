@@ -14,13 +14,13 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::Duration;
 
-use super::{checks, render_report};
+use super::checks;
 use crate::app::refuse;
 use crate::command::{CommandProblem, Kind};
 use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::Exit;
 use crate::report::serve::http::{self, Response, Status};
-use crate::report::{Format, Report, Verbosity};
+use crate::report::{Format, Report};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::simulation::settling::Unsettled;
@@ -225,10 +225,5 @@ fn report_so_far(session: &Session, server: &Server) -> Response {
     server.finish(&mut copy);
     let mut report = Report::of(&copy);
     checks::add(&mut report.expectations, &copy, None, unplayed);
-    Response::json(render_report(
-        report,
-        &copy,
-        Format::Json,
-        Verbosity::Verbose,
-    ))
+    Response::json(report.render(Format::Json))
 }

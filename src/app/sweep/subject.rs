@@ -10,7 +10,7 @@ use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{MEASURES, Outcome, Record, Verdict};
 use crate::app::rendered;
-use crate::insight::observation::metrics::{MetricId, path, pattern};
+use crate::insight::observation::metrics::{Metric, path, pattern};
 use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge;
 use crate::os::{input, interrupt, print_error};
@@ -78,10 +78,7 @@ impl Subject {
             metrics = HARM.map(str::to_owned).to_vec();
         }
         if is_moved && !valid.expectations.is_empty() {
-            let names = valid
-                .expectations
-                .iter()
-                .map(|it| escaped(&it.expectation.name));
+            let names = valid.expectations.iter().map(|it| escaped(&it.name));
             let names = names.collect::<Vec<_>>().join("; ");
             print_error(&format!(
                 "note: `held` checks only these expectations: {names}"
@@ -235,7 +232,7 @@ impl Subject {
         for text in wanted {
             let (written, reduction) = split_reduction(text);
             let expand = |loaded: &Scenario| {
-                let describe = |it: MetricId| {
+                let describe = |it: Metric| {
                     let unit = it.definition().unit.symbol().to_owned();
                     (format!("{}{reduction}", it.path(&loaded.config)), unit)
                 };

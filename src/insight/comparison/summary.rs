@@ -9,8 +9,8 @@ use crate::insight::observation::measure::{Measure, Pair};
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
 use crate::insight::observation::metrics::registry::consumer::{consumed, total_unread};
 use crate::insight::observation::names;
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::insight::verdict::expect::spec::Spec;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
@@ -37,8 +37,8 @@ pub(crate) struct Summary {
     config: Arc<Config>,
     /// By measure.
     values: Vec<Vec<(Subject, Option<f64>)>>,
-    pub(super) specs: Arc<[Spec]>,
-    /// For each of `specs`.
+    pub(super) expectations: Arc<[Expectation]>,
+    /// For each of `expectations`.
     pub(super) outcomes: Vec<Outcome>,
     pub(super) is_over: bool,
 }
@@ -50,7 +50,7 @@ impl Summary {
         let mut summary = Self {
             config: Arc::clone(simulation.shared_config()),
             values: vec![Vec::new(); Measure::ALL.len()],
-            specs: Arc::clone(insight.judge.specs()),
+            expectations: Arc::clone(insight.judge.expectations()),
             outcomes: judgements.map(|it| it.outcome).collect(),
             is_over: simulation.end() <= simulation.now(),
         };

@@ -13,11 +13,11 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    pub(crate) fn of_warning(warning: &Warning) -> Option<Self> {
-        Some(Self {
-            kind: warning.kind()?,
+    pub(crate) const fn of_warning(warning: &Warning) -> Self {
+        Self {
+            kind: warning.kind,
             subject: warning.subject,
-        })
+        }
     }
 
     pub(crate) fn of_symptom(symptom: &Symptom, config: &Config) -> Option<Self> {

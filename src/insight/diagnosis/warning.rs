@@ -50,7 +50,7 @@ pub(crate) use history::History;
 pub(crate) use kind::Total;
 #[cfg(test)]
 pub(crate) use kind::reference;
-pub(crate) use table::WarningKind;
+pub use table::WarningKind;
 
 /// The maximum number of warnings kept.
 pub const WARNINGS_MAX: usize = 1_024;
@@ -65,12 +65,10 @@ pub enum Standing {
 }
 
 /// A warning that has been raised for one subject.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub struct Warning {
-    /// The warning's name, such as `buffer-bound`.
-    pub name: &'static str,
-    /// A plural phrase to follow a count: "producers are buffer-bound".
-    pub summary: &'static str,
+    /// What is wrong.
+    pub kind: WarningKind,
     /// The entity that it is about.
     pub subject: Subject,
     /// The latest message, without a full stop.
@@ -81,6 +79,9 @@ pub struct Warning {
     pub last: SimTime,
     /// Whether it holds now.
     pub standing: Standing,
+    /// The length of the headline in `text`.
+    headline_bytes: usize,
+    pub(crate) history: History,
 }
 
 impl Warning {
@@ -94,9 +95,9 @@ impl Warning {
         }
     }
 
-    /// `None` only for a warning that a caller constructed with another name.
-    pub(crate) fn kind(&self) -> Option<WarningKind> {
-        self.name.parse().ok()
+    /// The latest text, without its evidence.
+    pub(crate) fn headline(&self) -> &str {
+        &self.text[..self.headline_bytes]
     }
 }
 
@@ -113,17 +114,6 @@ pub enum Scope {
     Groups,
     /// The run as a whole.
     Run,
-}
-
-/// The result of one check for one subject.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// Nothing is wrong.
-    Quiet,
-    /// There is too little data, so the previous result stands.
-    Unsure,
-    /// The warning is raised with this message, which has no full stop.
-    Raised(String),
 }
 
 /// What a check returns unless nothing is wrong.
@@ -198,8 +188,7 @@ impl<'a> Checkup<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Warnings {
     raised: Vec<Warning>,
-    /// In the order of `raised`.
-    histories: Vec<History>,
+
     /// Times that a warning was dropped because [`WARNINGS_MAX`] was reached.
     unlisted: u64,
     /// The whole second of the last checkup.
@@ -210,20 +199,6 @@ impl Warnings {
     /// All warnings, in the order in which they were first raised.
     pub fn all(&self) -> &[Warning] {
         &self.raised
-    }
-
-    pub(crate) fn with_history(&self) -> impl Iterator<Item = (&Warning, &History)> {
-        self.raised.iter().zip(&self.histories)
-    }
-
-    /// The history of the warning at `index` in [`Self::all`].
-    pub(crate) fn history(&self, index: usize) -> &History {
-        &self.histories[index]
-    }
-
-    /// The latest text of the warning at `index`, without its evidence.
-    pub(crate) fn headline(&self, index: usize) -> &str {
-        &self.raised[index].text[..self.histories[index].headline_bytes]
     }
 
     /// The warnings that hold now.
@@ -258,7 +233,7 @@ impl Warnings {
 
     pub(in crate::insight) fn check_kind(&mut self, kind: WarningKind, checkup: &Checkup<'_>) {
         let raised = self.raised.iter().enumerate();
-        let raised = raised.filter(|(_, it)| it.name == kind.name());
+        let raised = raised.filter(|(_, it)| it.kind == kind);
         let known: SortedMap<_, _> = raised.map(|(index, it)| (it.subject, index)).collect();
         for subject in subjects(kind.scope(), checkup.simulation) {
             let checked = kind.check(subject, checkup);
@@ -276,32 +251,30 @@ impl Warnings {
         now: SimTime,
     ) {
         let has_capacity = self.raised.len() < WARNINGS_MAX;
-        let known = index.map(|index| (&mut self.raised[index], &mut self.histories[index]));
-        match (known, checked) {
-            (Some((warning, history)), Some(Checked::Raised(message))) => {
+        match (index.map(|index| &mut self.raised[index]), checked) {
+            (Some(warning), Some(Checked::Raised(message))) => {
                 match warning.standing {
-                    Standing::Active => history.extend(now),
-                    Standing::Past => history.begin(now, &message.text),
+                    Standing::Active => warning.history.extend(now),
+                    Standing::Past => warning.history.begin(now, &message.text),
                 }
-                history.headline_bytes = message.headline_bytes;
+                warning.headline_bytes = message.headline_bytes;
                 warning.text = message.text;
                 warning.last = now;
                 warning.standing = Standing::Active;
             }
-            (Some((warning, _)), None) => warning.standing = Standing::Past,
+            (Some(warning), None) => warning.standing = Standing::Past,
             (None, Some(Checked::Raised(message))) if has_capacity => {
                 let mut history = History::default();
                 history.begin(now, &message.text);
-                history.headline_bytes = message.headline_bytes;
-                self.histories.push(history);
                 self.raised.push(Warning {
-                    name: kind.name(),
-                    summary: kind.definition().summary,
+                    kind,
                     subject,
                     text: message.text,
                     first: now,
                     last: now,
                     standing: Standing::Active,
+                    headline_bytes: message.headline_bytes,
+                    history,
                 });
             }
             (None, Some(Checked::Raised(_))) => self.unlisted += 1,

@@ -285,7 +285,7 @@ mod tests {
         let config = Arc::new(config);
         let mut simulation = Simulation::from_setup(&Arc::clone(&config).into());
         let _ = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
-        let mut insight = Insight::from_specs(&config, simulation.focus(), &Arc::default());
+        let mut insight = Insight::new(&config, simulation.focus(), &Arc::default());
         insight.sample(&simulation);
         for &profile in Profile::VARIANTS {
             let mut naming = Naming {

@@ -1,12 +1,12 @@
 //! The metrics of a run: their definitions, path syntax, sampling and time series.
 //!
-//! `registry` defines every metric. A `MetricId` is one definition applied to one `Subject`; paths,
-//! sampling, expectations and exports all work on that. [`metric::Metric`] is its released subset.
+//! `registry` defines every metric. A `Metric` is one definition applied to one `Subject`; paths,
+//! sampling, expectations and exports all work on that.
 
 pub mod inventory;
+mod keyed;
 pub mod latency;
 mod listing;
-pub mod metric;
 pub mod path;
 pub(crate) mod pattern;
 pub mod reading;
@@ -20,4 +20,8 @@ pub(crate) mod transactions;
 pub(crate) use listing::listing;
 #[cfg(test)]
 pub(crate) use listing::reference;
-pub use registry::MetricId;
+pub use registry::Metric;
+pub use registry::cluster::PartitionMetric;
+pub(crate) use registry::cluster::{BrokerMetric, TopicMetric};
+pub(crate) use registry::consumer::GroupMetric;
+pub use registry::producer::OwnMetric;

@@ -3,4 +3,3 @@
 pub mod expectation;
 pub mod judge;
 pub(crate) mod limit;
-pub(crate) mod spec;

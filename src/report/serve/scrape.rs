@@ -7,7 +7,7 @@ use super::targets::{Scraped, Targets};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::observation::exposition::{Kind, Naming, Profile, Role, Target, UP};
 use crate::insight::observation::metrics::registry::Origin;
-use crate::insight::observation::metrics::{MetricId, inventory};
+use crate::insight::observation::metrics::{Metric, inventory};
 use crate::report::Measured;
 use crate::report::openmetrics::{Families, labels};
 use crate::session::Session;
@@ -18,9 +18,11 @@ use crate::sim::time::SimTime;
 pub(super) const PATH: &str = "/metrics";
 /// The path of HTTP service discovery.
 pub(super) const DISCOVERY_PATH: &str = "/targets";
-/// The most metrics served in addition to the sampled ones. Under kdrill's own names, `/metrics`
-/// has as many again from brokers, controllers and `kafka_exporter`.
-const UNSAMPLED_MAX: usize = 4_096;
+/// The most metrics served in addition to the sampled ones.
+const UNSAMPLED_MAX: usize = 8_192;
+/// The most series of brokers, controllers and `kafka_exporter` that `/metrics` adds to those under
+/// kdrill's own names.
+const MERGED_MAX: usize = 4_096;
 
 pub(super) enum Page {
     Metrics(String),
@@ -38,7 +40,7 @@ pub(super) struct Scrape {
     config: Arc<Config>,
     at: SimTime,
     /// All sampled metrics, and those that the registry marks as served; none on call.
-    values: Vec<(MetricId, f64)>,
+    values: Vec<(Metric, f64)>,
     /// Whether [`UNSAMPLED_MAX`] left some out.
     is_limited: bool,
     targets: Arc<Targets>,
@@ -54,12 +56,8 @@ impl Scrape {
         let simulation = session.simulation();
         let config = simulation.shared_config();
         let sampled = insight.sampler().tracked().map(|(metric, _)| metric);
-        // The limit drops added metrics before released ones.
-        let mut unsampled = inventory::select(config, |it| it.is_served && it.is_released)
-            .chain(inventory::select(config, |it| {
-                it.is_served && !it.is_released
-            }))
-            .filter(|&metric| insight.sampler().series_of(metric).is_none());
+        let mut unsampled = inventory::select(config, |it| it.is_served)
+            .filter(|&metric| insight.series(metric).is_none());
         let values = sampled
             .chain(unsampled.by_ref().take(UNSAMPLED_MAX))
             .take_while(|_| !session.is_on_call())
@@ -115,7 +113,7 @@ impl Scrape {
             push(families, (&family.name, family.kind), &own, common, value);
         }
         if scraped.target == Target::Simulator && !self.targets.is_on_call {
-            let role = |it: &MetricId| profile.role(it.scope, it.definition());
+            let role = |it: &Metric| profile.role(it.scope, it.definition());
             let values = self
                 .values
                 .iter()
@@ -141,18 +139,18 @@ impl Scrape {
         more.stable_sort_by_key(|(family, ..)| family.scope);
         let added: Vec<_> = self.naming.added_labels().cloned().collect();
         let common = (Some(self.scenario.as_str()), added.as_slice());
-        for &(family, metric, value) in more.iter().take(UNSAMPLED_MAX) {
+        for &(family, metric, value) in more.iter().take(MERGED_MAX) {
             let own = metric.labels(&self.targets.config);
             push(families, (&family.name, family.kind), &own, common, value);
         }
-        let is_limited = self.is_limited || more.len() > UNSAMPLED_MAX;
+        let is_limited = self.is_limited || more.len() > MERGED_MAX;
         self.push_values(families, self.values.iter(), is_limited, common);
     }
 
     fn push_values<'a>(
         &self,
         families: &mut Families,
-        values: impl Iterator<Item = &'a (MetricId, f64)>,
+        values: impl Iterator<Item = &'a (Metric, f64)>,
         is_limited: bool,
         common: Common<'_>,
     ) {
@@ -183,4 +181,34 @@ fn push(
         Measured::new(Some(value)),
         None,
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{self, Overrides, Source};
+    use crate::session::Memory;
+
+    fn is_limited(producers: u32) -> bool {
+        let text = format!(
+            "scenario = {{ title = 'Fleet', duration = '1s' }}
+            cluster = {{ brokers = 1 }}
+            topic = [{{ name = 't', partitions = 1, replication-factor = 1 }}]
+            [[producer]]
+            name = 'app'
+            count = {producers}
+            load = [{{ topic = 't', rate = 1 }}]"
+        );
+        let name = "fleet".to_owned();
+        let scenario = scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap();
+        let session = Session::open(scenario, Memory::ForwardsOnly);
+        Scrape::of(&session, session.naming().clone(), None).is_limited
+    }
+
+    #[test]
+    fn only_a_large_fleet_reaches_the_limit_on_unsampled_series() {
+        // Each producer has about 100.
+        assert!(!is_limited(60));
+        assert!(is_limited(120));
+    }
 }

@@ -3,7 +3,7 @@
 use strum::VariantNames;
 
 use super::{DURATION, Field, Kind, SHARE, TableSpec, default, optional};
-use crate::insight::verdict::expect::spec::Across;
+use crate::insight::verdict::expect::expectation::Across;
 
 /// Any finite bound.
 pub(super) const ANY: Kind = Kind::Number(-1e300, 1e300);

@@ -35,7 +35,7 @@ pub(super) fn lower(
     }
     let choices = table.tables("choice").into_iter().filter_map(|it| {
         let fields = it.table("expect")?;
-        let mut specs = expect::specs(world, &fields, config);
+        let mut specs = expect::of_table(world, &fields, config);
         if specs.len() > 1 {
             world.problem(Problem::new("a choice has one expectation").at(fields.span, ""));
         }

@@ -7,10 +7,9 @@ use crate::command::units::show_duration;
 use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::verdict::expect::expectation::{
-    Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
+    Across, Bound, Check, EventCheck, EventKind, Expectation, MetricCheck, Reduce, Window,
 };
 use crate::insight::verdict::expect::limit::LimitKind;
-use crate::insight::verdict::expect::spec::{Across, Options, Spec, event_kinds};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
@@ -42,25 +41,33 @@ const FORMS: [(&str, &[&str]); 4] = [
     ("no", &[]),
 ];
 
-pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
+pub(super) fn expectations(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    config: &Config,
+) -> Vec<Expectation> {
     let mut list = Vec::new();
     for (table, fields) in root.tables("expect").iter().enumerate() {
         if world.diagnostics.is_full() {
             break;
         }
-        let specs = specs(world, fields, config).into_iter();
-        list.extend(specs.map(|spec| Spec { table, ..spec }));
+        let expectations = of_table(world, fields, config).into_iter();
+        list.extend(expectations.map(|it| Expectation { table, ..it }));
     }
     list
 }
 
 /// The expectations of one table: its limits and its `no` list, or else its one check.
-pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<Spec> {
-    let mut specs = limit::specs(world, fields, config);
+pub(super) fn of_table(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    config: &Config,
+) -> Vec<Expectation> {
+    let mut expectations = limit::of_table(world, fields, config);
     if !limit::has_any(fields) {
-        specs.extend(single(world, fields, config));
+        expectations.extend(single(world, fields, config));
     } else if fields.has("no") {
-        specs.push(no_check(world, fields));
+        expectations.push(no_check(world, fields));
     }
 
     let is_lesson = fields.table.entries.iter().all(|entry| {
@@ -68,52 +75,42 @@ pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config)
         let mut spans = items.map(|it| it.span).chain([entry.node.span]);
         spans.all(|it| matches!(world.sources.location(it.source), Location::Library(_)))
     });
-    let has_several = specs.len() > 1;
-    for spec in &mut specs {
-        spec.end = world.end;
-        spec.is_lesson = is_lesson;
+    let has_several = expectations.len() > 1;
+    for expectation in &mut expectations {
+        expectation.end = world.end;
+        expectation.is_lesson = is_lesson;
         if let Some(name) = fields.text("name") {
-            let own = &mut spec.expectation.name;
+            let own = &mut expectation.name;
             *own = if has_several {
                 format!("{name}: {own}")
             } else {
                 name.to_owned()
             };
-            spec.unnamed_subject = None;
+            expectation.unnamed_subject = None;
         }
     }
-    specs
+    expectations
 }
 
-fn single(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Spec> {
-    let mut options = Options::default();
-    let named = |(name, check)| Spec::new(Expectation { name, check });
-    let mut spec = match form(world, fields, &FORMS, &["name"])? {
-        "metric" => named(metric_check(world, fields, config, &mut options)?),
+fn single(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<Expectation> {
+    let (name, check) = match form(world, fields, &FORMS, &["name"])? {
+        "metric" => metric_check(world, fields, config)?,
         "event" => {
-            let (name, check) = event_check(world, fields, &mut options)?;
+            let (name, check) = event_check(world, fields)?;
             if let Some((key, reason)) = never_matches(&check, fields.has("producer"), config) {
                 let note = Problem::new("no event can match this expectation");
                 world.diagnostics.note(note.at(fields.span_of(key), reason));
             }
-            named((name, Check::Event(check)))
+            (name, Check::Event(check))
         }
-        "log" => named(log_check(world, fields, config)?),
-        _ => no_check(world, fields),
+        "log" => log_check(world, fields, config)?,
+        _ => return Some(no_check(world, fields)),
     };
-
     let subject = fields.text("metric").or(fields.text("event"));
-    spec.unnamed_subject = subject.map(str::to_owned);
-    spec.options = options;
-    spec.is_last_by_default = !fields.has("at") && !fields.has("reduce");
-    spec.ignores_from = fields.has("from") && !fields.has("reduce");
-    if spec.ignores_from {
-        let note = Problem::new("without `reduce`, only the last sample counts");
-        let note = note.at(fields.span_of("from"), "earlier samples are not checked");
-        let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
-        world.diagnostics.note(note.hint(hint));
-    }
-    Some(spec)
+    Some(Expectation {
+        unnamed_subject: subject.map(str::to_owned),
+        ..Expectation::new(name, check)
+    })
 }
 
 /// Which of `forms` a table uses. Reports keys that are neither its own nor `common`.
@@ -167,20 +164,29 @@ fn metric_check(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     config: &Config,
-    options: &mut Options,
 ) -> Option<(String, Check)> {
     let path = fields.text("metric")?;
     let selection = metric::select(world, fields, config, Across::All)?;
-    options.across = selection.across;
+
     let (window, when) = window(world, fields)?;
     let (bound, what) = bound(world, fields)?;
+    let ignores_from = fields.has("from") && !fields.has("reduce");
+    if ignores_from {
+        let note = Problem::new("without `reduce`, only the last sample counts");
+        let note = note.at(fields.span_of("from"), "earlier samples are not checked");
+        let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
+        world.diagnostics.note(note.hint(hint));
+    }
     let sentence = format!("{} {when} {what}", selection.description);
     Some((
         sentence,
         Check::Metric(MetricCheck {
             path: path.to_owned(),
+            across: selection.across,
             window,
             bound,
+            ignores_from,
+            is_last_by_default: !fields.has("at") && !fields.has("reduce"),
         }),
     ))
 }
@@ -284,7 +290,6 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
 pub(super) fn event_check(
     world: &mut World<'_>,
     fields: &Fields<'_>,
-    options: &mut Options,
 ) -> Option<(String, EventCheck)> {
     let has = |key| fields.spec.field(key).is_some() && fields.has(key);
     let name = fields.text("event")?;
@@ -292,30 +297,35 @@ pub(super) fn event_check(
         .strip_prefix("org.apache.kafka.common.errors.")
         .unwrap_or(name);
     let subclass = SUBCLASSES.into_iter().find(|it| it.0 == simple_name);
-    options.subclass = subclass.map(|it| it.0);
+
     let event = match subclass {
         Some((_, class)) => EventKind::Exception(class.into()),
         None => event(world, name, fields)?,
     };
     let mut sentence = name.to_owned();
-    let producer = match fields.text("producer") {
+    let (producer, producers) = match fields.text("producer") {
         Some(name) => {
             append(&mut sentence, format_args!(" at {name}"));
             let first = producer(world, name, fields)?;
-            options.producers = name.contains('*').then(|| name.to_owned());
-            options.producers.is_none().then_some(first)
+            if name.contains('*') {
+                (None, Some(name.to_owned()))
+            } else {
+                (Some(first), None)
+            }
         }
-        None => None,
+        None => (None, None),
     };
-    if has("message") {
+    let message = if has("message") {
         let message = fields.text("message")?;
         if message.is_empty() {
             let problem = Problem::new("`message` is empty");
             world.problem(problem.at(fields.span_of("message"), "omit it to match any message"));
         }
         append(&mut sentence, format_args!(" matching \"{message}\""));
-        options.message = Some(message.to_owned());
-    }
+        Some(message.to_owned())
+    } else {
+        None
+    };
     let first_at = if has("first-at") {
         let at = world.moment(fields, "first-at")?;
         let within = fields.duration("within").unwrap_or(SimSpan::ZERO);
@@ -339,7 +349,10 @@ pub(super) fn event_check(
         sentence,
         EventCheck {
             event,
+            subclass: subclass.map(|it| it.0),
             producer,
+            producers,
+            message,
             first_at,
             at_least,
             at_most,
@@ -354,9 +367,9 @@ fn never_matches(
     config: &Config,
 ) -> Option<(&'static str, &'static str)> {
     match &check.event {
-        EventKind::Fact(name) => FactKind::from_name(name)
-            .filter(|it| has_producer && !it.has_producer() && !matches!(it, FactKind::Symptom(_)))
-            .map(|_| ("producer", "events of this kind belong to no producer")),
+        EventKind::Fact(FactKind::Symptom(_)) => None,
+        EventKind::Fact(kind) => (has_producer && !kind.has_producer())
+            .then_some(("producer", "events of this kind belong to no producer")),
         EventKind::Exception(class) => {
             let is_java = matches!(class, ErrorClass::Java(_));
             let is_candidate = |it: &ProducerIndex| check.producer.is_none_or(|only| only == *it);
@@ -374,9 +387,10 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
     if let Some(class) = ErrorClass::from_name(name) {
         return Some(EventKind::Exception(class));
     }
-    if event_kinds().any(|kind| kind == name) {
-        return Some(EventKind::Fact(name.to_owned()));
+    if let Some(kind) = FactKind::from_name(name) {
+        return Some(EventKind::Fact(kind));
     }
+    let event_kinds = || FactKind::all().map(FactKind::name);
     let near = nearest(
         name,
         event_kinds()
@@ -473,7 +487,7 @@ fn log_check(
     Some((format!("the log of {partition}"), check))
 }
 
-fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
+fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Expectation {
     if fields
         .node("no")
         .and_then(Node::as_array)
@@ -483,5 +497,5 @@ fn no_check(world: &mut World<'_>, fields: &Fields<'_>) -> Spec {
         world.diagnostics.note(note.at(fields.span_of("no"), ""));
     }
     let words = fields.texts("no").into_iter();
-    Spec::forbidding(words.filter_map(RecordOutcome::named).collect())
+    Expectation::forbidding(words.filter_map(RecordOutcome::named).collect(), None)
 }

@@ -1,12 +1,10 @@
 //! Resolves `[scenario] focus`, the clients that are simulated exactly, and rejects expectations
 //! about clients outside it.
 
-use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::metrics::pattern;
 use crate::insight::observation::metrics::subject::Subject;
-use crate::insight::verdict::expect::expectation::{Check, EventKind};
+use crate::insight::verdict::expect::expectation::{Check, EventKind, Expectation};
 use crate::insight::verdict::expect::limit::LimitKind;
-use crate::insight::verdict::expect::spec::Spec;
 use crate::rehearsal::playbook::Playbook;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -80,13 +78,18 @@ fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
 
 /// A background service has no client metrics and no record outcomes, so an expectation on them
 /// could only hold by mistake.
-pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec], setup: &Setup) {
+pub(super) fn check(
+    world: &mut World<'_>,
+    tables: &[Fields<'_>],
+    expectations: &[Expectation],
+    setup: &Setup,
+) {
     if !setup.focus.is_partial() {
         return;
     }
-    for spec in specs {
-        let fields = &tables[spec.table];
-        if let Some((key, name)) = background_client(spec, setup) {
+    for expectation in expectations {
+        let fields = &tables[expectation.table];
+        if let Some((key, name)) = background_client(expectation, setup) {
             let label = format!("this includes `{name}`, which is not simulated");
             world.problem(
                 Problem::new("an expectation is outside the focus")
@@ -100,7 +103,10 @@ pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec]
 }
 
 /// A background service or group that an expectation is about, and the key that says so.
-fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str, &'a str)> {
+fn background_client<'a>(
+    expectation: &Expectation,
+    setup: &'a Setup,
+) -> Option<(&'static str, &'a str)> {
     let config = &*setup.config;
     let focus = &setup.focus;
     let mut services = focus.background_services();
@@ -109,12 +115,7 @@ fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str,
         .next()
         .map(|it| it.name.as_str());
     let name_of = |host| focus.background_name(host, config);
-    if let Some(limit) = &spec.limit {
-        // The lag of a background group is measured too.
-        let found = services.find(|it| limit.kind != LimitKind::MaxLag && limit.selects(&it.name));
-        return Some((limit.kind.key(), &found?.name));
-    }
-    Some(match &spec.expectation.check {
+    Some(match &expectation.check {
         Check::Metric(check) => {
             let metrics = pattern::expand(&check.path, config).ok()?;
             let name = metrics.iter().find_map(|it| match it.subject {
@@ -123,7 +124,7 @@ fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str,
             });
             ("metric", name?)
         }
-        Check::Event(check) => match (check.producer, &spec.options.producers) {
+        Check::Event(check) => match (check.producer, &check.producers) {
             (Some(producer), _) => ("producer", name_of(Peer::Producer(producer))?),
             (None, Some(names)) => {
                 let mut matching = config.producer_indices();
@@ -144,15 +145,19 @@ fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str,
             });
             ("log", &*writer?.name)
         }
-        Check::No(_) => ("no", any?),
+        Check::No { .. } => ("no", any?),
+        // The lag of a background group is measured too.
+        Check::Limit(limit) if limit.kind == LimitKind::MaxLag => return None,
+        Check::Limit(limit) => (
+            limit.kind.key(),
+            &services.find(|it| limit.selects(&it.name))?.name,
+        ),
     })
 }
 
 fn is_about_producers(event: &EventKind) -> bool {
     match event {
         EventKind::Exception(_) => true,
-        EventKind::Fact(name) => {
-            FactKind::from_name(name).is_some_and(FactKind::is_about_producers)
-        }
+        EventKind::Fact(kind) => kind.is_about_producers(),
     }
 }

@@ -2,8 +2,8 @@
 
 use super::narration::Filter;
 use super::{World, expect, metric, too_many};
+use crate::insight::verdict::expect::expectation::Across;
 use crate::insight::verdict::expect::judge::gauge::{GaugeSpec, Source};
-use crate::insight::verdict::expect::spec::{Across, Options};
 use crate::scenario::lesson::{Effect, Lesson, Promise, Suggestion};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -116,13 +116,12 @@ fn changes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<(String, String)> 
 }
 
 fn measure(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Option<GaugeSpec> {
-    let mut options = Options::default();
     let source = if expect::form(world, fields, &FORMS, &["label"])? == "event" {
-        Source::Event(expect::event_check(world, fields, &mut options)?.1)
+        Source::Event(expect::event_check(world, fields)?.1)
     } else {
         let path = fields.text("metric")?.to_owned();
-        options.across = metric::select(world, fields, config, Across::All)?.across;
-        if path.contains('*') && !options.across.is_aggregate() {
+        let across = metric::select(world, fields, config, Across::All)?.across;
+        if path.contains('*') && !across.is_aggregate() {
             let problem = Problem::new("a measure needs one value, but `metric` has a `*`");
             let label = "set `across` to sum, min, max or mean";
             world.problem(problem.at(fields.span_of("metric"), label));
@@ -131,11 +130,10 @@ fn measure(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Optio
             let problem = Problem::new("a window needs `reduce`");
             world.problem(problem.at(fields.span, "add `reduce`, or use `at`"));
         }
-        Source::Metric(path, expect::window(world, fields)?.0)
+        Source::Metric(path, across, expect::window(world, fields)?.0)
     };
     Some(GaugeSpec {
         label: one_line(world, fields, "label")?,
         source,
-        options,
     })
 }

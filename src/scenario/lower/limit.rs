@@ -6,9 +6,8 @@ use super::{World, expect};
 use crate::command::units::show_duration;
 use crate::compact::push_new;
 use crate::insight::observation::names;
-use crate::insight::verdict::expect::expectation::Window;
+use crate::insight::verdict::expect::expectation::{Check, Expectation, Window};
 use crate::insight::verdict::expect::limit::{Limit, LimitKind};
-use crate::insight::verdict::expect::spec::Spec;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::written;
@@ -29,7 +28,11 @@ pub(super) fn has_any(fields: &Fields<'_>) -> bool {
     kinds(fields).next().is_some()
 }
 
-pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<Spec> {
+pub(super) fn of_table(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    config: &Config,
+) -> Vec<Expectation> {
     if !has_any(fields) || !check_keys(world, fields) {
         return Vec::new();
     }
@@ -39,7 +42,7 @@ pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config)
     let to = if fields.has("to") { to } else { SimTime::NEVER };
 
     let mut checked = Vec::new();
-    let mut specs = Vec::new();
+    let mut expectations = Vec::new();
     for kind in kinds(fields) {
         if !checked.contains(&kind.selector()) {
             checked.push(kind.selector());
@@ -52,9 +55,9 @@ pub(super) fn specs(world: &mut World<'_>, fields: &Fields<'_>, config: &Config)
             from,
             to,
         });
-        specs.extend(limit.map(|it| named(it, fields)));
+        expectations.extend(limit.map(|it| named(it, fields)));
     }
-    specs
+    expectations
 }
 
 /// Reports the keys that would have no effect on a limit, or on the `no` list beside it.
@@ -142,7 +145,7 @@ fn value(fields: &Fields<'_>, kind: LimitKind) -> Option<f64> {
 }
 
 /// The expectation under its generated name, such as `max-p99 500ms for shop from 10s`.
-fn named(limit: Limit, fields: &Fields<'_>) -> Spec {
+fn named(limit: Limit, fields: &Fields<'_>) -> Expectation {
     let key = limit.kind.key();
     let value = fields.node(key).map(|it| written(&it.value));
     let names = limit.names.as_ref().map(|it| format!(" for {it}"));
@@ -155,8 +158,8 @@ fn named(limit: Limit, fields: &Fields<'_>) -> Spec {
             append(&mut name, format_args!(" {word} {at}"));
         }
     }
-    Spec {
+    Expectation {
         unnamed_subject: Some(format!("{key}{names}")),
-        ..Spec::limiting(name, limit)
+        ..Expectation::new(name, Check::Limit(limit))
     }
 }

@@ -1,8 +1,8 @@
 //! Resolves the `metric` path (with wildcards) and `across` key of a scenario's expectations and
 //! conditions to metric ids.
 
-use crate::insight::observation::metrics::{MetricId, pattern};
-use crate::insight::verdict::expect::spec::Across;
+use crate::insight::observation::metrics::{Metric, pattern};
+use crate::insight::verdict::expect::expectation::Across;
 use crate::scenario::fields::EXPECT;
 use crate::scenario::key_hints;
 use crate::scenario::problem::Problem;
@@ -13,7 +13,7 @@ use super::World;
 
 /// The metrics that a table names.
 pub(super) struct Selection {
-    pub(super) metrics: Vec<MetricId>,
+    pub(super) metrics: Vec<Metric>,
     pub(super) across: Across,
     /// For generated names: `sum of producer.*.record-error-total`.
     pub(super) description: String,

@@ -3,7 +3,7 @@
 
 use crate::command::units::show_duration;
 use crate::insight::diagnosis::warning::{WarningKind, warning_names};
-use crate::insight::verdict::expect::spec::{Across, Options};
+use crate::insight::verdict::expect::expectation::Across;
 use crate::rehearsal::playbook::{
     Alert, Check, Objective, Playbook, Predicate, Purpose, Secrecy, Twist, Victory,
 };
@@ -253,9 +253,8 @@ fn metric(
 }
 
 fn event(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, String)> {
-    let mut options = Options::default();
-    let (words, check) = expect::event_check(world, fields, &mut options)?;
-    Some((Predicate::Event(check, options), words))
+    let (words, check) = expect::event_check(world, fields)?;
+    Some((Predicate::Event(check), words))
 }
 
 fn alert(

@@ -1,7 +1,7 @@
 //! Converts a scenario's `[[topic]]` tables to validated topics: replica placement, start offsets,
 //! settings, and how much log history to keep.
 
-use crate::insight::observation::metrics::metric::{GroupFigure, TopicFigure};
+use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::config;
 use crate::kafka::settings::TopicSettings;
@@ -268,16 +268,10 @@ fn key_patterns(root: Fields<'_>) -> Vec<&str> {
             .text("metric")
             .and_then(|it| it.rsplit_once('.'))
             .unwrap_or_default();
-        if let Some(TopicFigure::SplitKeys | TopicFigure::KeysKeptSplit) =
-            TopicFigure::from_name(metric)
-        {
+        if Scope::Topic.needs_key_history(metric) {
             patterns.extend(subject.strip_prefix("topic."));
         }
-        let is_about_reads = matches!(
-            GroupFigure::from_name(metric),
-            Some(GroupFigure::OutOfOrderReads | GroupFigure::OutOfOrderKeys)
-        );
-        if is_about_reads
+        if Scope::Group.needs_key_history(metric)
             || words.any(|it| {
                 matches!(
                     RecordOutcome::named(it),

@@ -250,7 +250,7 @@ fn unnamed_expectations_get_generated_names() {
     let names: Vec<&str> = scenario
         .expectations
         .iter()
-        .map(|e| e.expectation.name.as_str())
+        .map(|e| e.name.as_str())
         .collect();
     assert_eq!(
         names,
@@ -261,7 +261,7 @@ fn unnamed_expectations_get_generated_names() {
             "no duplicate or reorder",
         ]
     );
-    let Check::Metric(metric) = &scenario.expectations[0].expectation.check else {
+    let Check::Metric(metric) = &scenario.expectations[0].check else {
         panic!()
     };
     assert_eq!(metric.window, Window::At(SimTime::from_seconds(30)));

@@ -67,7 +67,7 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
         };
         let mut specs = written.iter().flat_map(|it| it.expectations.iter());
         let name = match specs.find(|it| it.table == index) {
-            Some(spec) => format!("\"{}\"", spec.expectation.name),
+            Some(spec) => format!("\"{}\"", spec.name),
             None => format!("expectation {}", index + 1),
         };
         let summary = format!("{name} is left out");

@@ -159,9 +159,8 @@ impl Findings {
                 causes,
             });
             let all = run.insight().warnings().all().iter().enumerate();
-            let indexes = all.filter_map(|(index, it)| {
-                (it.kind().map(Symptom::Warning) == Some(symptom)).then_some(index)
-            });
+            let indexes = all
+                .filter_map(|(index, it)| (Symptom::Warning(it.kind) == symptom).then_some(index));
             for (index, attribution) in indexes.zip(attributions) {
                 warnings.insert(index, attribution);
             }

@@ -7,7 +7,7 @@ use crate::insight::comparison::{Measure, Summary};
 use crate::insight::diagnosis::triage::{
     Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage,
 };
-use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::diagnosis::why::Diagnosis;
 use crate::insight::measurement::trend::recorder::Buffered;
 use crate::insight::run_summary::RunSummary;
@@ -55,11 +55,7 @@ impl ReplayOutcome {
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
             judgements: insight.judgements().to_vec(),
-            active: insight
-                .warnings()
-                .active()
-                .filter_map(Warning::kind)
-                .collect(),
+            active: insight.warnings().active().map(|it| it.kind).collect(),
             measures,
             leftovers: Vec::new(),
         }

@@ -13,8 +13,8 @@ use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::{Outcome, blind_spots};
-use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::transport::BrokerTransport;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
@@ -159,7 +159,7 @@ impl Outlook {
             short_time(fault.at),
             blind_spots::until(run.now() + horizon(run.simulation.config()))
         );
-        Some(Doubt::so_far(kind, detail).about(&spec.expectation.name))
+        Some(Doubt::so_far(kind, detail).about(&spec.name))
     }
 
     /// Continues the run, if that is expected to take at most `events_max`.
@@ -301,11 +301,11 @@ fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> 
 }
 
 /// The user's upper limits that held, with their indexes.
-fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Spec)> {
+fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Expectation)> {
     // The expectations of a library incident describe its fault.
     let is_users = !run.is_live() && !matches!(run.scenario().origin.source, Source::Embedded(_));
     let judgements = run.insight.judgements();
-    let specs = run.insight.judge().specs().iter().enumerate();
+    let specs = run.insight.judge().expectations().iter().enumerate();
     specs.filter(move |&(index, spec)| {
         is_users
             && !spec.is_lesson
@@ -314,10 +314,10 @@ fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Spec)> {
     })
 }
 
-fn is_about_moving_keys(spec: &Spec, run: &Session) -> bool {
+fn is_about_moving_keys(spec: &Expectation, run: &Session) -> bool {
     let is_about_keys =
         |it: &_| matches!(it, RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead);
-    spec.forbidden.iter().any(is_about_keys) && !run.insight.curves.keys.shares.is_empty()
+    spec.forbidden().iter().any(is_about_keys) && !run.insight.curves.keys.shares.is_empty()
 }
 
 /// A caveat for each limit that held in the run, and does not in its longer `copy`.
@@ -328,7 +328,7 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
         let (claim, detail) = match later.outcome {
             Outcome::Failed => ("fails", format!("{advice} (observed: {})", later.observed)),
             Outcome::Inconclusive if has_harm => ("may fail", advice),
-            Outcome::Held => return later_doubt(run, copy, &spec.expectation.name),
+            Outcome::Held => return later_doubt(run, copy, &spec.name),
             _ => return None,
         };
         let doubt = Doubt {
@@ -340,7 +340,7 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
             claim: format!("{claim} if the run continues"),
             detail,
         };
-        Some(doubt.about(&spec.expectation.name))
+        Some(doubt.about(&spec.name))
     });
     caveats.collect()
 }

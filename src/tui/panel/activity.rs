@@ -105,14 +105,14 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
         let has_just_ended = scene.now().since(warning.last) < ENDED_SPAN;
         if !(is_active(index) || (has_just_ended && !scene.is_expanded()))
             || scene.is_secret()
-            || (scene.is_default_layout() && warning.kind() == Some(AcknowledgedLoss))
+            || (scene.is_default_layout() && warning.kind == AcknowledgedLoss)
             || !scene.shows(Pane::Warnings, || warning.text.clone())
         {
             continue;
         }
         let position = match warning.service(simulation).filter(|_| !scene.is_expanded()) {
             Some(service) => *positions
-                .entry((warning.name, service))
+                .entry((warning.kind, service))
                 .or_insert(groups.len()),
             None => groups.len(),
         };
@@ -139,16 +139,15 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
         };
 
         let lines = match (first.service(simulation), group.len()) {
-            _ if scene.is_expanded() => {
-                warnings::active_lines(theme, (first, warnings.history(group[0])), width)
-            }
-            (Some(service), count @ 2..) => {
-                headline(&format!("{service}: {count} {}", first.summary))
-            }
-            _ if !scene.is_first_to_say(Pane::Warnings, Statement::of_warning(first)) => {
+            _ if scene.is_expanded() => warnings::active_lines(theme, first, width),
+            (Some(service), count @ 2..) => headline(&format!(
+                "{service}: {count} {}",
+                first.kind.definition().summary
+            )),
+            _ if !scene.is_first_to_say(Pane::Warnings, Some(Statement::of_warning(first))) => {
                 return None;
             }
-            _ => headline(warnings.headline(group[0])),
+            _ => headline(first.headline()),
         };
         Some(Block {
             key: RowKey::Warning(group[0]),

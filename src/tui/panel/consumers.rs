@@ -11,8 +11,8 @@ use super::partitions::severity::{LAG_MIN, is_lag_outlier};
 use crate::compact::Sort;
 use crate::insight::diagnosis::why::notes;
 use crate::insight::observation::events::message::count;
-use crate::insight::observation::metrics::metric::{GroupFigure, Metric};
 use crate::insight::observation::metrics::registry::consumer::total_unread;
+use crate::insight::observation::metrics::{GroupMetric, Metric};
 use crate::insight::observation::names;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
 use crate::sim::time::SimSpan;
@@ -249,7 +249,7 @@ fn details(scene: &Scene<'_>, group: &GroupView) -> Vec<String> {
     // One poll() can return many seconds of work, so a shorter window would mislead.
     if let Some((arrivals, window)) = notes::arrivals(group.index, insight)
         && let Some(reads) =
-            scene.recent(Metric::Group(group.index, GroupFigure::ConsumeRate), window)
+            scene.recent(Metric::group(group.index, GroupMetric::ConsumeRate), window)
     {
         let reads = number::rate(reads);
         let arrivals = number::rate(arrivals);

@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
 use crate::insight::comparison::{Change, brief_changes};
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::sim::fact::BrokerState;
@@ -219,7 +219,7 @@ fn of_pane(scene: &Scene<'_>, pane: Pane) -> ComparedValue {
             name: "true wait",
             show: number::ratio,
             value: scene.producer().and_then(|producer| {
-                scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), WAIT_SPAN)
+                scene.recent(Metric::own(producer, OwnMetric::TrueWaitShare), WAIT_SPAN)
             }),
         },
         Pane::Partitions => ComparedValue::count("appended", appended(scene)),

@@ -9,10 +9,10 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::ClientConfig;
-use crate::sim::view::{QueueView, RdkafkaFigure};
+use crate::sim::view::QueueView;
 use crate::text::number;
 use crate::tui::panel::Panel;
 use crate::tui::panel::fill::{self, BufferPanel};
@@ -82,8 +82,8 @@ fn top(scene: &Scene<'_>) -> Option<f64> {
         .messages_max
         .map_or(by_bytes, |it| by_bytes.min(it.into()));
 
-    let metric = Metric::Rdkafka(producer, RdkafkaFigure::Client(RdkafkaMetric::MsgCnt));
-    Some(capacity.max(scene.peak(metric.into())))
+    let metric = Metric::rdkafka(producer, RdkafkaMetric::MsgCnt);
+    Some(capacity.max(scene.peak(metric)))
 }
 
 impl<'a> Queue<'a> {
@@ -94,7 +94,7 @@ impl<'a> Queue<'a> {
         let samples = |metric: Option<Metric>| {
             metric.map_or_else(Vec::new, |metric| scene.samples(metric, cells))
         };
-        let client = |metric| producer.map(|p| Metric::Rdkafka(p, RdkafkaFigure::Client(metric)));
+        let client = |metric| producer.map(|p| Metric::rdkafka(p, metric));
         let metric_of = |kind| producer.map(|producer| Metric::own(producer, kind));
         Self {
             theme: scene.theme(),
@@ -107,8 +107,8 @@ impl<'a> Queue<'a> {
             previous: client(RdkafkaMetric::MsgCnt).map_or_else(Vec::new, |metric| {
                 peaks(scene.previous_samples(metric, cells))
             }),
-            in_flight: samples(metric_of(OwnFigure::InFlightMessages)),
-            reported: samples(metric_of(OwnFigure::ReportedMessages)),
+            in_flight: samples(metric_of(OwnMetric::InFlightMessages)),
+            reported: samples(metric_of(OwnMetric::ReportedMessages)),
             top: scene
                 .other()
                 .iter()

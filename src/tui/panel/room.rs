@@ -5,7 +5,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};
@@ -54,7 +54,7 @@ impl<'a> Room<'a> {
     /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, queue: QueueView, area: Rect) -> Self {
         let producer = scene.producer();
-        let share = producer.map(|producer| Metric::own(producer, OwnFigure::TrueWaitShare));
+        let share = producer.map(|producer| Metric::own(producer, OwnMetric::TrueWaitShare));
         let cells = plot_columns(area, LABEL_CELLS);
         let views = producer.map_or_else(Vec::new, |producer| scene.view(producer).threads);
         let since: Vec<SimTime> = views
@@ -73,7 +73,7 @@ impl<'a> Room<'a> {
             share: share.and_then(|metric| scene.recent(metric, TRUTH_SPAN)),
             waiting: (since.len(), since.iter().min().copied()),
             rates: producer.and_then(|producer| {
-                let loops = scene.last(Metric::own(producer, OwnFigure::LoopRate))?;
+                let loops = scene.last(Metric::own(producer, OwnMetric::LoopRate))?;
                 Some([loops, scene.view(producer).rate_asked])
             }),
             now: scene.now(),

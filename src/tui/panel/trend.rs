@@ -9,11 +9,10 @@ use ratatui::layout::Rect;
 use super::board;
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{self, Space, mean};
-use crate::insight::observation::metrics::MetricId;
-use crate::insight::observation::metrics::metric::{
-    BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure,
-};
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::metrics::subject::Subject;
+use crate::insight::observation::metrics::{BrokerMetric, GroupMetric, OwnMetric, TopicMetric};
 use crate::insight::observation::names;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
@@ -22,22 +21,22 @@ use crate::tui::widget::chart::nice_top;
 /// A narrower pane has no room for a history.
 const WIDTH_MIN: u16 = 60;
 
-const OF_GROUP: [(&str, GroupFigure); 2] = [
-    ("lag", GroupFigure::Lag),
-    ("records/s", GroupFigure::ConsumeRate),
+const OF_GROUP: [(&str, GroupMetric); 2] = [
+    ("lag", GroupMetric::Lag),
+    ("records/s", GroupMetric::ConsumeRate),
 ];
-const OF_PRODUCER: [(&str, OwnFigure); 4] = [
-    ("sent/s", OwnFigure::LoopRate),
-    ("acked/s", OwnFigure::AckRate),
-    ("oldest batch", OwnFigure::OldestBatchAgeMs),
-    ("failed", OwnFigure::RecordsFailed),
+const OF_PRODUCER: [(&str, OwnMetric); 4] = [
+    ("sent/s", OwnMetric::LoopRate),
+    ("acked/s", OwnMetric::AckRate),
+    ("oldest batch", OwnMetric::OldestBatchAgeMs),
+    ("failed", OwnMetric::RecordsFailed),
 ];
 
 /// One metric over time.
 struct Trend {
     subject: String,
     name: String,
-    metric: MetricId,
+    metric: Metric,
 }
 
 /// Draws as many trends of a pane as fit into `area`, and returns their number. A pane beside
@@ -70,7 +69,7 @@ fn of_pane(scene: &Scene<'_>, pane: Pane, space: Space) -> Vec<Plotted> {
         for (it, trend) in all.iter_mut().zip(&trends) {
             it.top = top.unwrap_or(it.top);
             // The same rate as in the table above.
-            if let Some(Metric::Topic(topic, _)) = trend.metric.released() {
+            if let Subject::Topic(topic) = trend.metric.subject {
                 it.current = Some(super::partitions::topic_rate(scene, topic));
             }
         }
@@ -111,7 +110,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         trends.push(Trend {
             subject: subject.to_owned(),
             name: name.to_owned(),
-            metric: metric.into(),
+            metric,
         });
     };
     match (pane, scene.producer()) {
@@ -119,14 +118,14 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         (Pane::Partitions | Pane::Markers | Pane::Ledger, _) if !scene.summary().is_empty() => {}
         (Pane::Partitions, _) => {
             for topic in config.topic_indices() {
-                let metric = Metric::Topic(topic, TopicFigure::RecordsInRate);
+                let metric = Metric::topic(topic, TopicMetric::RecordsInRate);
                 add(names::topic(config, topic), "records/s", metric);
             }
         }
         (Pane::Cluster, _) => {
             for broker in config.broker_indices() {
                 let name = format!("broker {}", names::broker(config, broker));
-                let metric = Metric::Broker(broker, BrokerFigure::AppendRate);
+                let metric = Metric::broker(broker, BrokerMetric::AppendRate);
                 add(&name, "write rate", metric);
             }
         }
@@ -134,7 +133,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             for (what, kind) in OF_GROUP {
                 for group in config.group_indices() {
                     let name = names::group(config, group);
-                    add(name, what, Metric::Group(group, kind));
+                    add(name, what, Metric::group(group, kind));
                 }
             }
         }
@@ -146,10 +145,8 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         }
         (Pane::Expectations, _) => {
             for alert in &scene.session.playbook().alerts {
-                if let Some((id, ..)) = alert.check.metric()
-                    && let Some(metric) = id.released()
-                {
-                    add(&alert.name, id.definition().name, metric);
+                if let Some((id, ..)) = alert.check.metric() {
+                    add(&alert.name, id.definition().name, id);
                 }
             }
         }
@@ -160,12 +157,10 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
 
 impl Trend {
     fn series<'a>(&self, scene: &Scene<'a>) -> Option<&'a Series> {
-        scene.session.insight().sampler().series_of(self.metric)
+        scene.session.insight().series(self.metric)
     }
 
     fn thresholds(&self, scene: &Scene<'_>) -> Vec<f64> {
-        self.metric
-            .released()
-            .map_or_else(Vec::new, |it| scene.thresholds(it))
+        scene.thresholds(self.metric)
     }
 }

@@ -14,7 +14,7 @@ use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::insight::measurement::pipeline::restart_text;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::observation::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::RATE_MAX;
@@ -146,8 +146,8 @@ pub(super) const LABEL_CELLS: u16 = 4;
 impl<'a> Wait<'a> {
     /// Reads the pane's current content.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        const METRIC: ProducerFigure = ProducerFigure::Client(ProducerMetric::BufferpoolWaitRatio);
-        const TRUTH: ProducerFigure = ProducerFigure::Own(OwnFigure::TrueWaitShare);
+        let reported = |it| Metric::client(it, ProducerMetric::BufferpoolWaitRatio);
+        let actual = |it| Metric::own(it, OwnMetric::TrueWaitShare);
         let producer = scene.producer();
         let settings =
             producer.and_then(|it| scene.session.simulation().client_settings(it).java());
@@ -156,14 +156,13 @@ impl<'a> Wait<'a> {
             let simulation = scene.session.simulation();
             simulation.producer_metric(producer, ProducerMetric::BufferpoolWaitRatio)
         });
-        let truth = producer
-            .and_then(|producer| scene.recent(Metric::Producer(producer, TRUTH), TRUTH_SPAN));
+        let truth = producer.and_then(|producer| scene.recent(actual(producer), TRUTH_SPAN));
         let view = producer.map(|producer| scene.view(producer));
         let loads = producer
             .iter()
             .flat_map(|it| &scene.config().producers[it.index()].loads);
         let thread_count = f64::from(loads.map(|it| it.threads).sum::<u32>().max(1));
-        let peak = |kind| producer.map_or(0.0, |it| scene.peak(Metric::Producer(it, kind).into()));
+        let peak = |metric: Option<Metric>| metric.map_or(0.0, |it| scene.peak(it));
 
         Self {
             thread_count,
@@ -185,21 +184,21 @@ impl<'a> Wait<'a> {
                 SimSpan::from_millis(settings.max_block_ms)
             }),
             rates: producer.and_then(|producer| {
-                let loops = scene.last(Metric::own(producer, OwnFigure::LoopRate))?;
+                let loops = scene.last(Metric::own(producer, OwnMetric::LoopRate))?;
                 Some([loops, view.as_ref()?.rate_asked])
             }),
             now: scene.now(),
             window: scene.window(),
             marks: &scene.marks,
-            thresholds: producer.map_or_else(Vec::new, |producer| {
-                scene.thresholds(Metric::Producer(producer, METRIC))
-            }),
-            metric_history: scene.of_producer(METRIC, cells),
-            truth_history: scene.of_producer(TRUTH, cells),
-            top_beside: top_for(peak(METRIC).max(peak(TRUTH) * thread_count)),
-            previous: producer.map_or_else(Vec::new, |it| {
-                scene.previous_samples(Metric::Producer(it, TRUTH), cells)
-            }),
+            thresholds: producer
+                .map_or_else(Vec::new, |producer| scene.thresholds(reported(producer))),
+            metric_history: scene.of_producer(reported, cells),
+            truth_history: scene.of_producer(actual, cells),
+            top_beside: top_for(
+                peak(producer.map(reported)).max(peak(producer.map(actual)) * thread_count),
+            ),
+            previous: producer
+                .map_or_else(Vec::new, |it| scene.previous_samples(actual(it), cells)),
             restart: restart(scene),
             threads: threads::lines(scene),
             first: scene.model.scroll[Pane::Wait.index()],

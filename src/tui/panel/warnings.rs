@@ -58,11 +58,7 @@ impl<'a> Warnings<'a> {
             } else {
                 past_lines
             };
-            lines.extend(wrap(
-                theme,
-                (&all[index], warnings.history(index)),
-                area.width,
-            ));
+            lines.extend(wrap(theme, &all[index], area.width));
             keys.resize(lines.len(), RowKey::Warning(index));
             if lines.len() >= needed {
                 break;
@@ -122,11 +118,8 @@ pub(super) fn page(
     )
 }
 
-pub(super) fn active_lines(
-    theme: &Theme,
-    (warning, history): (&Warning, &History),
-    width: u16,
-) -> Vec<Line<'static>> {
+pub(super) fn active_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+    let history = &warning.history;
     let styles = theme.styles;
     // The text is that of the last check that had enough data, which the panes have moved on from.
     let text = if history.latest().first == warning.last {
@@ -139,11 +132,8 @@ pub(super) fn active_lines(
     text::marked(mark, &text, styles.text.plain, width)
 }
 
-fn past_lines(
-    theme: &Theme,
-    (warning, history): (&Warning, &History),
-    width: u16,
-) -> Vec<Line<'static>> {
+fn past_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+    let history = &warning.history;
     let styles = theme.styles;
     let at = number::moment(warning.last);
     let text = text::visible(&warning.text);

@@ -13,11 +13,9 @@ use std::fmt;
 
 use crate::command::screen::Branch;
 use crate::insight::measurement::history::History;
-use crate::insight::observation::metrics::MetricId;
-use crate::insight::observation::metrics::metric::{
-    Metric, PartitionFigure, ProducerFigure, TopicFigure,
-};
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::series::Bucket;
+use crate::insight::observation::metrics::{PartitionMetric, TopicMetric};
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::settings::JavaProducerSettings;
@@ -92,8 +90,8 @@ pub fn ask_for_series(session: &mut Session) {
         .len()
         .min(TOPICS_SAMPLED_MAX)
     {
-        for kind in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
-            let _requested = session.ask(Metric::Topic(TopicIndex(topic as u16), kind));
+        for kind in [TopicMetric::RecordsInRate, TopicMetric::QueuedBytes] {
+            let _requested = session.track(Metric::topic(TopicIndex(topic as u16), kind));
         }
     }
     let partitions = session.simulation().partitions();
@@ -102,8 +100,8 @@ pub fn ask_for_series(session: &mut Session) {
         .map(PartitionIndex::name)
         .collect();
     for name in names {
-        let metric = Metric::Partition(name, PartitionFigure::BytesInRate);
-        if session.ask(metric).is_err() {
+        let metric = Metric::partition(name, PartitionMetric::BytesInRate);
+        if session.track(metric).is_err() {
             return;
         }
     }
@@ -377,7 +375,7 @@ impl<'a> Scene<'a> {
     pub fn thresholds(&self, of: Metric) -> Vec<f64> {
         let alerts = self.session.playbook().alerts.iter();
         let limits = alerts.flat_map(|alert| match alert.check.metric() {
-            Some((metric, bound, None)) if metric == of.into() => match bound {
+            Some((metric, bound, None)) if metric == of => match bound {
                 Bound::Below(limit) | Bound::Above(limit) | Bound::Equals(limit) => vec![limit],
                 Bound::Between(low, high) => vec![low, high],
             },
@@ -515,8 +513,12 @@ impl<'a> Scene<'a> {
     }
 
     /// [`Self::samples`] of the producer that the scene shows; empty if there is none.
-    pub(crate) fn of_producer(&self, kind: ProducerFigure, cells: u16) -> Vec<Option<Sample>> {
-        let metric = self.producer().map(|it| Metric::Producer(it, kind));
+    pub(crate) fn of_producer(
+        &self,
+        metric: impl FnOnce(ProducerIndex) -> Metric,
+        cells: u16,
+    ) -> Vec<Option<Sample>> {
+        let metric = self.producer().map(metric);
         metric.map_or_else(Vec::new, |it| self.samples(it, cells))
     }
 
@@ -542,9 +544,9 @@ impl<'a> Scene<'a> {
     }
 
     /// A metric's highest sample so far, in this run and in the one that it is compared with.
-    pub(crate) fn peak(&self, metric: MetricId) -> f64 {
+    pub(crate) fn peak(&self, metric: Metric) -> f64 {
         let runs = [self.session].into_iter().chain(self.beside);
-        runs.filter_map(|it| Some(it.insight().sampler().series_of(metric)?.total().max))
+        runs.filter_map(|it| Some(it.insight().series(metric)?.total().max))
             .filter(|it| it.is_finite())
             .fold(0.0, f64::max)
     }

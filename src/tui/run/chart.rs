@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::{Patience, Run};
 use crate::insight::observation::exposition::SIMULATOR_PREFIX;
 use crate::insight::observation::metrics::subject::Subject;
-use crate::insight::observation::metrics::{MetricId, inventory, pattern};
+use crate::insight::observation::metrics::{Metric, inventory, pattern};
 use crate::scenario::view::CHARTED_MAX;
 use crate::session::Session;
 use crate::sim::Progress;
@@ -55,7 +55,7 @@ pub(super) fn command(run: &mut Run, paths: &[String]) -> Result<String, Trouble
     Ok(notice.to_owned())
 }
 
-pub(super) fn is_visible(metric: MetricId, session: &Session) -> bool {
+pub(super) fn is_visible(metric: Metric, session: &Session) -> bool {
     !session.is_on_call() || !metric.definition().prometheus.starts_with(SIMULATOR_PREFIX)
 }
 
@@ -63,7 +63,7 @@ fn resolve(
     paths: &[String],
     session: &Session,
     followed: Option<ProducerIndex>,
-) -> Result<Vec<MetricId>, Trouble> {
+) -> Result<Vec<Metric>, Trouble> {
     let mut metrics = Vec::new();
     for path in paths {
         let found = pattern::expand(path, session.simulation().config());
@@ -90,7 +90,7 @@ fn search(
     text: &str,
     session: &Session,
     followed: Option<ProducerIndex>,
-) -> Result<Option<Vec<MetricId>>, Trouble> {
+) -> Result<Option<Vec<Metric>>, Trouble> {
     let config = session.simulation().config();
     let (subject, name) = text.split_at(text.rfind('.').map_or(0, |dot| dot + 1));
     let of_names = |is_wanted: &dyn Fn(&str) -> bool| -> Vec<_> {
@@ -105,7 +105,7 @@ fn search(
         found = of_names(&|it| contains(name, it));
     }
     let is_followed =
-        |it: &MetricId| followed.is_some_and(|one| it.subject == Subject::Producer(one));
+        |it: &Metric| followed.is_some_and(|one| it.subject == Subject::Producer(one));
     if found.len() > CHARTED_MAX && found.iter().any(is_followed) {
         found.retain(is_followed);
     }

@@ -40,7 +40,7 @@ impl Run {
         if (PRODUCERS_SHOWN_MAX..config.producers.len()).contains(&self.model.producer) {
             for metric in shown_of_producer(config, ProducerIndex(self.model.producer as u16)) {
                 // At the limit, the charts say that they have no data.
-                let _requested = self.session.ask(metric);
+                let _requested = self.session.track(metric);
             }
         }
     }
@@ -111,7 +111,7 @@ impl Run {
             }
             RowKey::Warning(index) => {
                 let warning = insight.warnings().all().get(index)?;
-                (warning.name.to_owned(), About::Warning(warning))
+                (warning.kind.name().to_owned(), About::Warning(warning))
             }
             key @ RowKey::Event(..) => match events::find(&scene, key)?.row.fact {
                 fact if fact.is_aside() => return None,

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::command::pipe::Grep;
 use crate::command::prompt::Mode;
 use crate::insight::diagnosis::triage::Symptom;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::os::output::has_extension;
 use crate::rehearsal::debrief::Debrief;
 use crate::session::replay::offers::Offer;
@@ -65,7 +65,7 @@ pub(crate) struct ViewState {
     pub(crate) topic: Option<TopicIndex>,
     /// The range of producer indices that the producers table is limited to.
     pub(crate) service: Option<(u16, u16)>,
-    pub(crate) charted: Vec<MetricId>,
+    pub(crate) charted: Vec<Metric>,
     pub(crate) logs: LogsView,
     /// What the user did to the log view of the selected partition, in order.
     pub(crate) log_moves: Vec<LogMove>,

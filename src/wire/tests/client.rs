@@ -19,9 +19,8 @@ use kafka_protocol::records::{
 };
 
 use crate::insight::observation::ledger::Tally;
-use crate::report::{Details, Format, Outcome, Report, Verbosity, render_detailed};
+use crate::report::{Format, Report};
 use crate::scenario::{self, Clients, Overrides, Source};
-use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
 use crate::wire::context::text;
@@ -112,13 +111,7 @@ impl Cluster {
     /// Ends the run, and returns its JSON report.
     pub(super) fn report(mut self) -> serde_json::Value {
         self.server.finish(&mut self.session);
-        let outcomes = [Outcome::Ran(Box::new(Report::of(&self.session)))];
-        let text = render_detailed(
-            &outcomes,
-            &[Details::of(&self.session, Budget::NONE)],
-            Format::Json,
-            Verbosity::Verbose,
-        );
+        let text = Report::of(&self.session).render(Format::Json);
         serde_json::from_str(&text).unwrap()
     }
 

@@ -142,7 +142,7 @@ fn check_agreement(name: &str) -> usize {
         );
         for [partition, factor] in &flags {
             let topic = format!("topic `{}` ", topic_of(partition));
-            let mut skews = active().filter(|it| it.name.contains("skew"));
+            let mut skews = active().filter(|it| it.kind.name().contains("skew"));
             assert!(skews.any(|it| it.text.contains(&topic)), "{context}");
             let largest: f64 = title
                 .split(' ')
@@ -200,7 +200,7 @@ fn skew_is_computed_from_the_most_recent_records() {
     assert!(title.starts_with("max/mean 2.00 recently"), "{title}");
     assert!(!pane.contains("× mean"), "{pane}");
     let mut active = stage.run.session.insight().warnings().active();
-    assert!(active.all(|warning| warning.name != "skewed-partitions"));
+    assert!(active.all(|warning| warning.kind.name() != "skewed-partitions"));
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn a_partition_that_catches_up_is_not_hot() {
         load = [{ topic = "events", rate = 300, key = { cycle = 600 } }]"#;
     let stage = of_text(tables, 45.0);
     let mut all = stage.run.session.insight().warnings().all().iter();
-    assert!(all.all(|warning| warning.name != "skewed-partitions"));
+    assert!(all.all(|warning| warning.kind.name() != "skewed-partitions"));
 }
 
 #[test]

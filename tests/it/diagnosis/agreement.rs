@@ -156,7 +156,7 @@ fn of_producer(run: &mut Run, producer: ProducerIndex) -> Option<String> {
     let why = chains.first().map(joined).unwrap_or_default();
     let warnings = run.session.insight().warnings().active().filter(|it| {
         (it.subject, it.last) == (Subject::Producer(producer), run.session.now())
-            && WITH_BOTTLENECK.contains(&it.name)
+            && WITH_BOTTLENECK.contains(&it.kind.name())
             && !it.text.contains("its last error was")
     });
     let warnings: Vec<_> = warnings.map(|it| it.text.as_str()).collect();

@@ -1,7 +1,7 @@
 //! Tests a scenario's expectations: final values, log diffs, wildcards and message matching.
 
 use kdrill::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};
-use kdrill::report::{self, Format, Report};
+use kdrill::report::{Format, Report};
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::{Memory, Session};
 
@@ -146,10 +146,10 @@ fn a_failed_log_is_shown_as_a_diff() {
         "42 trip-9002 committed",
         "+ 43 COMMIT 4001/3",
     ];
-    let outcome = report::Outcome::Ran(Box::new(Report::of(&session)));
+
     for text in [
         report_of(&session),
-        report::render(&[outcome], Format::Junit),
+        Report::of(&session).render(Format::Junit),
     ] {
         let lines: Vec<_> = text.lines().map(str::trim).collect();
         assert!(lines.join("\n").contains(&diff.join("\n")), "{text}");

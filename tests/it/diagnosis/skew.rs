@@ -40,7 +40,7 @@ fn cause(session: &Session) -> Option<&'static str> {
 
 fn warning(session: &Session, name: &str) -> Option<String> {
     let all = session.insight().warnings().all();
-    let found = all.iter().find(|warning| warning.name == name);
+    let found = all.iter().find(|warning| warning.kind.name() == name);
     found.map(|warning| warning.text.clone())
 }
 
@@ -134,7 +134,9 @@ fn a_second_producer_that_ignores_keys_raises_the_mixed_hashing_warning() {
     let late = ignoring.replacen("[[producer.load]]", "start = \"6s\"\n[[producer.load]]", 1);
     let late = run(&(topic(6) + &producer("a", load) + &late));
     let mut warnings = late.insight().warnings().all().iter();
-    let raised = warnings.find(|it| it.name == "mixed-hashing").unwrap();
+    let raised = warnings
+        .find(|it| it.kind.name() == "mixed-hashing")
+        .unwrap();
     assert!(raised.first.as_seconds() >= 6.0);
     let alike = run(&(topic(6) + &producer("a", load) + &producer("b", load)));
     assert_eq!(warning(&alike, "mixed-hashing"), None);

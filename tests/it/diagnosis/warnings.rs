@@ -87,7 +87,7 @@ fn active<'a>(session: &'a Session, name: &str) -> Option<&'a Warning> {
         .insight()
         .warnings()
         .active()
-        .find(|it| it.name == name)
+        .find(|it| it.kind.name() == name)
 }
 
 fn names(session: &Session) -> Vec<&str> {
@@ -96,7 +96,7 @@ fn names(session: &Session) -> Vec<&str> {
         .warnings()
         .all()
         .iter()
-        .map(|it| it.name)
+        .map(|it| it.kind.name())
         .collect::<Vec<_>>()
 }
 
@@ -180,7 +180,7 @@ fn assert_fixed(sandbox: &Sandbox, case: &Case, client: &str) {
     for other in fixed.insight().warnings().active() {
         let old = before["warnings"].as_array().expect("well-formed");
         assert!(
-            old.iter().any(|it| it["name"] == other.name),
+            old.iter().any(|it| it["name"] == other.kind.name()),
             "{label}: {other:?}"
         );
     }

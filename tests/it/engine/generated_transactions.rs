@@ -168,7 +168,7 @@ fn a_warning_names_the_transaction_that_blocks_read_committed_consumers() {
     let warnings = session.insight().warnings().all();
     let waits = warnings
         .iter()
-        .find(|w| w.name == "readers-wait-for-transaction");
+        .find(|w| w.kind.name() == "readers-wait-for-transaction");
     assert_eq!(
         waits.map(|warning| warning.text.as_str()),
         Some(

@@ -1,7 +1,7 @@
 //! Tests the record ledger: each record's outcome, the causes of duplicates, and record traces.
 
 use kdrill::insight::observation::ledger::{Audit, DuplicateCause};
-use kdrill::report::{Format, Outcome, Report, render};
+use kdrill::report::{Format, Report};
 use kdrill::session::Session;
 use kdrill::sim::ids::ProducerIndex;
 
@@ -138,7 +138,7 @@ fn the_report_lists_duplicate_causes_and_the_steps_of_traced_records() {
             .all(|story| story.fate.starts_with("acknowledged"))
     );
     assert_eq!(stories[0].steps[0].text, "accepted by send()");
-    let text = render(&[Outcome::Ran(Box::new(report))], Format::Text);
+    let text = report.render(Format::Text);
     assert!(text.contains("  resent after a timeout"), "{text}");
 }
 

@@ -4,9 +4,9 @@
 use crate::support::{run_to_end, written};
 
 use kdrill::insight::diagnosis::warning::Standing;
-use kdrill::insight::observation::metrics::metric::{Metric, OwnFigure, PartitionFigure};
 use kdrill::insight::observation::metrics::path;
-use kdrill::report::{Format, Outcome, Report, render};
+use kdrill::insight::observation::metrics::{Metric, PartitionMetric};
+use kdrill::report::{Format, Report};
 use kdrill::scenario::{Overrides, Paint, Source, open};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::Progress;
@@ -107,8 +107,8 @@ fn conclusions(session: &mut Session) -> String {
     to(session, end);
     assert!(session.is_over());
     let report = Report::with_series(session);
-    let csv = render(&[Outcome::Ran(Box::new(report.clone()))], Format::Csv);
-    render(&[Outcome::Ran(Box::new(report))], Format::Json) + &csv
+    let csv = report.clone().render(Format::Csv);
+    report.render(Format::Json) + &csv
 }
 
 #[test]
@@ -237,22 +237,18 @@ fn reading_views_and_sampling_metrics_do_not_change_the_digest() {
     }
     to(&mut plain, seconds(20));
     assert_eq!(plain.digest(), watched.digest());
-    assert_eq!(
-        watched
-            .insight()
-            .series(metric.released().unwrap())
-            .unwrap()
-            .total()
-            .count,
-        160
-    );
+    assert_eq!(watched.insight().series(metric).unwrap().total().count, 160);
 }
 
 #[test]
 fn a_requested_metric_is_still_sampled_after_a_rewind() {
     let mut session = busy();
-    let metric = Metric::own(TRIPS, OwnFigure::Batches);
-    session.track(metric.into()).unwrap();
+    let metric = path::resolve(
+        "producer.trips.kdrill-batches",
+        session.simulation().config(),
+    )
+    .unwrap();
+    session.track(metric).unwrap();
     to(&mut session, seconds(6));
     session.rewind_to(seconds(2));
     to(&mut session, seconds(4));
@@ -303,13 +299,17 @@ fn an_undersized_buffer_raises_buffer_bound_and_batches_expiring_warnings() {
     let mut session = busy();
     to(&mut session, seconds(20));
     let warnings = session.insight().warnings();
-    let names: Vec<&str> = warnings.all().iter().map(|warning| warning.name).collect();
+    let names: Vec<&str> = warnings
+        .all()
+        .iter()
+        .map(|warning| warning.kind.name())
+        .collect();
     assert!(names.contains(&"buffer-bound"), "{names:?}");
     assert!(names.contains(&"batches-expiring"), "{names:?}");
     let bound = warnings
         .all()
         .iter()
-        .find(|warning| warning.name == "buffer-bound")
+        .find(|warning| warning.kind.name() == "buffer-bound")
         .unwrap();
     assert!(
         bound.text.starts_with("producer `trips` is buffer-bound: "),
@@ -329,7 +329,7 @@ fn a_warning_that_no_longer_holds_is_remembered_as_past() {
     let bound = warnings
         .all()
         .iter()
-        .find(|warning| warning.name == "buffer-bound")
+        .find(|warning| warning.kind.name() == "buffer-bound")
         .unwrap();
     assert_eq!(bound.standing, Standing::Past);
     assert!(bound.first < bound.last && bound.last < seconds(60));
@@ -436,7 +436,7 @@ fn series_of_new_partitions_begin_when_they_appear() {
     }
     crate::support::assert_kept(&session);
     let name = session.names().partition("events-5").expect("it exists");
-    let metric = Metric::Partition(name, PartitionFigure::RecordsInRate);
+    let metric = Metric::partition(name, PartitionMetric::RecordsInRate);
     let series = session.insight().series(metric).expect("shown");
     let first = series.columns(SimTime::ZERO, SimTime::from_seconds(3), 1);
     assert_eq!(first[0].mean(), None);

@@ -191,7 +191,9 @@ fn a_transaction_whose_marker_was_skipped_is_explained_found_and_aborted() {
     go_on(&mut session);
     assert_eq!(session.simulation().hanging_transactions(), 0);
     let mut warnings = session.insight().warnings().active();
-    let warning = warnings.find(|it| it.name == "marker-skipped").unwrap();
+    let warning = warnings
+        .find(|it| it.kind.name() == "marker-skipped")
+        .unwrap();
     assert!(
         warning.text.contains("hid its committed records"),
         "{}",

@@ -61,8 +61,8 @@ pub(super) fn problem(session: &Session, symptom: Symptom, victim: Subject) -> O
         }
         Symptom::Warning(kind) => {
             let mut warnings = insight.warnings().all().iter();
-            let index = warnings.position(|it| it.kind() == Some(kind) && it.subject == victim)?;
-            Some(insight.warnings().headline(index).to_owned())
+            let warning = warnings.find(|it| it.kind == kind && it.subject == victim)?;
+            Some(warning.headline().to_owned())
         }
         _ => None,
     }

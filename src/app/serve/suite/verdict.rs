@@ -107,7 +107,7 @@ pub(super) fn judge(run: &Observed, baseline: &Baseline<'_>, rules: Rules<'_>) -
     let failed = run.expectations.iter().filter(|it| it.held == Some(false));
     findings.extend(failed.map(|expected| Defect {
         summary: format!("not as expected: {}", escaped(&expected.name)),
-        explanation: format!("Observed: {}", escaped(&expected.observed)),
+        explanation: format!("Observed: {}", escaped(&expected.description)),
         ..Defect::new(Kind::Expectation, 0, &[], run)
     }));
     let stop = has_stopped(run, baseline).then(|| stop_of(run, rules));
@@ -310,6 +310,6 @@ fn doubt(run: &Observed, baseline: &Baseline<'_>, is_reported: bool) -> Option<S
     } else if run.topics.values().any(|topic| topic.tally.late > 0) {
         Some("the ledger no longer tracked some old records".to_owned())
     } else {
-        undecided.map(|it| escaped(&format!("{}: {}", it.name, it.observed)))
+        undecided.map(|it| escaped(&format!("{}: {}", it.name, it.description)))
     }
 }

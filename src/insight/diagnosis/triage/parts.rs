@@ -8,7 +8,7 @@ use super::symptom::Stalls;
 use super::{Amounts, Class, Symptom};
 use crate::compact::Sort;
 use crate::insight::Insight;
-use crate::insight::diagnosis::warning::{History, Standing, Subject, Total, Warning, WarningKind};
+use crate::insight::diagnosis::warning::{Standing, Subject, Total, Warning, WarningKind};
 use crate::insight::diagnosis::why::{self, Explanation, Link, Mechanism};
 use crate::insight::measurement::accounts::Accounts;
 use crate::insight::measurement::hazard::Threat;
@@ -218,10 +218,11 @@ fn of_warnings(
     simulation: &Simulation,
     insight: &Insight,
 ) -> Vec<SymptomPart> {
-    let all = insight.warnings().with_history().enumerate();
+    let all = insight.warnings().all().iter().enumerate();
     let parts = all
-        .filter(|(index, _)| amounts.warnings[*index].0 == Some(kind))
-        .map(|(index, (warning, history))| {
+        .filter(|(_, warning)| warning.kind == kind)
+        .map(|(index, warning)| {
+            let history = &warning.history;
             let mut cause = insight
                 .diagnoses()
                 .of_warning(index)
@@ -252,8 +253,7 @@ fn of_warnings(
                 cause.restate(Mechanism::Condition(kind, warning.subject), &warning.text);
             }
             let amount = amounts.warnings[index].1;
-            let is_minor =
-                is_minor_warning((warning, history), amount, &cause, simulation, insight);
+            let is_minor = is_minor_warning(warning, amount, &cause, simulation, insight);
             // Large polls hide the growth of a lag from the warning.
             let peak_at = match warning.subject {
                 Subject::Group(group) if kind == WarningKind::LagGrows => insight
@@ -276,28 +276,28 @@ fn of_warnings(
 }
 
 fn is_minor_warning(
-    (warning, history): (&Warning, &History),
+    warning: &Warning,
     amount: u64,
     cause: &Explanation,
     simulation: &Simulation,
     insight: &Insight,
 ) -> bool {
-    let kind = warning.kind();
+    let (kind, history) = (warning.kind, &warning.history);
     let is_active = warning.standing == Standing::Active;
     match warning.subject {
-        Subject::Topic(topic) if kind == Some(WarningKind::SkewedPartitions) => {
+        Subject::Topic(topic) if kind == WarningKind::SkewedPartitions => {
             // A skew evens out if it was chance, or if the empty partitions are just new.
             let growth = growth_of(topic, simulation);
             (!is_active || growth > 1.0) && 1.0 + amount as f64 / 100.0 < SUSTAINED_FACTOR * growth
         }
         // Runs of keyless records even out, and only leave consumers idle meanwhile.
-        Subject::Topic(topic) if kind == Some(WarningKind::StickySkew) => {
+        Subject::Topic(topic) if kind == WarningKind::StickySkew => {
             let mut read = insight.groups().iter().flat_map(|it| &it.partitions);
             !is_active
                 || growth_of(topic, simulation) > 1.0
                 || !read.any(|it| it.partition.name().topic == topic)
         }
-        Subject::Group(group) if kind == Some(WarningKind::LagGrows) => {
+        Subject::Group(group) if kind == WarningKind::LagGrows => {
             let account = insight.accounts(simulation).group(group);
             // The account leaves out the wait for a transaction, which may be routine.
             let is_brief = account.and_then(|it| it.waits.has_been_long()) == Some(false)
@@ -307,14 +307,14 @@ fn is_minor_warning(
                 && (is_brief || is_surge(group, warning.first, cause, simulation, insight))
         }
         // Regular commits are the application's choice.
-        _ if kind == Some(WarningKind::ReadersWaitForTransaction) => {
+        _ if kind == WarningKind::ReadersWaitForTransaction => {
             history.periods.len() > 1
                 && cause.command().is_none()
                 && cause.mechanisms().all(Mechanism::is_general)
         }
         _ => {
             let is_long = simulation.now() <= SimTime::ZERO + history.held.times(2);
-            kind.is_some_and(|it| size::is_minor_warning(it, is_active || is_long))
+            size::is_minor_warning(kind, is_active || is_long)
         }
     }
 }

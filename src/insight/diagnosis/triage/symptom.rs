@@ -2,7 +2,7 @@
 
 use crate::insight::Insight;
 use crate::insight::comparison::{Measure, Summary};
-use crate::insight::diagnosis::warning::{History, Subject, Warning, WarningKind};
+use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind};
 use crate::insight::measurement::accounts::unfinished::STUCK;
 use crate::insight::measurement::ending::Ending;
 use crate::insight::measurement::hazard::Hazard;
@@ -146,9 +146,9 @@ impl Symptom {
             Self::Records(Measure::Failed) => producers.map(failed).sum(),
             Self::Records(Measure::Refused) => producers.map(refused).sum(),
             Self::Warning(kind) if kind.is_timed() => {
-                let warnings = insight.warnings().with_history();
-                let of_kind = warnings.filter(|(it, _)| it.name == kind.name());
-                of_kind.map(|(_, it)| it.held.as_seconds() as u64).sum()
+                let warnings = insight.warnings().all().iter();
+                let of_kind = warnings.filter(|it| it.kind == kind);
+                of_kind.map(|it| it.history.held.as_seconds() as u64).sum()
             }
             _ => 0,
         }
@@ -235,27 +235,30 @@ pub(crate) struct Amounts {
     pub(crate) ending: Ending,
     pub(super) stalls: Vec<Stalls>,
     /// The kind and amount of each warning.
-    pub(super) warnings: Vec<(Option<WarningKind>, u64)>,
+    pub(super) warnings: Vec<(WarningKind, u64)>,
     failed_expectations: u64,
 }
 
 impl Amounts {
     pub(crate) fn new(simulation: &Simulation, insight: &Insight) -> Self {
-        let amount = |warning: &Warning, history: &History| match (warning.kind(), warning.subject)
-        {
-            (Some(WarningKind::SkewedPartitions), Subject::Topic(topic)) => {
+        let amount = |warning: &Warning| match (warning.kind, warning.subject) {
+            (WarningKind::SkewedPartitions, Subject::Topic(topic)) => {
                 let spread = Spread::of(of_topic(insight.partitions(), topic));
                 spread.map_or(0, |it| (100.0 * (it.max_over_mean - 1.0)).round() as u64)
             }
-            (Some(WarningKind::OffsetsSkipped), Subject::Group(group)) => insight
+            (WarningKind::OffsetsSkipped, Subject::Group(group)) => insight
                 .accounts(simulation)
                 .offsets_skipped(&simulation.group(group)),
             // The waits for regular commits would outweigh one long stall.
-            (Some(WarningKind::ReadersWaitForTransaction), _) => {
-                let lengths = history.periods.iter().map(|it| it.last.since(it.first));
+            (WarningKind::ReadersWaitForTransaction, _) => {
+                let lengths = warning
+                    .history
+                    .periods
+                    .iter()
+                    .map(|it| it.last.since(it.first));
                 lengths.max().unwrap_or_default().as_seconds() as u64
             }
-            _ => history.held.as_seconds() as u64,
+            _ => warning.history.held.as_seconds() as u64,
         };
         let stalls = simulation.exact_producers().map(|producer| {
             let latency = insight.record_latency(simulation, [producer]);
@@ -284,8 +287,9 @@ impl Amounts {
             stalls: stalls.collect(),
             warnings: insight
                 .warnings()
-                .with_history()
-                .map(|(it, history)| (it.kind(), amount(it, history).max(1)))
+                .all()
+                .iter()
+                .map(|it| (it.kind, amount(it).max(1)))
                 .collect(),
             failed_expectations: insight
                 .judgements()
@@ -339,7 +343,7 @@ impl Amounts {
                 let amounts = self
                     .warnings
                     .iter()
-                    .filter_map(|&(other, amount)| (other == Some(kind)).then_some(amount));
+                    .filter_map(|&(other, amount)| (other == kind).then_some(amount));
                 match kind {
                     WarningKind::SkewedPartitions => amounts.max().unwrap_or(0),
                     _ => amounts.sum(),

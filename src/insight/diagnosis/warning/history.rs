@@ -24,8 +24,6 @@ pub(crate) struct History {
     pub(crate) count: usize,
     /// The total length of all periods.
     pub(crate) held: SimSpan,
-    /// The length of the headline in the latest text.
-    pub(super) headline_bytes: usize,
 }
 
 impl History {

@@ -56,7 +56,8 @@ impl WarningKind {
         all.filter(move |kind| kind.observe(subject, simulation).is_some())
     }
 
-    pub(crate) fn name(self) -> &'static str {
+    /// The name that users see, such as `buffer-bound`.
+    pub fn name(self) -> &'static str {
         self.into()
     }
 

@@ -1,6 +1,4 @@
 //! The table of all warnings, in display order: each one's check, summary, trigger and remedies.
-//!
-//! Add new entries last: the first 26 are the released `DIAGNOSES`.
 
 use super::kind::Check::{
     Broker, BrokerCondition, Group, GroupCondition, Producer, ProducerCondition, Run, Topic,
@@ -27,8 +25,8 @@ macro_rules! warnings {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[derive(strum::EnumString, strum::IntoStaticStr, strum::VariantArray)]
         #[strum(serialize_all = "kebab-case")]
-        pub(crate) enum WarningKind {
-            $($kind,)*
+        pub enum WarningKind {
+            $(#[doc = concat!("Some ", $summary, ".")] $kind,)*
         }
 
         /// By [`WarningKind`].

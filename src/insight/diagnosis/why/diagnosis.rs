@@ -328,8 +328,8 @@ impl Diagnoses {
             matches!(it.subject, Subject::Group(_))
                 && it.last == now
                 && matches!(
-                    it.kind(),
-                    Some(WarningKind::LagGrows | WarningKind::ReadersWaitForTransaction)
+                    it.kind,
+                    WarningKind::LagGrows | WarningKind::ReadersWaitForTransaction
                 )
         });
         if let Some((index, warning)) =
@@ -347,16 +347,16 @@ impl Diagnoses {
         for warning in &context.insight.warnings().all()[self.warnings.len()..] {
             let effects = context.of_warning(warning).into_iter();
             let cause = effects.map(Cause::Effect).next().unwrap_or(Cause::Unknown);
-            let is_loss = warning.kind() == Some(WarningKind::AcknowledgedLoss);
+            let is_loss = warning.kind == WarningKind::AcknowledgedLoss;
             let loss = self
                 .found
                 .iter()
                 .find(|it| is_loss && it.harm == Harm::Lost);
             let cause = loss.map_or_else(|| context.follow(cause), |it| it.cause.clone());
             // Without a fault, a producer that gets nowhere has the cause of its errors.
-            let error = match (warning.kind(), warning.subject) {
+            let error = match (warning.kind, warning.subject) {
                 (
-                    Some(WarningKind::NoProgress | WarningKind::ExitedOnFailedSend),
+                    WarningKind::NoProgress | WarningKind::ExitedOnFailedSend,
                     Subject::Producer(it),
                 ) if !cause.is_fault => self.evidence(it).and_then(|it| it.last_error.clone()),
                 (_, Subject::Producer(it)) if cause.has(Mechanism::Overload(it)) => self

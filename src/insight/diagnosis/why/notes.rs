@@ -161,10 +161,10 @@ pub(crate) fn arrivals(group: GroupIndex, insight: &Insight) -> Option<(f64, Sim
 impl Context<'_> {
     /// Active warnings. A finding is observed again, so that it agrees with the pane's columns.
     fn warning_notes(self, is_selected: impl Fn(Subject, Kind) -> bool) -> Vec<Note> {
-        let notes = self.insight.warnings().active().filter_map(|warning| {
-            let kind = warning
-                .kind()
-                .filter(|&kind| is_selected(warning.subject, kind))?;
+        let active = self.insight.warnings().active();
+        let selected = active.filter(|it| is_selected(it.subject, it.kind));
+        let notes = selected.filter_map(|warning| {
+            let kind = warning.kind;
             let text = if kind.definition().cause.is_empty() {
                 warning.text.clone()
             } else {

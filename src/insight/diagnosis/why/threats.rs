@@ -44,10 +44,11 @@ impl Context<'_> {
         let subject = Subject::Group(group);
         let warned = self.insight.warnings().all().iter().position(|it| {
             it.subject == subject
-                && it.kind() == Some(WarningKind::LagGrows)
+                && it.kind == WarningKind::LagGrows
                 && it.standing == Standing::Active
+                && it.history.count == 1
         });
-        let warned = warned.filter(|&it| self.insight.warnings().history(it).count == 1);
+
         let reviewed = warned.and_then(|it| self.insight.diagnoses().of_warning(it).cloned());
 
         let mut effects = self.conditions(subject);

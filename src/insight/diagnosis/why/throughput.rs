@@ -8,8 +8,8 @@ use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::measurement::condition::SATURATED;
 use crate::insight::measurement::obstacle::{Obstacle, connection};
 use crate::insight::observation::events::message::count;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
 use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::observation::names;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::{Acks, CompressionType, PartitionerClass};
@@ -49,7 +49,7 @@ impl<'a> Context<'a> {
         };
         let series = self
             .insight
-            .series(Metric::own(producer, OwnFigure::AckRate));
+            .series(Metric::own(producer, OwnMetric::AckRate));
         let acked = series.and_then(Series::last);
         let target = match self.simulation.producer(producer).rate_asked {
             rate if RATE_MAX as f64 <= rate => format!("{name} has no rate limit"),
@@ -135,7 +135,7 @@ impl<'a> Context<'a> {
         let busy = connections.iter().filter(|it| it.in_flight > 0).count();
         let acked = self
             .insight
-            .series(Metric::own(producer, OwnFigure::AckRate));
+            .series(Metric::own(producer, OwnMetric::AckRate));
         let mean_bytes = self.insight.demand(simulation, producer, None).mean_bytes();
         let carried = acked.and_then(Series::last).unwrap_or(0.0) * mean_bytes / busy.max(1) as f64;
 

@@ -22,9 +22,7 @@ impl<'a> Context<'a> {
 
     /// The state that a warning is about. If that has no chain, an active warning starts one.
     pub(super) fn of_warning(self, warning: &Warning) -> Vec<Effect> {
-        let (subject, Some(kind)) = (warning.subject, warning.kind()) else {
-            return Vec::new();
-        };
+        let Warning { kind, subject, .. } = *warning;
         let effects = match (subject, kind) {
             (Subject::Producer(it), Kind::MetadataBlocked) => vec![Effect::NoMetadata(it)],
             // A commit flushes, so it does not wait for batches to linger.
@@ -89,7 +87,7 @@ impl<'a> Context<'a> {
     /// The warning, while it is active.
     pub(super) fn warning(self, kind: Kind, subject: Subject) -> Option<&'a Warning> {
         let mut active = self.insight.warnings().active();
-        active.find(|it| it.subject == subject && it.kind() == Some(kind))
+        active.find(|it| it.subject == subject && it.kind == kind)
     }
 
     /// The growth of a topic, if a group has begun one of its new partitions at the end.

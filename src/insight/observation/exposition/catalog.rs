@@ -7,7 +7,7 @@ use strum::VariantArray;
 
 use super::Profile;
 use crate::compact::Sort;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::registry::{Attribute, Definition, Origin, Scope};
 use crate::insight::observation::metrics::subject::Subject;
 use crate::sim::config::Config;
@@ -128,7 +128,7 @@ pub(crate) struct Family {
 }
 
 impl Family {
-    pub(crate) fn metric(&self, subject: Subject) -> MetricId {
+    pub(crate) fn metric(&self, subject: Subject) -> Metric {
         self.scope.metric(subject, self.index)
     }
 

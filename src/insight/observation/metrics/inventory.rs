@@ -2,7 +2,7 @@
 
 use strum::VariantArray;
 
-use super::registry::{Definition, MetricId, Scope};
+use super::registry::{Definition, Metric, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::SortedSet;
 use crate::insight::observation::names::transactional_id;
@@ -21,7 +21,7 @@ pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
 pub(crate) fn select(
     config: &Config,
     is_wanted: impl Fn(&Definition) -> bool + Copy,
-) -> impl Iterator<Item = MetricId> {
+) -> impl Iterator<Item = Metric> {
     Scope::VARIANTS
         .iter()
         .filter(move |scope| scope.definitions().iter().any(is_wanted))
@@ -118,13 +118,11 @@ mod tests {
     use crate::sim::tests::support::{rdkafka, world};
 
     #[test]
-    fn every_metric_round_trips_through_its_path_and_its_released_form() {
+    fn every_metric_round_trips_through_its_path() {
         let mut config = world();
         config.producers.push(rdkafka("clicks", |_| {}));
         for metric in select(&config, |_| true) {
             assert_eq!(path::resolve(&metric.path(&config), &config), Ok(metric));
-            let expected = metric.definition().is_released.then_some(metric);
-            assert_eq!(metric.released().map(MetricId::from), expected);
         }
     }
 }

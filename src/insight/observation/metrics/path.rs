@@ -5,7 +5,7 @@
 use std::fmt;
 
 use super::inventory;
-use super::registry::{Definition, MetricId, Scope};
+use super::registry::{Definition, Metric, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::Sort;
 use crate::insight::observation::names;
@@ -32,7 +32,7 @@ const ROOTS: [&str; 8] = [
 /// From this length, an unknown name gets the suggestion of a metric that contains it.
 const PART_CHARS_MIN: usize = 3;
 
-type Resolved = Result<MetricId, PathProblem>;
+type Resolved = Result<Metric, PathProblem>;
 
 /// The error for an invalid metric path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -323,7 +323,7 @@ fn named<'a>(
     })
 }
 
-fn find(kind: &str, metrics: impl Iterator<Item = MetricId> + Clone, name: &str) -> Resolved {
+fn find(kind: &str, metrics: impl Iterator<Item = Metric> + Clone, name: &str) -> Resolved {
     if name.is_empty() {
         return Err(PathProblem::plain(format!("missing {kind} metric name")));
     }
@@ -345,7 +345,7 @@ fn find(kind: &str, metrics: impl Iterator<Item = MetricId> + Clone, name: &str)
 }
 
 /// [`find`] for a count of the ledger, by any spelling of its record outcome.
-fn ledger(metrics: impl Iterator<Item = MetricId> + Clone, name: &str) -> Resolved {
+fn ledger(metrics: impl Iterator<Item = Metric> + Clone, name: &str) -> Resolved {
     let field = |outcome: RecordOutcome| Some(outcome.terms().ledger?.name());
     let outcome = RecordOutcome::named(name);
     find("ledger", metrics, outcome.and_then(field).unwrap_or(name)).map_err(|mut problem| {
@@ -375,8 +375,6 @@ fn numbered(path: &str) -> Option<(u32, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::observation::metrics::metric::Metric;
-    use crate::insight::observation::metrics::metric::PartitionFigure;
     use crate::insight::testing::config;
     use crate::sim::tests::support::{rdkafka, world};
 
@@ -409,30 +407,20 @@ mod tests {
     #[test]
     fn a_path_with_dotted_names_resolves_to_the_longest_valid_name() {
         let config = config();
-        let longest = resolve("producer.trips.eu.buffer-available-bytes", &config)
-            .unwrap()
-            .released()
-            .unwrap();
-        assert!(matches!(longest, Metric::Producer(ProducerIndex(1), _)));
-        // `events` has no partition 3, but the topic `events.3` has the metric.
-        let topic = resolve("topic.events.3.kdrill-records-in", &config)
-            .unwrap()
-            .released()
-            .unwrap();
-        assert!(matches!(topic, Metric::Topic(TopicIndex(1), _)));
-        let partition = resolve("topic.events.3.1.kdrill-records-in", &config)
-            .unwrap()
-            .released()
-            .unwrap();
+        let subject = |path| resolve(path, &config).unwrap().subject;
         assert_eq!(
-            partition,
-            Metric::Partition(
-                TopicPartition {
-                    topic: TopicIndex(1),
-                    number: 1
-                },
-                PartitionFigure::RecordsIn
-            )
+            subject("producer.trips.eu.buffer-available-bytes"),
+            Subject::Producer(ProducerIndex(1))
+        );
+        // `events` has no partition 3, but the topic `events.3` has the metric.
+        let topic = TopicIndex(1);
+        assert_eq!(
+            subject("topic.events.3.kdrill-records-in"),
+            Subject::Topic(topic)
+        );
+        assert_eq!(
+            subject("topic.events.3.1.kdrill-records-in"),
+            Subject::Partition(TopicPartition { topic, number: 1 })
         );
     }
 

@@ -4,7 +4,7 @@ use strum::VariantArray;
 
 use super::path::{self, PathProblem};
 use super::registry::Scope;
-use super::{MetricId, inventory};
+use super::{Metric, inventory};
 use crate::sim::config::Config;
 use crate::text::pattern::matches;
 
@@ -13,7 +13,7 @@ const MATCHES_MAX: usize = 10_000;
 
 /// The metrics that a path names; at least one. A `*` matches within one name or number, so
 /// `topic.*.kdrill-records-in` includes no partitions and a sum counts nothing twice.
-pub(crate) fn expand(pattern: &str, config: &Config) -> Result<Vec<MetricId>, PathProblem> {
+pub(crate) fn expand(pattern: &str, config: &Config) -> Result<Vec<Metric>, PathProblem> {
     if !pattern.contains('*') {
         return path::resolve(pattern, config).map(|metric| vec![metric]);
     }

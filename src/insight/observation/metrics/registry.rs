@@ -1,54 +1,36 @@
 //! The metric registry: one entry per metric, with its name, unit, description, reader and
 //! Prometheus name.
 //!
-//! To add a metric, add an entry to the `added` block of a table in one of the submodules. Paths,
-//! wildcards, expectations, alerts, exports, `kdrill metrics` and the reference follow from it.
+//! To add a metric, add an entry to a table in one of the submodules. Paths, wildcards,
+//! expectations, alerts, exports, `kdrill metrics` and the reference follow from it.
 
 /// Declares a table of metrics whose readers take a `$view`. An entry is
-/// `NAME UNIT DESCRIPTION => READER;`. The `released` block also declares a public, exhaustive
-/// enum, so it never changes.
+/// `NAME UNIT DESCRIPTION => READER;`, and `needs` with a [`Needs`] can follow its unit.
+///
+/// An entry that the code refers to begins with its variant in the table's `enum`. That table must
+/// be the first of its scope, because the discriminant is the metric's index.
 macro_rules! table {
     ($table:ident: $view:ty;
-        $($(#[$doc:meta])* released $type:ident {
-            $($variant:ident $name:literal $unit:ident $help:literal => $reader:expr;)+
-        })?
-        added { $($new_name:literal $new_unit:ident $new_help:literal => $new_reader:expr;)* }
+        $(#[$doc:meta])+ enum $type:ident;
+        $($($variant:ident)? $name:literal $unit:ident $(needs $needs:ident)?
+            $help:literal => $reader:expr;)+
     ) => {
-        pub(super) const $table: &[super::Entry<$view>] = &[
-            $($(super::Entry {
-                about: ($name, super::MetricUnit::$unit, $help),
-                is_released: true,
-                reader: $reader,
-            },)+)?
-            $(super::Entry {
-                about: ($new_name, super::MetricUnit::$new_unit, $new_help),
-                is_released: false,
-                reader: $new_reader,
-            },)*
-        ];
+        table! { $table: $view; $($name $unit $(needs $needs)? $help => $reader;)+ }
 
-        $(
-            $(#[$doc])*
-            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-            pub enum $type {
-                $(#[doc = concat!("`", $name, "`: ", $help)] $variant,)+
-            }
-
-            impl $type {
-                /// Every variant, in declaration order.
-                pub const ALL: &[Self] = &[$(Self::$variant,)+];
-
-                /// The last part of the metric's path.
-                pub const fn name(self) -> &'static str {
-                    match self { $(Self::$variant => $name,)+ }
-                }
-
-                /// The variant with this name.
-                pub fn from_name(name: &str) -> Option<Self> {
-                    Self::ALL.iter().copied().find(|metric| metric.name() == name)
-                }
-            }
-        )?
+        $(#[$doc])+
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum $type {
+            $($(#[doc = concat!($help)] $variant = super::position($table, $name),)?)+
+        }
+    };
+    ($table:ident: $view:ty;
+        $($name:literal $unit:ident $(needs $needs:ident)? $help:literal => $reader:expr;)+
+    ) => {
+        pub(super) const $table: &[super::Entry<$view>] = &[$(super::Entry {
+            about: ($name, super::MetricUnit::$unit, $help),
+            needs: [$(super::Needs::$needs,)? super::Needs::Nothing][0],
+            reader: $reader,
+        },)+];
     };
 }
 
@@ -76,20 +58,20 @@ use crate::sim::time::SimSpan;
 
 pub(crate) use scope::Scope;
 
-/// Definitions by scope. Within a scope, the released ones come first, in the order of their enum.
+/// Definitions by scope.
 static REGISTRY: LazyLock<Vec<Vec<Definition>>> =
     LazyLock::new(|| Scope::VARIANTS.iter().map(|scope| scope.build()).collect());
 
 /// One metric of one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct MetricId {
+pub struct Metric {
     pub(crate) subject: Subject,
     pub(crate) scope: Scope,
     /// Position among the definitions of the scope.
     pub(super) index: usize,
 }
 
-impl MetricId {
+impl Metric {
     pub(crate) fn definition(self) -> &'static Definition {
         &self.scope.definitions()[self.index]
     }
@@ -130,7 +112,7 @@ impl MetricId {
         }
     }
 
-    /// [`MetricId::read`], unless the broker that would export it does not serve.
+    /// [`Metric::read`], unless the broker that would export it does not serve.
     pub(crate) fn read_exported(self, reading: &Reading<'_>) -> Option<f64> {
         self.read(reading)
             .filter(|_| self.is_exported(reading.simulation))
@@ -190,15 +172,14 @@ pub(crate) struct Definition {
     pub(crate) origin: Origin,
     /// Whether `/metrics` serves it even if it is not sampled.
     pub(crate) is_served: bool,
-    /// Whether [`super::metric::Metric`] can name it.
-    pub(crate) is_released: bool,
+    pub(crate) needs: Needs,
     pub(crate) percentile: Option<Percentile>,
     pub(super) derivation: Derivation,
     read: Box<ReadSubject>,
 }
 
 impl Definition {
-    /// A released metric with the defaults of its scope.
+    /// A metric with the defaults of its scope.
     fn new(
         scope: Scope,
         (name, unit, description): About,
@@ -213,7 +194,7 @@ impl Definition {
             labels: Vec::new(),
             origin: Origin::Other,
             is_served: scope.is_served(),
-            is_released: true,
+            needs: Needs::Nothing,
             percentile: None,
             derivation: Derivation::None,
             read: Box::new(read),
@@ -238,6 +219,18 @@ impl Definition {
     pub(crate) fn is_instant(&self) -> bool {
         self.derivation == Derivation::None
     }
+}
+
+/// What a metric of a topic, a group or the ledger needs beyond the state of the brokers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Needs {
+    Nothing,
+    /// The state of the producers' clients.
+    Producers,
+    /// The key of each record, which only simulated producers and a record history provide.
+    KeyHistory,
+    /// The state of the clients in the group.
+    Members,
 }
 
 /// Where a real cluster's monitoring gets a metric from.
@@ -288,8 +281,25 @@ pub(super) enum Derivation {
 /// A row of a `table!`.
 struct Entry<V> {
     about: About,
-    is_released: bool,
+    needs: Needs,
     reader: Reader<V>,
+}
+
+/// The index of the entry with this name.
+const fn position<V>(table: &[Entry<V>], name: &str) -> isize {
+    let mut index = 0;
+    while !is_equal(table[index].about.0.as_bytes(), name.as_bytes()) {
+        index += 1;
+    }
+    index.cast_signed()
+}
+
+/// `==`, which constants cannot use.
+const fn is_equal(one: &[u8], other: &[u8]) -> bool {
+    match (one, other) {
+        ([a, one @ ..], [b, other @ ..]) => *a == *b && is_equal(one, other),
+        _ => one.is_empty() && other.is_empty(),
+    }
 }
 
 /// How an entry is read and exported.
@@ -418,7 +428,7 @@ fn define<V: 'static>(
             prometheus: prometheus.map_or(default.prometheus, str::to_owned),
             origin,
             is_served: is_served || default.is_served,
-            is_released: entry.is_released,
+            needs: entry.needs,
             kind,
             percentile,
             derivation,

@@ -9,7 +9,7 @@
 //! Invariants:
 //! - The shown series together keep about [`BUCKETS_TOTAL_MAX`] buckets: the more there are, the
 //!   coarser each may become.
-//! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
+//! - Beyond the shown ones, at most [`ASKED_MAX`] metrics have series.
 
 mod acks;
 mod defaults;
@@ -25,11 +25,11 @@ use crate::sim::fact::Flow;
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::metric::{GroupFigure, Metric, OwnFigure};
 use super::reading::Reading;
-use super::registry::{Derivation, MetricId};
+use super::registry::{Derivation, Metric};
 use super::series::{Bucket, Series};
 use super::subject::Subject;
+use super::{GroupMetric, OwnMetric};
 use acks::AckRates;
 use defaults::{shown, shown_of};
 use pressure::Pressure;
@@ -46,7 +46,7 @@ pub const PARTITIONS_SHOWN_MAX: usize = 128;
 /// The maximum number of producers for which all client metrics are aggregated for the report.
 pub const PRODUCERS_SUMMED_MAX: usize = 10;
 /// The maximum number of requested series, beyond the shown ones.
-pub const ASKED_MAX: usize = 32_768;
+pub const ASKED_MAX: usize = 65_536;
 /// The bucket budget of all series: 16 MiB.
 pub const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
 /// The maximum buckets of one series: enough for a sample every 100 ms for 400 s.
@@ -73,16 +73,15 @@ pub struct Sampler {
     probes: Vec<Probe>,
     /// For each of them, when its value is first needed.
     probe_starts: Vec<SimTime>,
-    probe_of: SortedMap<MetricId, usize>,
+    probe_of: SortedMap<Metric, usize>,
     entries: Vec<Entry>,
-    by_metric: SortedMap<MetricId, SeriesId>,
+    by_metric: SortedMap<Metric, SeriesId>,
     sample: SimSpan,
     buckets_max: usize,
-    /// Added and released metrics count separately, so that adding a metric to the registry does
-    /// not push an existing `--metric` pattern over the limit.
-    requested: [usize; 2],
+    /// The number of series beyond the shown ones.
+    requested: usize,
     /// Every client metric of every producer; empty when there are too many producers.
-    sums: Vec<(MetricId, Bucket)>,
+    sums: Vec<(Metric, Bucket)>,
     pressure: Pressure,
     traffic: Traffic,
     ack_rates: AckRates,
@@ -110,7 +109,7 @@ struct Entry {
 /// Takes the samples of one metric.
 #[derive(Clone, Debug)]
 struct Probe {
-    metric: MetricId,
+    metric: Metric,
     transform: Transform,
     /// The last sample.
     value: Option<f64>,
@@ -135,13 +134,8 @@ struct Lookback {
 }
 
 impl Sampler {
-    /// A sampler with the series that every run keeps.
-    pub fn new(config: &Config) -> Self {
-        Self::focused(config, &Focus::default())
-    }
-
-    /// Like [`Sampler::new`], but without the background clients.
-    pub(crate) fn focused(config: &Config, focus: &Focus) -> Self {
+    /// A sampler with the series that every run keeps, apart from those of background clients.
+    pub(crate) fn new(config: &Config, focus: &Focus) -> Self {
         let shown = shown(config, focus);
         let planned = shown.len() + REQUESTED_EXPECTED;
         let summed = focus.producers(config).count() <= PRODUCERS_SUMMED_MAX;
@@ -155,7 +149,7 @@ impl Sampler {
             probe_of: SortedMap::new(),
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(SHOWN_BUCKETS_MIN, BUCKETS_MAX),
-            requested: [0; 2],
+            requested: 0,
             pressure: Pressure::default(),
             traffic: Traffic::default(),
             ack_rates: AckRates::default(),
@@ -163,14 +157,14 @@ impl Sampler {
             sums: sums.map(|metric| (metric, Bucket::EMPTY)).collect(),
         };
         for metric in shown {
-            sampler.add(metric.into(), SimTime::ZERO, config);
+            sampler.add(metric, SimTime::ZERO, config);
         }
         sampler
     }
 
     /// Samples the metrics of a condition from the start. Only a single metric gets a series, so
     /// wildcards do not count towards [`ASKED_MAX`].
-    pub(crate) fn watch(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
+    pub(crate) fn watch(&mut self, metrics: &[Metric], config: &Config) -> Vec<Watched> {
         if let [metric] = *metrics
             && let Ok(id) = self.track(metric, SimTime::ZERO, config)
         {
@@ -181,7 +175,7 @@ impl Sampler {
     }
 
     /// Keeps only the latest value of each metric.
-    pub(crate) fn probe(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
+    pub(crate) fn probe(&mut self, metrics: &[Metric], config: &Config) -> Vec<Watched> {
         self.probe_from(SimTime::ZERO, metrics, config)
     }
 
@@ -189,10 +183,10 @@ impl Sampler {
     pub(crate) fn probe_from(
         &mut self,
         from: SimTime,
-        metrics: &[MetricId],
+        metrics: &[Metric],
         config: &Config,
     ) -> Vec<Watched> {
-        let probe = |&metric: &MetricId| {
+        let probe = |&metric: &Metric| {
             let index = *self.probe_of.entry(metric).or_insert_with(|| {
                 self.probes.push(Probe::new(metric, config));
                 self.probe_starts.push(from);
@@ -214,18 +208,17 @@ impl Sampler {
     /// Samples `metric` from `start`, a multiple of the sample interval, unless it already is.
     pub(crate) fn track(
         &mut self,
-        metric: MetricId,
+        metric: Metric,
         start: SimTime,
         config: &Config,
     ) -> Result<SeriesId, TooManySeries> {
         if let Some(&id) = self.by_metric.get(&metric) {
             return Ok(id);
         }
-        let requested = &mut self.requested[usize::from(metric.definition().is_released)];
-        if ASKED_MAX <= *requested {
+        if ASKED_MAX <= self.requested {
             return Err(TooManySeries);
         }
-        *requested += 1;
+        self.requested += 1;
         Ok(self.add(metric, start, config))
     }
 
@@ -237,7 +230,6 @@ impl Sampler {
         config: &Config,
     ) {
         for metric in partitions.take(PARTITIONS_SHOWN_MAX).flat_map(shown_of) {
-            let metric = metric.into();
             if !self.by_metric.contains_key(&metric) {
                 self.add(metric, start, config);
             }
@@ -256,7 +248,6 @@ impl Sampler {
             self.sums.extend(metrics.map(|it| (it, Bucket::EMPTY)));
         }
         for metric in shown_of_producer(config, producer) {
-            let metric = metric.into();
             if producer.index() < PRODUCERS_SHOWN_MAX && !self.by_metric.contains_key(&metric) {
                 self.add(metric, start, config);
             }
@@ -264,12 +255,7 @@ impl Sampler {
     }
 
     /// The series of `metric`, if it is sampled.
-    pub fn find(&self, metric: Metric) -> Option<&Series> {
-        self.series_of(metric.into())
-    }
-
-    /// [`Sampler::find`] for any metric.
-    pub(crate) fn series_of(&self, metric: MetricId) -> Option<&Series> {
+    pub(crate) fn series_of(&self, metric: Metric) -> Option<&Series> {
         self.by_metric.get(&metric).map(|&id| self.series(id))
     }
 
@@ -284,7 +270,7 @@ impl Sampler {
     }
 
     /// The last sample of `metric`, or else its current value if that needs only one reading.
-    pub(crate) fn latest(&self, metric: MetricId, reading: &Reading<'_>) -> Option<f64> {
+    pub(crate) fn latest(&self, metric: Metric, reading: &Reading<'_>) -> Option<f64> {
         if let Some(&id) = self.by_metric.get(&metric) {
             return self.value(id);
         }
@@ -295,7 +281,7 @@ impl Sampler {
     }
 
     /// All sampled metrics, ordered by subject.
-    pub fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
+    pub fn tracked(&self) -> impl Iterator<Item = (Metric, &Series)> {
         self.by_metric
             .iter()
             .map(|(&metric, &id)| (metric, self.series(id)))
@@ -308,11 +294,11 @@ impl Sampler {
             + size_of_val(self.pressure.loads.as_slice())
             + self.ack_rates.bytes()
             + self.probes.len() * size_of::<Probe>()
-            + self.sums.len() * size_of::<(MetricId, Bucket)>()
+            + self.sums.len() * size_of::<(Metric, Bucket)>()
     }
 
     /// The aggregate of a metric's samples, if it has a series or is aggregated for the report.
-    pub(crate) fn total(&self, metric: MetricId) -> Option<&Bucket> {
+    pub(crate) fn total(&self, metric: Metric) -> Option<&Bucket> {
         let series = self.series_of(metric).map(Series::total);
         series.or_else(|| {
             let found = self.sums.iter().find(|(other, _)| *other == metric);
@@ -372,8 +358,8 @@ impl Sampler {
         for entry in &mut self.entries {
             let metric = entry.probe.metric;
             let is_analysed = match metric.subject {
-                Subject::Producer(it) => metric == Metric::own(it, OwnFigure::AckRate).into(),
-                Subject::Group(it) => metric == Metric::Group(it, GroupFigure::Lag).into(),
+                Subject::Producer(it) => metric == Metric::own(it, OwnMetric::AckRate),
+                Subject::Group(it) => metric == Metric::group(it, GroupMetric::Lag),
                 _ => false,
             };
             entry.is_stopped = !entry.is_watched && !is_analysed;
@@ -403,9 +389,9 @@ impl Sampler {
         self.entries.iter().map(|entry| entry.series.bytes()).sum()
     }
 
-    fn add(&mut self, metric: MetricId, start: SimTime, config: &Config) -> SeriesId {
+    fn add(&mut self, metric: Metric, start: SimTime, config: &Config) -> SeriesId {
         let id = SeriesId(self.entries.len() as u32);
-        let buckets_max = match self.requested.iter().sum() {
+        let buckets_max = match self.requested {
             ..=REQUESTED_IN_FULL => self.buckets_max,
             requested => self.buckets_max.min(BUCKETS_TOTAL_MAX / requested),
         };
@@ -422,7 +408,7 @@ impl Sampler {
 }
 
 impl Probe {
-    fn new(metric: MetricId, config: &Config) -> Self {
+    fn new(metric: Metric, config: &Config) -> Self {
         let transform = match metric.definition().derivation {
             Derivation::None => Transform::AsRead,
             Derivation::PerSecond => Transform::PerSecond(Lookback::new(config.sample)),
@@ -481,5 +467,26 @@ impl Lookback {
         let oldest = self.values.front().copied()?;
         // The counters of a deleted topic restart at zero.
         (0 < intervals).then(|| (value - oldest).max(0.0) / seconds)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::insight::observation::metrics::registry::Scope;
+    use crate::insight::testing::config;
+    use crate::sim::ids::TopicIndex;
+
+    #[test]
+    fn all_kinds_of_metric_share_one_quota_of_series() {
+        let config = config();
+        let mut sampler = Sampler::new(&config, &Focus::default());
+        let topic = TopicIndex(0);
+        let partitions = (1_000..).map(|number| TopicPartition { topic, number });
+        let mut metrics =
+            partitions.flat_map(|it| Scope::Partition.metrics(Subject::Partition(it)));
+        let mut track = |metric| sampler.track(metric, SimTime::ZERO, &config);
+        assert!(metrics.by_ref().take(65_536).all(|it| track(it).is_ok()));
+        assert_eq!(track(metrics.next().unwrap()), Err(TooManySeries));
     }
 }

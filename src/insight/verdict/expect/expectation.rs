@@ -1,21 +1,72 @@
-//! The public types of a scenario's `[[expect]]` assertions on metrics, events, logs and records.
+//! A scenario's `[[expect]]` assertions on metrics, events, logs, records and limits.
 
+use super::limit::Limit;
+use crate::insight::observation::events::kind::FactKind;
+use crate::insight::observation::metrics::series::Bucket;
+use crate::insight::observation::outcome::RecordOutcome;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// One `[[expect]]` table.
+/// One assertion of an `[[expect]]` table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expectation {
     /// The table's `name`, or a description generated from its fields.
     pub name: String,
     /// The condition to check.
-    pub check: Check,
+    pub(crate) check: Check,
+    /// The position of its table among the scenario's. A table can have several limits.
+    pub(crate) table: usize,
+    /// Whether the table belongs to a library scenario, and describes that scenario's own clients.
+    pub(crate) is_lesson: bool,
+    /// The metric or event, if the name is generated. That name changes with the bound and window.
+    pub(crate) unnamed_subject: Option<String>,
+    /// The end of the scenario, which a run with an earlier `--until` does not reach.
+    pub(crate) end: SimTime,
+}
+
+impl Expectation {
+    pub(crate) const fn new(name: String, check: Check) -> Self {
+        Self {
+            name,
+            check,
+            table: 0,
+            is_lesson: false,
+            unnamed_subject: None,
+            end: SimTime::ZERO,
+        }
+    }
+
+    /// A `no` list under its generated name.
+    pub(crate) fn forbidding(outcomes: Vec<RecordOutcome>, only: Option<ProducerIndex>) -> Self {
+        Self::new(
+            RecordOutcome::describe(&outcomes),
+            Check::No { outcomes, only },
+        )
+    }
+
+    /// The items of its `no` list; empty for any other check.
+    pub(crate) fn forbidden(&self) -> &[RecordOutcome] {
+        match &self.check {
+            Check::No { outcomes, .. } => outcomes,
+            _ => &[],
+        }
+    }
+
+    /// Whether it forbids or bounds something. Any other expectation may describe a fault's harm.
+    pub(crate) const fn is_upper_limit(&self) -> bool {
+        match &self.check {
+            Check::No { .. } | Check::Limit(_) => true,
+            Check::Event(it) => it.at_least == 0,
+            Check::Metric(it) => matches!(it.bound, Bound::Below(_)),
+            Check::Log { .. } => false,
+        }
+    }
 }
 
 /// The condition of an expectation.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Check {
+pub(crate) enum Check {
     /// A sampled metric against bounds.
     Metric(MetricCheck),
     /// The count and timing of an event.
@@ -28,23 +79,88 @@ pub enum Check {
         offsets: Vec<String>,
     },
     /// Record outcomes that must not occur.
-    No(Vec<Harm>),
+    No {
+        outcomes: Vec<RecordOutcome>,
+        /// If set, only this producer's records count.
+        only: Option<ProducerIndex>,
+    },
+    /// A limit on one value of the run's summary.
+    Limit(Limit),
 }
 
 /// A sampled metric against bounds.
 #[derive(Clone, Debug, PartialEq)]
-pub struct MetricCheck {
-    /// A metric path such as `ledger.records-acked`. With `*`, every match must satisfy the bound.
-    pub path: String,
+pub(crate) struct MetricCheck {
+    /// A metric path such as `ledger.records-acked`. With `*`, it can match several metrics.
+    pub(crate) path: String,
+    pub(crate) across: Across,
     /// The samples to check.
-    pub window: Window,
+    pub(crate) window: Window,
     /// The bound that the value must satisfy.
-    pub bound: Bound,
+    pub(crate) bound: Bound,
+    /// Whether the table has `from` but no `reduce`, so that only the window's last sample counts.
+    pub(crate) ignores_from: bool,
+    /// Whether the table has neither `at` nor `reduce`.
+    pub(crate) is_last_by_default: bool,
+}
+
+/// How the metrics that a wildcard matches are compared with a bound.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    strum::Display,
+    strum::EnumString,
+    strum::VariantNames,
+)]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum Across {
+    #[default]
+    All,
+    Any,
+    Sum,
+    Min,
+    Max,
+    Mean,
+}
+
+impl Across {
+    /// Whether the matches are combined into one value before the comparison.
+    pub(crate) const fn is_aggregate(self) -> bool {
+        !matches!(self, Self::All | Self::Any)
+    }
+
+    /// Splits the matches into groups, each of which yields one value per sample.
+    pub(crate) fn groups<T>(self, matches: &[T]) -> impl Iterator<Item = &[T]> {
+        let size = if self.is_aggregate() {
+            matches.len()
+        } else {
+            1
+        };
+        matches.chunks(size.max(1))
+    }
+
+    /// The value of a group. Members without a value are ignored.
+    pub(crate) fn combine(self, values: impl Iterator<Item = Option<f64>>) -> Option<f64> {
+        let mut all = Bucket::EMPTY;
+        values.for_each(|value| all.push(value));
+        let mean = all.mean()?;
+        Some(match self {
+            Self::All | Self::Any => all.last,
+            Self::Sum => all.sum,
+            Self::Min => all.min,
+            Self::Max => all.max,
+            Self::Mean => mean,
+        })
+    }
 }
 
 /// The samples that an expectation checks.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Window {
+pub(crate) enum Window {
     /// The last sample at or before this time.
     At(SimTime),
     /// Samples from one time to another (both included), reduced to one value.
@@ -60,7 +176,7 @@ pub enum Window {
 
 /// How samples become one value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reduce {
+pub(crate) enum Reduce {
     /// The smallest.
     Min,
     /// The largest.
@@ -77,7 +193,7 @@ pub enum Reduce {
 
 /// A condition on a metric's value.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Bound {
+pub(crate) enum Bound {
     /// Strictly below.
     Below(f64),
     /// Strictly above.
@@ -90,7 +206,7 @@ pub enum Bound {
 
 impl Bound {
     /// Whether `value` satisfies the bound.
-    pub fn holds(self, value: f64) -> bool {
+    pub(crate) fn holds(self, value: f64) -> bool {
         match self {
             Self::Below(limit) => value < limit,
             Self::Above(limit) => limit < value,
@@ -132,42 +248,30 @@ fn half_of_digit(digits: i64) -> f64 {
 
 /// A check on the count and timing of an event.
 #[derive(Clone, Debug, PartialEq)]
-pub struct EventCheck {
+pub(crate) struct EventCheck {
     /// The event to count.
-    pub event: EventKind,
+    pub(crate) event: EventKind,
+    /// The name of an exception's subclass that `ExceptionClass` lacks.
+    pub(crate) subclass: Option<&'static str>,
     /// If set, only this producer's events count.
-    pub producer: Option<ProducerIndex>,
+    pub(crate) producer: Option<ProducerIndex>,
+    /// If set, only the events of producers whose name matches this pattern count.
+    pub(crate) producers: Option<String>,
+    /// A pattern for part of an event's message.
+    pub(crate) message: Option<String>,
     /// The expected time of the first event, and the tolerance.
-    pub first_at: Option<(SimTime, SimSpan)>,
+    pub(crate) first_at: Option<(SimTime, SimSpan)>,
     /// The minimum count over the run.
-    pub at_least: u64,
+    pub(crate) at_least: u64,
     /// The maximum count over the run; `None` is unlimited.
-    pub at_most: Option<u64>,
+    pub(crate) at_most: Option<u64>,
 }
 
 /// A kind of fact, or an exception that the application received.
 #[derive(Clone, Debug, PartialEq)]
-pub enum EventKind {
+pub(crate) enum EventKind {
     /// An exception, thrown or passed to a callback. A superclass matches its subclasses. It counts
     /// once per `send()` or batch.
     Exception(ErrorClass),
-    /// A kind of fact by its name, as `kdrill`'s event pane shows it: `leader-changed`.
-    Fact(String),
-}
-
-/// A record outcome that a `no` list forbids.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Harm {
-    /// A record was acknowledged and no log holds it.
-    AcknowledgedLoss,
-    /// A record appears more than once in a log.
-    Duplicate,
-    /// A producer's records are in a partition's log in a different order than they were sent.
-    Reorder,
-    /// A key has records on more than one partition.
-    SplitKey,
-    /// A group reads a record after a later one of its key.
-    OutOfOrderRead,
-    /// A record's callback reported an error, but the record is in a log.
-    FailedPresent,
+    Fact(FactKind),
 }

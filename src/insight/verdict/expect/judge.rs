@@ -22,9 +22,8 @@ mod wording;
 
 use std::sync::Arc;
 
-use super::expectation::Check;
+use super::expectation::{Check, Expectation};
 use super::limit::LimitKind;
-use super::spec::Spec;
 use crate::compact::SortedMap;
 use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::events::message::limit_name;
@@ -103,18 +102,18 @@ pub struct Judgement {
     pub observed: String,
     /// The time at which the outcome was decided.
     pub decided_at: Option<SimTime>,
+    /// The final observed value without names and units, unless it has only one wording.
+    pub(crate) plain: Option<String>,
+    /// The diff of a failed `log` expectation.
+    pub(crate) diff: Option<String>,
 }
 
 /// The evaluator of all expectations of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Judge {
-    expectations: Arc<[Spec]>,
+    expectations: Arc<[Expectation]>,
     states: Vec<State>,
     judgements: Vec<Judgement>,
-    /// Diffs of failed `log` expectations, by index.
-    diffs: SortedMap<usize, String>,
-    /// Final observed values without names and units, by index.
-    plain: SortedMap<usize, String>,
     /// For each expectation, the topics whose keys it is about.
     key_topics: Arc<[Vec<TopicIndex>]>,
     /// The first limit of the engine that changed the run's course.
@@ -170,36 +169,42 @@ impl Judgement {
 
 impl Judge {
     /// Starts all expectations as pending, and has `sampler` sample the metrics that they need.
-    pub(crate) fn new(expectations: &Arc<[Spec]>, sampler: &mut Sampler, config: &Config) -> Self {
+    pub(crate) fn new(
+        expectations: &Arc<[Expectation]>,
+        sampler: &mut Sampler,
+        config: &Config,
+    ) -> Self {
         let mut judge = Self {
             key_topics: expectations
                 .iter()
-                .map(|spec| keys::topics(&spec.expectation.check, config))
+                .map(|expectation| keys::topics(&expectation.check, config))
                 .collect(),
             expectations: Arc::clone(expectations),
             ..Self::default()
         };
-        for (index, spec) in expectations.iter().enumerate() {
+        for (index, expectation) in expectations.iter().enumerate() {
             judge.judgements.push(Judgement {
-                name: spec.expectation.name.clone(),
+                name: expectation.name.clone(),
                 outcome: Outcome::Pending,
                 observed: "no data yet".to_owned(),
                 decided_at: None,
+                plain: None,
+                diff: None,
             });
-            let state = match &spec.expectation.check {
-                Check::Metric(check) => match MetricState::open(check, spec, sampler, config) {
-                    Ok(state) => State::Metric(state),
-                    Err(observed) => {
-                        judge.judgements[index]
-                            .update(Outcome::Failed.with(observed), SimTime::ZERO);
-                        State::Invalid
+            let state = match &expectation.check {
+                Check::Metric(check) => {
+                    match MetricState::open(check, expectation.is_lesson, sampler, config) {
+                        Ok(state) => State::Metric(state),
+                        Err(observed) => {
+                            judge.judgements[index]
+                                .update(Outcome::Failed.with(observed), SimTime::ZERO);
+                            State::Invalid
+                        }
                     }
-                },
-                Check::Event(check) => State::Event(EventState::new(check, &spec.options, config)),
-                Check::Log { .. } | Check::No(_) => {
-                    let limit = spec.limit.as_ref().map(LimitState::new);
-                    limit.map_or(State::AtEnd, State::Limit)
                 }
+                Check::Event(check) => State::Event(EventState::new(check, config)),
+                Check::Limit(limit) => State::Limit(LimitState::new(limit)),
+                Check::Log { .. } | Check::No { .. } => State::AtEnd,
             };
             judge.states.push(state);
         }
@@ -219,20 +224,12 @@ impl Judge {
             .count()
     }
 
-    pub(crate) const fn specs(&self) -> &Arc<[Spec]> {
+    pub(crate) const fn expectations(&self) -> &Arc<[Expectation]> {
         &self.expectations
     }
 
     pub(crate) fn ignores_from(&self, index: usize) -> bool {
-        self.expectations[index].ignores_from
-    }
-
-    pub(crate) fn plain_observed(&self, index: usize) -> Option<&str> {
-        self.plain.get(&index).map(String::as_str)
-    }
-
-    pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
-        self.diffs.get(&index).map(String::as_str)
+        matches!(&self.expectations[index].check, Check::Metric(it) if it.ignores_from)
     }
 
     /// Describes the first limit of the engine that changed the run's course.
@@ -251,14 +248,13 @@ impl Judge {
             }
             self.liveness.observe(stamped);
         }
-        for ((spec, state), judgement) in self.each() {
-            let (State::Event(state), Check::Event(check)) = (state, &spec.expectation.check)
-            else {
+        for ((expectation, state), judgement) in self.each() {
+            let (State::Event(state), Check::Event(check)) = (state, &expectation.check) else {
                 continue;
             };
             let mut is_changed = false;
             for event in events {
-                if matches(check, &spec.options, &event.fact, config) {
+                if matches(check, &event.fact, config) {
                     judgement.decide(state.record(check, event.at), event.at);
                     is_changed = true;
                 }
@@ -369,9 +365,9 @@ impl Judge {
     }
 
     pub(crate) fn sample(&mut self, sampler: &Sampler, now: SimTime) {
-        for ((spec, state), judgement) in self.each() {
+        for ((expectation, state), judgement) in self.each() {
             let is_pending = judgement.outcome == Outcome::Pending;
-            let decision = match (state, &spec.expectation.check) {
+            let decision = match (state, &expectation.check) {
                 (State::Metric(state), _) => state.sample(sampler, now),
                 (State::Event(state), Check::Event(check)) if is_pending => {
                     state.overdue(check, now)
@@ -405,11 +401,9 @@ impl Judge {
         let simulation = records.simulation;
         let now = simulation.now();
 
-        let mut diffs = SortedMap::new();
-        let mut plain = SortedMap::new();
-        for (index, ((spec, state), judgement)) in self.each().enumerate() {
-            let is_over = simulation.end().max(spec.end) <= now;
-            let (decision, is_certain) = match (&mut *state, &spec.expectation.check) {
+        for ((expectation, state), judgement) in self.each() {
+            let is_over = simulation.end().max(expectation.end) <= now;
+            let (decision, is_certain) = match (&mut *state, &expectation.check) {
                 (State::Limit(state), _) => {
                     state.read_end(records);
                     continue;
@@ -419,15 +413,15 @@ impl Judge {
                 (State::Event(state), Check::Event(check)) => (state.finish(check), is_over),
                 (_, Check::Log { partition, offsets }) => {
                     let (decision, diff) = log::check(simulation, partition, offsets);
-                    diffs.extend(diff.filter(|_| is_over).map(|diff| (index, diff)));
+                    judgement.diff = diff.filter(|_| is_over);
                     (decision, is_over)
                 }
-                (_, Check::No(_)) => {
-                    let decision = forbidden::check(spec, records);
+                (_, Check::No { outcomes, only }) => {
+                    let decision = forbidden::check(outcomes, *only, records);
                     let is_certain = is_over || decision.outcome == Outcome::Failed;
                     (decision, is_certain)
                 }
-                (_, Check::Metric(_) | Check::Event(_)) => continue,
+                (_, Check::Metric(_) | Check::Event(_) | Check::Limit(_)) => continue,
             };
             let text = match state {
                 State::Metric(state) => state.plain(now),
@@ -435,16 +429,14 @@ impl Judge {
                 State::Limit(_) | State::AtEnd | State::Invalid => decision.observed.clone(),
             };
             if is_certain || judgement.outcome != Outcome::Pending {
-                plain.insert(index, text);
+                judgement.plain = Some(text);
                 judgement.update(decision, now);
             } else {
-                plain.insert(index, format!("run stopped at {now}; {text}"));
+                judgement.plain = Some(format!("run stopped at {now}; {text}"));
                 judgement.update(decision.cut_short(now), now);
             }
         }
         self.find_gaps(simulation);
-        self.diffs = diffs;
-        self.plain = plain;
 
         let proof = Proof::new(records);
         self.withdraw_unfounded(&proof, monitor);
@@ -466,12 +458,12 @@ impl Judge {
         let records = end.proof.records;
         let now = records.simulation.now();
         let engine_limit = self.limit;
-        for ((spec, state), judgement) in self.each() {
+        for ((expectation, state), judgement) in self.each() {
             let State::Limit(state) = state else {
                 continue;
             };
 
-            let is_over = records.simulation.end().max(spec.end) <= now;
+            let is_over = records.simulation.end().max(expectation.end) <= now;
             let is_certain = is_over || state.is_closed;
             let mut decision = state.decide(records, is_certain.then_some(end));
             if decision.outcome == Outcome::Pending {
@@ -489,12 +481,12 @@ impl Judge {
     /// Makes an outcome inconclusive if it may be due to a limit of kdrill, or is not proved.
     fn withdraw_unfounded(&mut self, proof: &Proof<'_>, monitor: &Monitor) {
         let simulation = proof.records.simulation;
-        let mut plain = std::mem::take(&mut self.plain);
+
         let limit = self.limit;
         let key_topics = Arc::clone(&self.key_topics);
-        for (index, ((spec, state), judgement)) in self.each().enumerate() {
+        for (index, ((expectation, state), judgement)) in self.each().enumerate() {
             let topics = &key_topics[index];
-            let is_about_limit = event::is_about(spec, FactKind::LimitReached.name());
+            let is_about_limit = event::counting(expectation, FactKind::LimitReached).is_some();
             let limit =
                 limit.filter(|(at, _)| !is_about_limit && Some(*at) <= judgement.decided_at);
             let reason = limit.map(limit_text);
@@ -505,28 +497,23 @@ impl Judge {
                 }
                 State::Event(state) if !state.has_seen_any() => {
                     keys::gap(simulation, topics.iter().copied())
-                        .or_else(|| event::alert_gap(spec, monitor))
-                        .or_else(|| event::focus_gap(spec, simulation))
+                        .or_else(|| event::alert_gap(expectation, monitor))
+                        .or_else(|| event::focus_gap(expectation, simulation))
                 }
                 _ => None,
             };
             let has_held = judgement.outcome == Outcome::Held;
-            let doubt = || has_held.then(|| proof.doubt(spec, state)).flatten();
+            let doubt = || has_held.then(|| proof.doubt(expectation, state)).flatten();
             if let Some(reason) = reason.or_else(gap).or_else(doubt) {
                 judgement.outcome = Outcome::Inconclusive;
-                for text in plain
-                    .get_mut(&index)
-                    .into_iter()
-                    .chain([&mut judgement.observed])
-                {
+                for text in judgement.plain.iter_mut().chain([&mut judgement.observed]) {
                     *text = format!("{text}; but {reason}");
                 }
             }
         }
-        self.plain = plain;
     }
 
-    fn each(&mut self) -> impl Iterator<Item = ((&Spec, &mut State), &mut Judgement)> {
+    fn each(&mut self) -> impl Iterator<Item = ((&Expectation, &mut State), &mut Judgement)> {
         self.expectations
             .iter()
             .zip(&mut self.states)

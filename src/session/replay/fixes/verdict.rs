@@ -100,7 +100,7 @@ impl Replayer<'_> {
             let broken = self.broken_goal(&after, symptom);
             breaks_limit = broken.is_some_and(|it| before.judgements[it].outcome == Judged::Held);
             trial.failed_expectations = [failed, failing];
-            trial.broken = broken.map(|it| scenario.expectations[it].expectation.name.clone());
+            trial.broken = broken.map(|it| scenario.expectations[it].name.clone());
             trial.misses_limit =
                 broken.is_some() || (harm.main().fails_expectation() && failed <= failing);
             trial.score.unmet = after.unmet();

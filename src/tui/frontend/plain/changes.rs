@@ -85,14 +85,16 @@ impl Changes {
     fn warnings(&mut self, scene: &Scene<'_>) -> Vec<(SimTime, String)> {
         let warnings = scene.session.insight().warnings();
         let now = warnings
-            .with_history()
-            .map(|(it, history)| (history.count, it.standing));
+            .all()
+            .iter()
+            .map(|it| (it.history.count, it.standing));
         let before = std::mem::replace(&mut self.warnings, now.collect());
         let mut lines = Vec::new();
         if scene.is_secret() {
             return lines;
         }
-        for (index, (warning, history)) in warnings.with_history().enumerate() {
+        for (index, warning) in warnings.all().iter().enumerate() {
+            let history = &warning.history;
             let (count, standing) = before.get(index).copied().unwrap_or((0, Standing::Past));
             if count != history.count {
                 let period = history.latest();

@@ -11,7 +11,7 @@ use super::Cluster;
 use crate::insight::diagnosis::why::notes::Replicas;
 use crate::insight::measurement::condition::SATURATED;
 use crate::insight::measurement::obstacle::DISK_BOUND;
-use crate::insight::observation::metrics::metric::{BrokerFigure, Metric};
+use crate::insight::observation::metrics::{BrokerMetric, Metric};
 use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
@@ -184,7 +184,7 @@ pub(super) fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
         leaders: view.leaders,
         requests: view.requests,
         backlog: view.disk_backlog,
-        appended: scene.last(Metric::Broker(broker, BrokerFigure::AppendRate)),
+        appended: scene.last(Metric::broker(broker, BrokerMetric::AppendRate)),
     }
 }
 

@@ -5,8 +5,8 @@ use ratatui::layout::Rect;
 
 use super::{Fill, LABEL_CELLS, Outlook};
 use crate::insight::measurement::obstacle::BACKED_UP;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::insight::observation::metrics::series::Series;
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
@@ -26,11 +26,11 @@ const FULL_SLACK: f64 = 0.2;
 const OUTLOOK_MAX: SimSpan = SimSpan::from_seconds(600);
 
 /// In the order of the bar.
-const STATES: [OwnFigure; 4] = [
-    OwnFigure::InFlightBytes,
-    OwnFigure::ReadyBytes,
-    OwnFigure::OpenBytes,
-    OwnFigure::RetryingBytes,
+const STATES: [OwnMetric; 4] = [
+    OwnMetric::InFlightBytes,
+    OwnMetric::ReadyBytes,
+    OwnMetric::OpenBytes,
+    OwnMetric::RetryingBytes,
 ];
 
 impl<'a> Fill<'a> {
@@ -42,8 +42,10 @@ impl<'a> Fill<'a> {
             .as_ref()
             .map_or_else(BufferView::default, |view| view.buffer);
         let cells = plot_columns(area, LABEL_CELLS);
-        let samples = |metric| scene.of_producer(metric, cells);
-        let available = samples(ProducerFigure::Client(ProducerMetric::BufferAvailableBytes));
+        let available = scene.of_producer(
+            |it| Metric::client(it, ProducerMetric::BufferAvailableBytes),
+            cells,
+        );
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
@@ -63,7 +65,7 @@ impl<'a> Fill<'a> {
                 .into_iter()
                 .map(|one| one.map(|one| one.taken_from(total)))
                 .collect(),
-            written: samples(ProducerFigure::Own(OwnFigure::WrittenBytes)),
+            written: scene.of_producer(|it| Metric::own(it, OwnMetric::WrittenBytes), cells),
             sent: in_flight
                 .iter()
                 .zip(retrying)
@@ -94,7 +96,7 @@ pub(in crate::tui::panel) fn absence(view: Option<&ProducerView>) -> Option<&'st
 }
 
 fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
-    let mut states = STATES.map(|state| scene.of_producer(ProducerFigure::Own(state), cells));
+    let mut states = STATES.map(|state| scene.of_producer(|it| Metric::own(it, state), cells));
     keep_peaks(&mut states);
     states
 }
@@ -126,7 +128,10 @@ fn top(scene: &Scene<'_>) -> f64 {
         return 0.0;
     };
     let settings = scene.session.simulation().client_settings(producer).java();
-    let earlier = scene.peak(Metric::client(producer, ProducerMetric::BufferAvailableBytes).into());
+    let earlier = scene.peak(Metric::client(
+        producer,
+        ProducerMetric::BufferAvailableBytes,
+    ));
     settings
         .map_or(0.0, |it| it.buffer_memory as f64)
         .max(earlier)
@@ -144,7 +149,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
         return Outlook::Steady;
     }
     // A full pool fluctuates: a response frees some batches, and new records take them again.
-    let waited = scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), FULL_GRACE);
+    let waited = scene.recent(Metric::own(producer, OwnMetric::TrueWaitShare), FULL_GRACE);
     let no_batch_fits = buffer.available_bytes < u64::from(settings.batch_size);
     let is_nearly_full = (buffer.available_bytes as f64) < FULL_SLACK * buffer.total_bytes as f64;
     if no_batch_fits || buffer.waiting_threads > 0 || (is_nearly_full && waited > Some(0.0)) {
@@ -156,7 +161,7 @@ fn outlook(scene: &Scene<'_>, producer: ProducerIndex, buffer: &BufferView) -> O
         return Outlook::Steady;
     }
     let available = insight.client_series(producer, ProducerMetric::BufferAvailableBytes);
-    let written = insight.own_series(producer, OwnFigure::WrittenBytes);
+    let written = insight.own_series(producer, OwnMetric::WrittenBytes);
     let (Some(available), Some(written)) = (available, written) else {
         return Outlook::Steady;
     };

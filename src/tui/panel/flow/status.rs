@@ -7,7 +7,7 @@ use crate::insight::measurement::accounts::thresholds::FILL_COST;
 use crate::insight::measurement::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::measurement::pipeline::{Pipeline, restart_text};
 use crate::insight::observation::events::message::count;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::observation::names;
 use crate::sim::config::{OnFailed, OnRefused};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState};
@@ -148,7 +148,7 @@ fn present_stall(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<Stall> {
         return stall(Kind::LongWait, number::span(now.since(since)), text);
     }
     let waited = scene.recent(
-        Metric::own(view.index, OwnFigure::TrueWaitShare),
+        Metric::own(view.index, OwnMetric::TrueWaitShare),
         TRUTH_SPAN,
     );
     if let Some(share) = waited.filter(|&it| it >= 0.005) {
@@ -172,7 +172,7 @@ fn error_rate(scene: &Scene<'_>, pipeline: &Pipeline) -> f64 {
 pub(super) fn application(scene: &Scene<'_>, pipeline: &Pipeline) -> Vec<Vec<Span<'static>>> {
     let theme = scene.theme();
     let view = &pipeline.view;
-    let rate = scene.last(Metric::own(view.index, OwnFigure::LoopRate));
+    let rate = scene.last(Metric::own(view.index, OwnMetric::LoopRate));
     let rate = format!("{}/s", number::short(rate.unwrap_or(0.0)));
     let arrow = theme.dim(format!(" {}", theme.glyphs.arrow));
     let mut parts = vec![vec![theme.plain(format!("{rate:<8}")), arrow]];

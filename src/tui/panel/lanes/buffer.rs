@@ -11,8 +11,8 @@ use crate::insight::measurement::accounts::thresholds::FILL_COST;
 use crate::insight::measurement::history::{History, Impact, Periods, Track};
 use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::events::message;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
 use crate::insight::observation::metrics::series::{Bucket, Series};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -259,7 +259,7 @@ pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let loads = scene.config().producers[producer.index()].loads.iter();
     let threads = loads.map(|it| it.threads).sum::<u32>().max(1);
     let factor = if is_java { f64::from(threads) } else { 1.0 };
-    let actual = Metric::own(producer, OwnFigure::TrueWaitShare);
+    let actual = Metric::own(producer, OwnMetric::TrueWaitShare);
     let reported = Metric::client(producer, ProducerMetric::BufferpoolWaitRatio);
     let top = top_for(
         scene
@@ -342,7 +342,7 @@ fn reported_lane(scene: &Scene<'_>, space: Space, producer: ProducerIndex, mut b
 fn refusals(scene: &Scene<'_>, space: Space, producer: ProducerIndex) -> Lane {
     let theme = scene.theme();
     let session = scene.session;
-    let metric = Metric::own(producer, OwnFigure::QueueFull);
+    let metric = Metric::own(producer, OwnMetric::QueueFull);
     let series = session.insight().series(metric);
     let values = series.map_or_else(Vec::new, |it| increases(space, it));
 

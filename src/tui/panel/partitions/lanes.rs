@@ -14,9 +14,9 @@ use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::history::{Impact, Periods, is_available};
 use crate::insight::measurement::skew::load::TopicLoad;
 use crate::insight::observation::load_scale::Peak;
-use crate::insight::observation::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Interval;
+use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
@@ -323,9 +323,9 @@ impl<'a> Reader<'a> {
         let insight = self.scene.session.insight();
         let columns = self.space.columns;
         if let [[view]] = units
-            && let Some(series) = insight.series(Metric::Partition(
+            && let Some(series) = insight.series(Metric::partition(
                 view.name(),
-                PartitionFigure::RecordsInRate,
+                PartitionMetric::RecordsInRate,
             ))
         {
             // A partition that was added later had no records before.

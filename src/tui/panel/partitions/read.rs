@@ -12,9 +12,9 @@ use super::table::{self, Visible};
 use super::{BarTable, Partitions, Row, SORT_KEYS, scale, topic_rate};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::measurement::skew::load::TopicLoad;
-use crate::insight::observation::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Rates;
+use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
@@ -249,13 +249,13 @@ pub(super) fn rates(scene: &Scene<'_>, view: &PartitionView) -> Option<Rates> {
     if scene.is_fleet() {
         return whole_second;
     }
-    let sampled = |kind| scene.last(Metric::Partition(view.name(), kind));
-    let records = sampled(PartitionFigure::RecordsInRate)?;
+    let sampled = |kind| scene.last(Metric::partition(view.name(), kind));
+    let records = sampled(PartitionMetric::RecordsInRate)?;
     // A partition that was added during the run has no series of bytes.
     let size = view.bytes_in as f64 / view.records_in.max(1) as f64;
     Some(Rates {
         records,
-        bytes: sampled(PartitionFigure::BytesInRate).unwrap_or(records * size),
+        bytes: sampled(PartitionMetric::BytesInRate).unwrap_or(records * size),
         is_offline: view.leader.is_none(),
     })
 }

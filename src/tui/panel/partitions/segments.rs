@@ -10,7 +10,7 @@ use ratatui::text::{Line, Span};
 use super::bars::{Fill, SEGMENTS_MAX};
 use crate::compact::Sort;
 use crate::insight::measurement::skew::FLAG_FACTOR;
-use crate::insight::observation::metrics::metric::{Metric, OwnFigure};
+use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::observation::names;
 use crate::insight::observation::placing::{Placer, Placing, placers};
 use crate::sim::config::KeyChoice;
@@ -267,7 +267,7 @@ impl<'a> Segments<'a> {
         }
         let insight = self.scene.session.insight();
         let index = producer.index();
-        let acked = self.scene.last(Metric::own(producer, OwnFigure::AckRate));
+        let acked = self.scene.last(Metric::own(producer, OwnMetric::AckRate));
         let sent = || Some(insight.sampler().pressure().loads.get(index)?.send_rate);
         let rate = acked.filter(|rate| rate.is_finite()).or_else(sent);
         let total = insight

@@ -8,8 +8,8 @@ use super::notes::{self, Note, Tone};
 use super::segments::{Division, Segments};
 use super::{Row, has_markers, scale, sorted_field};
 use crate::insight::measurement::skew::load::{Hot, TopicLoad};
-use crate::insight::observation::metrics::metric::{Metric, PartitionFigure};
 use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
@@ -204,7 +204,7 @@ fn history(scene: &Scene<'_>, view: &PartitionView) -> Vec<Option<f64>> {
     const CELLS: u16 = HISTORY_CELLS;
     if !scene.is_fleet() {
         return scene.means(
-            Metric::Partition(view.name(), PartitionFigure::RecordsInRate),
+            Metric::partition(view.name(), PartitionMetric::RecordsInRate),
             CELLS,
         );
     }

@@ -4,8 +4,9 @@ use ratatui::text::Line;
 
 use super::{Trend, plotted};
 use crate::compact::Sort;
-use crate::insight::observation::metrics::MetricId;
-use crate::insight::observation::metrics::metric::{Metric, ProducerFigure};
+use crate::insight::observation::metrics::Metric;
+use crate::insight::observation::metrics::registry::Scope;
+use crate::insight::observation::metrics::subject::Subject;
 use crate::kafka::metric_name::MetricKind;
 use crate::sim::time::SimSpan;
 use crate::text::number;
@@ -38,7 +39,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 }
 
 /// The subject `app` and the name `ack-rate`, for the path `producer.app.kdrill-ack-rate`.
-fn trend(scene: &Scene<'_>, metric: MetricId) -> Trend {
+fn trend(scene: &Scene<'_>, metric: Metric) -> Trend {
     let path = metric.path(scene.config());
     let name = metric.definition().name;
     let subject = path.strip_suffix(name).and_then(|it| it.strip_suffix('.'));
@@ -55,15 +56,15 @@ fn trend(scene: &Scene<'_>, metric: MetricId) -> Trend {
 }
 
 /// Explains a Java client's rate, if the chart includes the time in which its windows fill.
-fn ramp_note(scene: &Scene<'_>, metric: MetricId) -> Option<String> {
-    let Metric::Producer(producer, ProducerFigure::Client(client)) = metric.released()? else {
+fn ramp_note(scene: &Scene<'_>, metric: Metric) -> Option<String> {
+    let (Scope::Java, Subject::Producer(producer)) = (metric.scope, metric.subject) else {
         return None;
     };
     let windows = scene.settings(producer)?.metrics;
     let empty = u64::from(windows.num_samples.saturating_sub(1));
     let ramp = SimSpan::from_millis(windows.sample_window_ms).times(empty);
     let end = scene.config().producers[producer.index()].start + ramp;
-    (client.kind() == MetricKind::Rate && scene.window().from < end).then(|| {
+    (metric.definition().kind == Some(MetricKind::Rate) && scene.window().from < end).then(|| {
         let end = number::moment(end);
         format!("Java's rates read too low until {end}")
     })

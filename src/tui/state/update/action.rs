@@ -99,7 +99,7 @@ fn open_row(model: &mut Model, session: &Session) -> Option<Task> {
             // One headline stands for all producers of a service.
             let service = warning.service(session.simulation());
             for other in session.insight().warnings().active() {
-                if other.name == warning.name
+                if other.kind == warning.kind
                     && other.subject != warning.subject
                     && service.is_some()
                     && other.service(session.simulation()) == service

@@ -7,7 +7,7 @@ use crate::command::prompt::table::Table;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::overview::board;
 use crate::rehearsal::Mode;
 use crate::session::Session;
@@ -36,7 +36,7 @@ pub(crate) enum PanesMsg {
     /// Open a table with this row filter.
     Table(Table, String),
     /// Chart these metrics; none closes the chart.
-    Chart(Vec<MetricId>),
+    Chart(Vec<Metric>),
     FollowLogs(LogsCommand),
     /// Open a sheet with this title.
     Sheet(String, Sheet),

@@ -150,7 +150,7 @@ fn the_quota_warning_lasts_until_the_quota_is_raised() {
             stage = stage.at(second.into());
             let mut all = stage.run.session.insight().warnings().all().iter();
             let warning = all
-                .find(|it| it.name == "throttled")
+                .find(|it| it.kind.name() == "throttled")
                 .expect("it was raised");
             assert_eq!(warning.subject, Subject::Producer(ProducerIndex(0)));
             assert_eq!(

@@ -50,7 +50,10 @@ pub fn mismatches(run: &mut Run) -> Vec<String> {
         .collect();
     let mut found = Vec::new();
     for warning in current {
-        let Some(index) = NUMBERS.iter().position(|(name, _)| *name == warning.name) else {
+        let Some(index) = NUMBERS
+            .iter()
+            .position(|(name, _)| *name == warning.kind.name())
+        else {
             continue;
         };
         let Some(captures) = PATTERNS[index].captures(&warning.text) else {
@@ -71,7 +74,7 @@ pub fn mismatches(run: &mut Run) -> Vec<String> {
         {
             found.push(format!("`{}` should have {expected:?}", warning.text));
         }
-        if warning.name == "lag-grows" {
+        if warning.kind.name() == "lag-grows" {
             found.extend(missing_lag(run, shown[0]));
         }
     }
@@ -101,7 +104,7 @@ fn expected(warning: &Warning, session: &Session) -> Option<Vec<String>> {
         })
     };
     let whole = |numbers: &[u64]| Some(numbers.iter().map(u64::to_string).collect());
-    match (warning.name, warning.subject) {
+    match (warning.kind.name(), warning.subject) {
         ("acknowledged-loss", _) => whole(&[session.insight().ledger().total().acknowledged_lost]),
         ("lag-grows", Subject::Group(it)) => {
             // The library's groups start on empty logs, so without an offset a whole log is lag.

@@ -77,7 +77,10 @@ fn a_delayed_replication_link_is_named_with_or_without_a_slow_disk() {
 fn a_warning_names_all_brokers_that_share_the_obstacle() {
     let run = library("full-buffer", 20.0);
     let mut warnings = run.session.insight().warnings().active();
-    let text = &warnings.find(|it| it.name == "buffer-bound").unwrap().text;
+    let text = &warnings
+        .find(|it| it.kind.name() == "buffer-bound")
+        .unwrap()
+        .text;
     assert!(
         text.ends_with("the disks of brokers 1, 2 and 3 are the bottleneck"),
         "{text}"

@@ -180,7 +180,9 @@ fn small_messages_reach_the_queues_message_limit_at_2_percent_of_its_byte_limit(
     let share = queue.value_bytes as f64 / queue.value_bytes_max as f64;
     assert!((share - 0.019).abs() < 0.001, "{share}");
     let warnings = session.insight().warnings().all();
-    let named = warnings.iter().find(|warning| warning.name == "queue-full");
+    let named = warnings
+        .iter()
+        .find(|warning| warning.kind.name() == "queue-full");
     let text = named.map_or("", |warning| warning.text.as_str());
     assert!(text.contains("queue.buffering.max.messages"), "{text}");
 }

@@ -2,7 +2,7 @@
 //! after a rewind or a save.
 
 use kdrill::command::{parse_action, render_action};
-use kdrill::report::{self, Format, Outcome, Report};
+use kdrill::report::{Format, Report};
 use proptest::prelude::*;
 
 use super::{BILLING, Desk};
@@ -137,7 +137,7 @@ fn check_improvised_runs(cases: u32) {
         let digest = desk.0.digest();
         prop_assert_eq!(desk.0.insight().account(desk.0.simulation()).imbalance(), None);
         for format in [Format::Text, Format::Json, Format::Csv, Format::Openmetrics] {
-            report::render(&[Outcome::Ran(Box::new(Report::of(&desk.0)))], format);
+            Report::of(&desk.0).render(format);
         }
         prop_assert_eq!(desk.saved().0.digest(), digest);
         desk.0.rewind_to(seconds(1.5));

@@ -10,49 +10,47 @@ use crate::sim::view::{ConsumerView, GroupPartitionView, GroupView};
 table! {
     GROUP: GroupView;
     /// A consumer group metric that kdrill measures itself.
-    released GroupFigure {
-        Lag "kdrill-lag" Records
-            "High watermark minus committed offset, summed over partitions (also without one)."
-            => value(|run, it| Some(lags(run, it).reduce(|sum, lag| sum + lag)? as f64));
-        LagMax "kdrill-lag-max" Records
-            "Largest lag of any partition."
-            => value(|run, it| Some(lags(run, it).max()? as f64));
-        Unread "kdrill-unread" Records
-            "High watermark minus position (else committed offset, else log start), summed."
-            => value(|run, it| Some(total_unread(run, it) as f64));
-        Members "kdrill-members" Count
-            "Members known to the coordinator."
-            => value(|_, it| Some(it.members.into()));
-        IdleMembers "kdrill-idle-members" Count
-            "Members without assigned partitions."
-            => value(|_, it| Some(it.idle.into()));
-        Generation "kdrill-generation" Count
-            "Group generation; each rebalance adds one."
-            => value(|_, it| Some(it.generation.into()));
-        RecordsConsumed "kdrill-records-consumed" Records
-            "Total records returned by poll(), across members and restarts."
-            => value(|run, it| Some(consumed(run, it)));
-        ConsumeRate "kdrill-consume-rate" RecordsPerSecond
-            "Records returned by poll() over the last second."
-            => rate(|run, it| Some(consumed(run, it)));
-        BufferedRecords "kdrill-buffered-records" Records
-            "Records fetched but not yet returned by poll()."
-            => value(|run, it| Some(sum(run, it, |member| member.buffered_records)));
-        OutOfOrderReads "kdrill-out-of-order-reads" Records
-            "Records consumed after a later record with the same key (needs record history)."
-            => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.records as f64));
-        OutOfOrderKeys "kdrill-out-of-order-keys" Count
-            "Keys consumed out of order (needs record history)."
-            => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.keys as f64));
-    }
-    added {
-        "kdrill-source-reprocessed" Records
-            "Records that poll() returned to the group's `source` loads more than once."
-            => value(|run, it| Some(run.simulation.source_totals(it.index)?.reprocessed as f64));
-        "kdrill-source-duplicates" Records
-            "Records that the group's `source` loads sent again, outside aborted transactions."
-            => value(|run, it| Some(run.simulation.source_totals(it.index)?.duplicates as f64));
-    }
+    enum GroupMetric;
+
+    Lag "kdrill-lag" Records
+        "High watermark minus committed offset, summed over partitions (also without one)."
+        => value(|run, it| Some(lags(run, it).reduce(|sum, lag| sum + lag)? as f64));
+    "kdrill-lag-max" Records
+        "Largest lag of any partition."
+        => value(|run, it| Some(lags(run, it).max()? as f64));
+    "kdrill-unread" Records
+        "High watermark minus position (else committed offset, else log start), summed."
+        => value(|run, it| Some(total_unread(run, it) as f64));
+    "kdrill-members" Count
+        "Members known to the coordinator."
+        => value(|_, it| Some(it.members.into()));
+    IdleMembers "kdrill-idle-members" Count
+        "Members without assigned partitions."
+        => value(|_, it| Some(it.idle.into()));
+    "kdrill-generation" Count
+        "Group generation; each rebalance adds one."
+        => value(|_, it| Some(it.generation.into()));
+    "kdrill-records-consumed" Records needs Members
+        "Total records returned by poll(), across members and restarts."
+        => value(|run, it| Some(consumed(run, it)));
+    ConsumeRate "kdrill-consume-rate" RecordsPerSecond needs Members
+        "Records returned by poll() over the last second."
+        => rate(|run, it| Some(consumed(run, it)));
+    "kdrill-buffered-records" Records needs Members
+        "Records fetched but not yet returned by poll()."
+        => value(|run, it| Some(sum(run, it, |member| member.buffered_records)));
+    "kdrill-out-of-order-reads" Records needs KeyHistory
+        "Records consumed after a later record with the same key (needs record history)."
+        => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.records as f64));
+    "kdrill-out-of-order-keys" Count needs KeyHistory
+        "Keys consumed out of order (needs record history)."
+        => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.keys as f64));
+    "kdrill-source-reprocessed" Records
+        "Records that poll() returned to the group's `source` loads more than once."
+        => value(|run, it| Some(run.simulation.source_totals(it.index)?.reprocessed as f64));
+    "kdrill-source-duplicates" Records
+        "Records that the group's `source` loads sent again, outside aborted transactions."
+        => value(|run, it| Some(run.simulation.source_totals(it.index)?.duplicates as f64));
 }
 
 /// The known lags of a group's partitions.

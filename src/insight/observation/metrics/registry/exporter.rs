@@ -11,99 +11,89 @@ use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 
 table! {
     TOPIC: TopicIndex;
-    added {
-        "partitions" Count
-            "Number of partitions."
-            => exported("kafka_topic_partitions", |run, &it| {
-                let count = run.simulation.partitions_of(it);
-                (count > 0 && has_broker(run)).then_some(count.into())
-            });
-    }
+    "partitions" Count
+        "Number of partitions."
+        => exported("kafka_topic_partitions", |run, &it| {
+            let count = run.simulation.partitions_of(it);
+            (count > 0 && has_broker(run)).then_some(count.into())
+        });
 }
 
 table! {
     PARTITION: PartitionView;
-    added {
-        "current_offset" Count
-            "High watermark, while the leader responds."
-            => exported("kafka_topic_partition_current_offset", |run, it| {
-                is_led(run, it).then_some(it.high_watermark as f64)
-            });
-        "oldest_offset" Count
-            "First retained offset, while the leader responds."
-            => exported("kafka_topic_partition_oldest_offset", |run, it| {
-                is_led(run, it).then_some(it.log_start_offset as f64)
-            });
-        "leader" Count
-            "The leader's broker ID."
-            => exported("kafka_topic_partition_leader", |run, it| {
-                Some(run.simulation.config().brokers[listed(run, it)?.leader?.index()].id.into())
-            });
-        "leader_is_preferred" Count
-            "1 if the preferred replica leads; otherwise 0."
-            => exported("kafka_topic_partition_leader_is_preferred", |run, it| {
-                Some((listed(run, it)?.leader == it.replicas.first().copied()).into())
-            });
-        "replicas" Count
-            "Number of replicas, including those that a reassignment adds."
-            => exported("kafka_topic_partition_replicas", |run, it| {
-                Some(listed(run, it)?.replicas.len() as f64)
-            });
-        "in_sync_replica" Count
-            "Size of the ISR."
-            => exported("kafka_topic_partition_in_sync_replica", |run, it| {
-                Some(listed(run, it)?.isr.len() as f64)
-            });
-        "under_replicated_partition" Count
-            "1 if the ISR lacks any of these replicas; otherwise 0."
-            => exported("kafka_topic_partition_under_replicated_partition", |run, it| {
-                Some((listed(run, it)?.isr.len() < it.replicas.len()).into())
-            });
-    }
+    "current_offset" Count
+        "High watermark, while the leader responds."
+        => exported("kafka_topic_partition_current_offset", |run, it| {
+            is_led(run, it).then_some(it.high_watermark as f64)
+        });
+    "oldest_offset" Count
+        "First retained offset, while the leader responds."
+        => exported("kafka_topic_partition_oldest_offset", |run, it| {
+            is_led(run, it).then_some(it.log_start_offset as f64)
+        });
+    "leader" Count
+        "The leader's broker ID."
+        => exported("kafka_topic_partition_leader", |run, it| {
+            Some(run.simulation.config().brokers[listed(run, it)?.leader?.index()].id.into())
+        });
+    "leader_is_preferred" Count
+        "1 if the preferred replica leads; otherwise 0."
+        => exported("kafka_topic_partition_leader_is_preferred", |run, it| {
+            Some((listed(run, it)?.leader == it.replicas.first().copied()).into())
+        });
+    "replicas" Count
+        "Number of replicas, including those that a reassignment adds."
+        => exported("kafka_topic_partition_replicas", |run, it| {
+            Some(listed(run, it)?.replicas.len() as f64)
+        });
+    "in_sync_replica" Count
+        "Size of the ISR."
+        => exported("kafka_topic_partition_in_sync_replica", |run, it| {
+            Some(listed(run, it)?.isr.len() as f64)
+        });
+    "under_replicated_partition" Count
+        "1 if the ISR lacks any of these replicas; otherwise 0."
+        => exported("kafka_topic_partition_under_replicated_partition", |run, it| {
+            Some((listed(run, it)?.isr.len() < it.replicas.len()).into())
+        });
 }
 
 table! {
     GROUP: GroupView;
-    added {
-        "members" Count
-            "Members, while the coordinator responds."
-            => exported("kafka_consumergroup_members", |run, it| {
-                is_described(run, it).then_some(it.members.into())
-            });
-    }
+    "members" Count
+        "Members, while the coordinator responds."
+        => exported("kafka_consumergroup_members", |run, it| {
+            is_described(run, it).then_some(it.members.into())
+        });
 }
 
 table! {
     GROUP_TOPIC: (GroupIndex, TopicIndex);
-    added {
-        "current_offset_sum" Count
-            "Sum of `current_offset` over the topic's partitions."
-            => exported("kafka_consumergroup_current_offset_sum", |run, &(group, topic)| {
-                Some(consumed(run, group, topic)?.iter().map(offset).sum())
-            });
-        "lag_sum" Records
-            "Sum of `lag` over the partitions with a committed offset."
-            => exported("kafka_consumergroup_lag_sum", |run, &(group, topic)| {
-                let all = consumed(run, group, topic)?.iter().filter(|it| it.committed.is_some());
-                Some(all.filter_map(|it| lag(run, it)).sum())
-            });
-    }
+    "current_offset_sum" Count
+        "Sum of `current_offset` over the topic's partitions."
+        => exported("kafka_consumergroup_current_offset_sum", |run, &(group, topic)| {
+            Some(consumed(run, group, topic)?.iter().map(offset).sum())
+        });
+    "lag_sum" Records
+        "Sum of `lag` over the partitions with a committed offset."
+        => exported("kafka_consumergroup_lag_sum", |run, &(group, topic)| {
+            let all = consumed(run, group, topic)?.iter().filter(|it| it.committed.is_some());
+            Some(all.filter_map(|it| lag(run, it)).sum())
+        });
 }
 
 table! {
     GROUP_PARTITION: (GroupIndex, TopicPartition);
-    added {
-        "current_offset" Count
-            "Committed offset, or -1; absent until the group commits in the topic."
-            => exported("kafka_consumergroup_current_offset", |run, &(group, name)| {
-                numbered(consumed(run, group, name.topic)?, name).map(offset)
-            });
-        "lag" Records
-            "High watermark minus committed offset, or -1; absent while the leader is down."
-            => exported("kafka_consumergroup_lag", |run, &(group, name)| {
-                lag(run, numbered(consumed(run, group, name.topic)?, name)?)
-            });
-    }
+    "current_offset" Count
+        "Committed offset, or -1; absent until the group commits in the topic."
+        => exported("kafka_consumergroup_current_offset", |run, &(group, name)| {
+            numbered(consumed(run, group, name.topic)?, name).map(offset)
+        });
+    "lag" Records
+        "High watermark minus committed offset, or -1; absent while the leader is down."
+        => exported("kafka_consumergroup_lag", |run, &(group, name)| {
+            lag(run, numbered(consumed(run, group, name.topic)?, name)?)
+        });
 }
 
 /// Whether any broker responds to a Metadata request.

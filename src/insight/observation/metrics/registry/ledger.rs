@@ -1,6 +1,6 @@
 //! Registers the record ledger's counts, such as acknowledged, lost and duplicated, as metrics.
 
-use super::{Definition, MetricUnit, Scope};
+use super::{Definition, MetricUnit, Needs, Scope};
 use crate::insight::observation::ledger::{DuplicateCause, LedgerField};
 use crate::insight::observation::metrics::subject::Subject;
 use crate::sim::ids::ProducerIndex;
@@ -8,7 +8,7 @@ use crate::sim::ids::ProducerIndex;
 pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
     let define = |field: LedgerField| {
         let about = (field.name(), MetricUnit::Records, description(field));
-        Definition::new(scope, about, move |run, subject| {
+        let definition = Definition::new(scope, about, move |run, subject| {
             let of = |producer: ProducerIndex| {
                 let sent = run.producers.get(producer.index())?.totals.records_sent;
                 Some(run.ledger.account_of(producer, sent).field(field))
@@ -30,7 +30,11 @@ pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
                 .filter_map(of)
                 .sum();
             Some(all.saturating_sub(tools) as f64)
-        })
+        });
+        Definition {
+            needs: needs(field),
+            ..definition
+        }
     };
     let mut all = Vec::from(LedgerField::ALL.map(define));
     all.push(unsent(scope));
@@ -54,8 +58,16 @@ fn unsent(scope: Scope) -> Definition {
         })
     });
     Definition {
-        is_released: false,
+        needs: Needs::Producers,
         ..definition
+    }
+}
+
+const fn needs(field: LedgerField) -> Needs {
+    use LedgerField::{Acked, AckedPresent, Duplicated, LostAcknowledged, Reordered};
+    match field {
+        Acked | AckedPresent | LostAcknowledged | Duplicated | Reordered => Needs::Nothing,
+        _ => Needs::Producers,
     }
 }
 

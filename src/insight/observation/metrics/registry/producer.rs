@@ -1,7 +1,7 @@
 //! The metric registry's tables for producers: metrics that kdrill measures itself, and Java client
-//! metrics that the released enum lacks.
+//! metrics that are read from the connections or have the names of older clients.
 
-use super::{Derivation, MetricId, MetricUnit, Reader, derived, millis, rate, total, value};
+use super::{Derivation, Metric, MetricUnit, Reader, derived, millis, rate, total, value};
 use crate::insight::observation::metrics::latency::windowed::{Percentile, Period, Population};
 use crate::insight::observation::metrics::reading::Reading;
 use crate::insight::observation::metrics::subject::Subject;
@@ -28,208 +28,204 @@ macro_rules! percentile {
 
 table! {
     JAVA: ProducerIndex;
-    added {
-        "failed-authentication-total" Count
-            "Connections whose authentication failed."
-            => total(|run, &it| Some(run.simulation.logins(it).authentication.failed as f64));
-        "successful-authentication-total" Count
-            "Connections that authenticated or needed no authentication."
-            => total(|run, &it| Some(run.simulation.logins(it).authentication.successful as f64));
-        "failed-reauthentication-total" Count
-            "Failed re-authentications."
-            => total(|run, &it| Some(run.simulation.logins(it).reauthentication.failed as f64));
-        "successful-reauthentication-total" Count
-            "Successful re-authentications."
-            => total(|run, &it| {
-                Some(run.simulation.logins(it).reauthentication.successful as f64)
-            });
-        "io-waittime-total" Nanoseconds
-            "The name of `io-wait-time-ns-total` in clients before 4.0."
-            => total(|run, &it| Some(run.simulation.legacy_io_wait(it)?.as_nanos() as f64));
-        "iotime-total" Nanoseconds
-            "The name of `io-time-ns-total` in clients before 4.0."
-            => total(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
-        "bufferpool-wait-time-total" Nanoseconds
-            "The name of `bufferpool-wait-time-ns-total` in clients before 4.0."
-            => total(|run, &it| {
-                if run.simulation.client_settings(it).java()?.version.at_least(4, 0) {
-                    return None;
-                }
-                run.simulation.producer_metric(it, ProducerMetric::BufferpoolWaitTimeNsTotal)
-            });
-    }
+    "failed-authentication-total" Count
+        "Connections whose authentication failed."
+        => total(|run, &it| Some(run.simulation.logins(it).authentication.failed as f64));
+    "successful-authentication-total" Count
+        "Connections that authenticated or needed no authentication."
+        => total(|run, &it| Some(run.simulation.logins(it).authentication.successful as f64));
+    "failed-reauthentication-total" Count
+        "Failed re-authentications."
+        => total(|run, &it| Some(run.simulation.logins(it).reauthentication.failed as f64));
+    "successful-reauthentication-total" Count
+        "Successful re-authentications."
+        => total(|run, &it| {
+            Some(run.simulation.logins(it).reauthentication.successful as f64)
+        });
+    "io-waittime-total" Nanoseconds
+        "The name of `io-wait-time-ns-total` in clients before 4.0."
+        => total(|run, &it| Some(run.simulation.legacy_io_wait(it)?.as_nanos() as f64));
+    "iotime-total" Nanoseconds
+        "The name of `io-time-ns-total` in clients before 4.0."
+        => total(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
+    "bufferpool-wait-time-total" Nanoseconds
+        "The name of `bufferpool-wait-time-ns-total` in clients before 4.0."
+        => total(|run, &it| {
+            if run.simulation.client_settings(it).java()?.version.at_least(4, 0) {
+                return None;
+            }
+            run.simulation.producer_metric(it, ProducerMetric::BufferpoolWaitTimeNsTotal)
+        });
 }
 
 table! {
     PRODUCER: ProducerView;
     /// A producer metric that kdrill measures itself.
-    released OwnFigure {
-        TrueWaitShare "true-wait-share" Ratio
-            "Share of application thread time spent waiting for buffer space since the last sample."
-            => derived(Derivation::ThreadShare, |_, it| {
-                Some(it.totals.true_wait.as_nanos() as f64)
-            });
-        TrueBufferpoolWaitRatio "true-bufferpool-wait-ratio" Ratio
-            "bufferpool-wait-ratio including waits that have not ended (Java only)."
-            => value(|run, it| run.simulation.true_wait_ratio(it.index));
-        OpenBytes "kdrill-open-bytes" Bytes
-            "Buffer memory in batches that still accept records."
-            => value(|_, it| Some(it.buffer.open_bytes as f64));
-        ReadyBytes "kdrill-ready-bytes" Bytes
-            "Buffer memory in batches waiting to be drained."
-            => value(|_, it| Some(it.buffer.ready_bytes as f64));
-        InFlightBytes "kdrill-in-flight-bytes" Bytes
-            "Buffer memory in batches in flight."
-            => value(|_, it| Some(it.buffer.in_flight_bytes as f64));
-        RetryingBytes "kdrill-retrying-bytes" Bytes
-            "Buffer memory in batches waiting for a retry."
-            => value(|_, it| Some(it.buffer.retrying_bytes as f64));
-        WrittenBytes "kdrill-written-bytes" Bytes
-            "Bytes written to buffered batches, excluding their unused capacity."
-            => value(|_, it| Some(it.buffer.written_bytes as f64));
-        Batches "kdrill-batches" Count
-            "Batches in the accumulator, including those in flight."
-            => value(|_, it| Some(it.buffer.batches.into()));
-        BufferedRecords "kdrill-buffered-records" Records
-            "Records in the accumulator or the librdkafka queue."
-            => value(|_, it| Some(it.queue.map_or(it.buffer.records, |q| q.messages) as f64));
-        OldestBatchAgeMs "kdrill-oldest-batch-age-ms" Milliseconds
-            "Age of the oldest buffered batch or message."
-            => value(|_, it| {
-                it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age).map(millis)
-            });
-        BlockedThreads "kdrill-blocked-threads" Count
-            "Application threads blocked by the client."
-            => value(|_, it| {
-                Some(sum(it, |thread| matches!(thread.state, ThreadState::Blocked { .. }).into()))
-            });
-        OutsideRecords "kdrill-outside-records" Records
-            "Records of open-loop loads that have arrived but not yet reached send()."
-            => value(|_, it| Some(sum(it, |thread| thread.outside)));
-        SpilledRecords "kdrill-spilled-records" Records
-            "Records in the application's spill queue."
-            => value(|_, it| Some(sum(it, |thread| thread.spilled)));
-        LoopRate "kdrill-loop-rate" RecordsPerSecond
-            "Records accepted by send() over the last second."
-            => rate(|_, it| Some(it.totals.records_sent as f64));
-        RateAsked "kdrill-rate-asked" RecordsPerSecond
-            "The application's target send rate."
-            => value(|_, it| Some(it.rate_asked));
-        AckRate "kdrill-ack-rate" RecordsPerSecond
-            "Records acknowledged over the last second."
-            => rate(|_, it| Some(it.totals.records_acked as f64));
-        RecordsSent "kdrill-records-sent" Records
-            "Total records accepted by send()."
-            => total(|_, it| Some(it.totals.records_sent as f64));
-        RecordsAcked "kdrill-records-acked" Records
-            "Total records acknowledged."
-            => total(|_, it| Some(it.totals.records_acked as f64));
-        RecordsFailed "kdrill-records-failed" Records
-            "Total records whose callback reported an error."
-            => total(|_, it| Some(it.totals.records_failed as f64));
-        Refusals "kdrill-refusals" Count
-            "Total send() calls refused; every attempt counts."
-            => total(|_, it| Some(it.totals.records_refused as f64));
-        QueueFull "kdrill-queue-full" Count
-            "Total produce() calls that failed with `_QUEUE_FULL` (librdkafka only)."
-            => total(|_, it| Some(it.queue?.full as f64));
-        InFlightMessages "kdrill-in-flight-messages" Records
-            "Messages in flight (librdkafka only)."
-            => value(|_, it| Some(it.queue?.in_flight as f64));
-        ReportedMessages "kdrill-reported-messages" Records
-            "Messages whose delivery report is waiting for poll() (librdkafka only)."
-            => value(|_, it| Some(it.queue?.reported as f64));
-        CrossRackBytes "kdrill-cross-rack-bytes" Bytes
-            "Total Produce request bytes sent to other racks, including retries; 0 without racks."
-            => total(|_, it| Some(it.totals.cross_rack_bytes as f64));
-    }
-    added {
-        "kdrill-request-rate" PerSecond
-            "Requests over the last second (Java only). request-rate reads low for its first 30 s."
-            => rate(|run, it| {
-                run.simulation.producer_metric(it.index, ProducerMetric::RequestTotal)
-            });
-        "kdrill-failed-authentications" Count
-            "Connections of the current client whose authentication failed, in either library."
-            => total(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
-        "kdrill-longest-wait-ms" Milliseconds
-            "Age of the oldest unacknowledged record; 0 if there is none."
-            => value(|_, it| {
-                let age = it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age);
-                Some(age.map_or(0.0, millis))
-            });
-        "kdrill-clients-created" Count
-            "Total clients that the application has created."
-            => total(|run, it| Some(run.simulation.clients_created(it.index) as f64));
-        "kdrill-callback-time-share" Ratio
-            "Recent share of time spent in delivery callbacks."
-            => value(|run, it| Some(run.simulation.thread_shares(it.index).callbacks.min(1.0)));
-        "kdrill-compression-time-share" Ratio
-            "Recent share of time that each compressing thread spent on compression."
-            => value(|run, it| Some(run.simulation.thread_shares(it.index).compression.min(1.0)));
-        "kdrill-network-utilization" Ratio
-            "Recent share of `host-bandwidth` in use."
-            => value(|run, it| {
-                Some(run.simulation.client_utilization(ClientIndex::Producer(it.index)).min(1.0))
-            });
-        "kdrill-ack-latency-p50-ms" Milliseconds
-            "Median send-to-ack latency of all batches."
-            => percentile!(Batches, Run, 0.5);
-        "kdrill-ack-latency-p95-ms" Milliseconds
-            "95th percentile send-to-ack latency of all batches."
-            => percentile!(Batches, Run, 0.95);
-        "kdrill-ack-latency-p99-ms" Milliseconds
-            "99th percentile send-to-ack latency of all batches."
-            => percentile!(Batches, Run, 0.99);
-        "kdrill-ack-latency-p999-ms" Milliseconds
-            "99.9th percentile send-to-ack latency of all batches."
-            => percentile!(Batches, Run, 0.999);
-        "kdrill-ack-latency-max-ms" Milliseconds
-            "Maximum send-to-ack latency of all batches."
-            => percentile!(Batches, Run, 1.0);
-        "kdrill-ack-latency-recent-p50-ms" Milliseconds
-            "Median send-to-ack latency of batches in the last 5 to 10 s."
-            => percentile!(Batches, Recent, 0.5);
-        "kdrill-ack-latency-recent-p95-ms" Milliseconds
-            "95th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => percentile!(Batches, Recent, 0.95);
-        "kdrill-ack-latency-recent-p99-ms" Milliseconds
-            "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
-            => percentile!(Batches, Recent, 0.99);
-        "kdrill-record-latency-p50-ms" Milliseconds
-            "Median latency of all records."
-            => percentile!(Records, Run, 0.5);
-        "kdrill-record-latency-p95-ms" Milliseconds
-            "95th percentile latency of all records."
-            => percentile!(Records, Run, 0.95);
-        "kdrill-record-latency-p99-ms" Milliseconds
-            "99th percentile latency of all records."
-            => percentile!(Records, Run, 0.99);
-        "kdrill-record-latency-p999-ms" Milliseconds
-            "99.9th percentile latency of all records."
-            => percentile!(Records, Run, 0.999);
-        "kdrill-record-latency-max-ms" Milliseconds
-            "Maximum latency of all records."
-            => percentile!(Records, Run, 1.0);
-        "kdrill-record-latency-recent-p50-ms" Milliseconds
-            "Median latency of records in the last 5 to 10 s."
-            => percentile!(Records, Recent, 0.5);
-        "kdrill-record-latency-recent-p95-ms" Milliseconds
-            "95th percentile latency of records in the last 5 to 10 s."
-            => percentile!(Records, Recent, 0.95);
-        "kdrill-record-latency-recent-p99-ms" Milliseconds
-            "99th percentile latency of records in the last 5 to 10 s."
-            => percentile!(Records, Recent, 0.99);
-        "kdrill-records-late" Records
-            "Records that were acknowledged late, or are pending and already late."
-            => total(|run, it| {
-                let latency = run.latency.by_record.read(run.simulation, [it.index], Period::Run);
-                Some(latency.late.records as f64)
-            });
-    }
+    enum OwnMetric;
+
+    TrueWaitShare "true-wait-share" Ratio
+        "Share of application thread time spent waiting for buffer space since the last sample."
+        => derived(Derivation::ThreadShare, |_, it| {
+            Some(it.totals.true_wait.as_nanos() as f64)
+        });
+    TrueBufferpoolWaitRatio "true-bufferpool-wait-ratio" Ratio
+        "bufferpool-wait-ratio including waits that have not ended (Java only)."
+        => value(|run, it| run.simulation.true_wait_ratio(it.index));
+    OpenBytes "kdrill-open-bytes" Bytes
+        "Buffer memory in batches that still accept records."
+        => value(|_, it| Some(it.buffer.open_bytes as f64));
+    ReadyBytes "kdrill-ready-bytes" Bytes
+        "Buffer memory in batches waiting to be drained."
+        => value(|_, it| Some(it.buffer.ready_bytes as f64));
+    InFlightBytes "kdrill-in-flight-bytes" Bytes
+        "Buffer memory in batches in flight."
+        => value(|_, it| Some(it.buffer.in_flight_bytes as f64));
+    RetryingBytes "kdrill-retrying-bytes" Bytes
+        "Buffer memory in batches waiting for a retry."
+        => value(|_, it| Some(it.buffer.retrying_bytes as f64));
+    WrittenBytes "kdrill-written-bytes" Bytes
+        "Bytes written to buffered batches, excluding their unused capacity."
+        => value(|_, it| Some(it.buffer.written_bytes as f64));
+    "kdrill-batches" Count
+        "Batches in the accumulator, including those in flight."
+        => value(|_, it| Some(it.buffer.batches.into()));
+    "kdrill-buffered-records" Records
+        "Records in the accumulator or the librdkafka queue."
+        => value(|_, it| Some(it.queue.map_or(it.buffer.records, |q| q.messages) as f64));
+    OldestBatchAgeMs "kdrill-oldest-batch-age-ms" Milliseconds
+        "Age of the oldest buffered batch or message."
+        => value(|_, it| {
+            it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age).map(millis)
+        });
+    BlockedThreads "kdrill-blocked-threads" Count
+        "Application threads blocked by the client."
+        => value(|_, it| {
+            Some(sum(it, |thread| matches!(thread.state, ThreadState::Blocked { .. }).into()))
+        });
+    "kdrill-outside-records" Records
+        "Records of open-loop loads that have arrived but not yet reached send()."
+        => value(|_, it| Some(sum(it, |thread| thread.outside)));
+    "kdrill-spilled-records" Records
+        "Records in the application's spill queue."
+        => value(|_, it| Some(sum(it, |thread| thread.spilled)));
+    LoopRate "kdrill-loop-rate" RecordsPerSecond
+        "Records accepted by send() over the last second."
+        => rate(|_, it| Some(it.totals.records_sent as f64));
+    "kdrill-rate-asked" RecordsPerSecond
+        "The application's target send rate."
+        => value(|_, it| Some(it.rate_asked));
+    AckRate "kdrill-ack-rate" RecordsPerSecond
+        "Records acknowledged over the last second."
+        => rate(|_, it| Some(it.totals.records_acked as f64));
+    "kdrill-records-sent" Records
+        "Total records accepted by send()."
+        => total(|_, it| Some(it.totals.records_sent as f64));
+    "kdrill-records-acked" Records
+        "Total records acknowledged."
+        => total(|_, it| Some(it.totals.records_acked as f64));
+    RecordsFailed "kdrill-records-failed" Records
+        "Total records whose callback reported an error."
+        => total(|_, it| Some(it.totals.records_failed as f64));
+    Refusals "kdrill-refusals" Count
+        "Total send() calls refused; every attempt counts."
+        => total(|_, it| Some(it.totals.records_refused as f64));
+    QueueFull "kdrill-queue-full" Count
+        "Total produce() calls that failed with `_QUEUE_FULL` (librdkafka only)."
+        => total(|_, it| Some(it.queue?.full as f64));
+    InFlightMessages "kdrill-in-flight-messages" Records
+        "Messages in flight (librdkafka only)."
+        => value(|_, it| Some(it.queue?.in_flight as f64));
+    ReportedMessages "kdrill-reported-messages" Records
+        "Messages whose delivery report is waiting for poll() (librdkafka only)."
+        => value(|_, it| Some(it.queue?.reported as f64));
+    "kdrill-cross-rack-bytes" Bytes
+        "Total Produce request bytes sent to other racks, including retries; 0 without racks."
+        => total(|_, it| Some(it.totals.cross_rack_bytes as f64));
+    "kdrill-request-rate" PerSecond
+        "Requests over the last second (Java only). request-rate reads low for its first 30 s."
+        => rate(|run, it| {
+            run.simulation.producer_metric(it.index, ProducerMetric::RequestTotal)
+        });
+    "kdrill-failed-authentications" Count
+        "Connections of the current client whose authentication failed, in either library."
+        => total(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
+    "kdrill-longest-wait-ms" Milliseconds
+        "Age of the oldest unacknowledged record; 0 if there is none."
+        => value(|_, it| {
+            let age = it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age);
+            Some(age.map_or(0.0, millis))
+        });
+    "kdrill-clients-created" Count
+        "Total clients that the application has created."
+        => total(|run, it| Some(run.simulation.clients_created(it.index) as f64));
+    "kdrill-callback-time-share" Ratio
+        "Recent share of time spent in delivery callbacks."
+        => value(|run, it| Some(run.simulation.thread_shares(it.index).callbacks.min(1.0)));
+    "kdrill-compression-time-share" Ratio
+        "Recent share of time that each compressing thread spent on compression."
+        => value(|run, it| Some(run.simulation.thread_shares(it.index).compression.min(1.0)));
+    "kdrill-network-utilization" Ratio
+        "Recent share of `host-bandwidth` in use."
+        => value(|run, it| {
+            Some(run.simulation.client_utilization(ClientIndex::Producer(it.index)).min(1.0))
+        });
+    "kdrill-ack-latency-p50-ms" Milliseconds
+        "Median send-to-ack latency of all batches."
+        => percentile!(Batches, Run, 0.5);
+    "kdrill-ack-latency-p95-ms" Milliseconds
+        "95th percentile send-to-ack latency of all batches."
+        => percentile!(Batches, Run, 0.95);
+    "kdrill-ack-latency-p99-ms" Milliseconds
+        "99th percentile send-to-ack latency of all batches."
+        => percentile!(Batches, Run, 0.99);
+    "kdrill-ack-latency-p999-ms" Milliseconds
+        "99.9th percentile send-to-ack latency of all batches."
+        => percentile!(Batches, Run, 0.999);
+    "kdrill-ack-latency-max-ms" Milliseconds
+        "Maximum send-to-ack latency of all batches."
+        => percentile!(Batches, Run, 1.0);
+    "kdrill-ack-latency-recent-p50-ms" Milliseconds
+        "Median send-to-ack latency of batches in the last 5 to 10 s."
+        => percentile!(Batches, Recent, 0.5);
+    "kdrill-ack-latency-recent-p95-ms" Milliseconds
+        "95th percentile send-to-ack latency of batches in the last 5 to 10 s."
+        => percentile!(Batches, Recent, 0.95);
+    "kdrill-ack-latency-recent-p99-ms" Milliseconds
+        "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
+        => percentile!(Batches, Recent, 0.99);
+    "kdrill-record-latency-p50-ms" Milliseconds
+        "Median latency of all records."
+        => percentile!(Records, Run, 0.5);
+    "kdrill-record-latency-p95-ms" Milliseconds
+        "95th percentile latency of all records."
+        => percentile!(Records, Run, 0.95);
+    "kdrill-record-latency-p99-ms" Milliseconds
+        "99th percentile latency of all records."
+        => percentile!(Records, Run, 0.99);
+    "kdrill-record-latency-p999-ms" Milliseconds
+        "99.9th percentile latency of all records."
+        => percentile!(Records, Run, 0.999);
+    "kdrill-record-latency-max-ms" Milliseconds
+        "Maximum latency of all records."
+        => percentile!(Records, Run, 1.0);
+    "kdrill-record-latency-recent-p50-ms" Milliseconds
+        "Median latency of records in the last 5 to 10 s."
+        => percentile!(Records, Recent, 0.5);
+    "kdrill-record-latency-recent-p95-ms" Milliseconds
+        "95th percentile latency of records in the last 5 to 10 s."
+        => percentile!(Records, Recent, 0.95);
+    "kdrill-record-latency-recent-p99-ms" Milliseconds
+        "99th percentile latency of records in the last 5 to 10 s."
+        => percentile!(Records, Recent, 0.99);
+    "kdrill-records-late" Records
+        "Records that were acknowledged late, or are pending and already late."
+        => total(|run, it| {
+            let latency = run.latency.by_record.read(run.simulation, [it.index], Period::Run);
+            Some(latency.late.records as f64)
+        });
 }
 
-impl MetricId {
+impl Metric {
     /// The same percentile by record, if this one counts batches.
     pub(crate) fn by_record(self) -> Option<Self> {
         let wanted = Percentile {

@@ -2,8 +2,8 @@
 //! share a kind of subject, a path prefix and a Prometheus prefix.
 
 use super::{
-    Definition, MetricId, REGISTRY, cluster, consumer, define, exporter, ledger, producer, server,
-    transaction,
+    Definition, Metric, Needs, REGISTRY, cluster, consumer, define, exporter, ledger, producer,
+    server, transaction,
 };
 use crate::insight::observation::metrics::subject::{Statistics, Subject};
 use crate::kafka::metric_name::{
@@ -48,13 +48,19 @@ impl Scope {
         &REGISTRY[self as usize]
     }
 
+    /// Whether this scope has a metric of that name that needs the history of keys.
+    pub(crate) fn needs_key_history(self, name: &str) -> bool {
+        let mut all = self.definitions().iter();
+        all.any(|it| it.name == name && it.needs == Needs::KeyHistory)
+    }
+
     /// Every metric of this scope for one subject.
-    pub(crate) fn metrics(self, subject: Subject) -> impl Iterator<Item = MetricId> + Clone {
+    pub(crate) fn metrics(self, subject: Subject) -> impl Iterator<Item = Metric> + Clone {
         (0..self.definitions().len()).map(move |index| self.metric(subject, index))
     }
 
-    pub(crate) const fn metric(self, subject: Subject, index: usize) -> MetricId {
-        MetricId {
+    pub(crate) const fn metric(self, subject: Subject, index: usize) -> Metric {
+        Metric {
             subject,
             scope: self,
             index,

@@ -13,157 +13,149 @@ use crate::sim::simulation::monitoring::{
 
 table! {
     TRAFFIC: Traffic;
-    added {
-        "MessagesInPerSec" RecordsPerSecond
-            "Records that producers wrote to this leader over the last second."
-            => rate(|_, it| Some(it.messages_in as f64));
-        "MessagesInPerSec.Count" Records
-            "The same since the process started."
-            => count("server_BrokerTopicMetrics_MessagesInPerSec", |_, it| {
-                Some(it.messages_in as f64)
-            });
-        "BytesInPerSec" BytesPerSecond
-            "Bytes that producers wrote to this leader over the last second."
-            => rate(|_, it| Some(it.bytes_in as f64));
-        "BytesInPerSec.Count" Bytes
-            "The same since the process started."
-            => count("server_BrokerTopicMetrics_BytesInPerSec", |_, it| Some(it.bytes_in as f64));
-        "BytesOutPerSec" BytesPerSecond
-            "Bytes sent to consumers over the last second."
-            => rate(|_, it| Some(it.bytes_out as f64));
-        "BytesOutPerSec.Count" Bytes
-            "The same since the process started."
-            => count("server_BrokerTopicMetrics_BytesOutPerSec", |_, it| Some(it.bytes_out as f64));
-        "TotalProduceRequestsPerSec" PerSecond
-            "Batches received over the last second."
-            => rate(|_, it| Some(it.produce_requests as f64));
-        "TotalProduceRequestsPerSec.Count" Count
-            "The same since the process started."
-            => count("server_BrokerTopicMetrics_TotalProduceRequestsPerSec", |_, it| {
-                Some(it.produce_requests as f64)
-            });
-        "FailedProduceRequestsPerSec" PerSecond
-            "Batches refused over the last second, except for leadership, size and storage errors."
-            => rate(|_, it| Some(it.failed_produce_requests as f64));
-        "FailedProduceRequestsPerSec.Count" Count
-            "The same since the process started."
-            => count("server_BrokerTopicMetrics_FailedProduceRequestsPerSec", |_, it| {
-                Some(it.failed_produce_requests as f64)
-            });
-    }
+    "MessagesInPerSec" RecordsPerSecond
+        "Records that producers wrote to this leader over the last second."
+        => rate(|_, it| Some(it.messages_in as f64));
+    "MessagesInPerSec.Count" Records
+        "The same since the process started."
+        => count("server_BrokerTopicMetrics_MessagesInPerSec", |_, it| {
+            Some(it.messages_in as f64)
+        });
+    "BytesInPerSec" BytesPerSecond
+        "Bytes that producers wrote to this leader over the last second."
+        => rate(|_, it| Some(it.bytes_in as f64));
+    "BytesInPerSec.Count" Bytes
+        "The same since the process started."
+        => count("server_BrokerTopicMetrics_BytesInPerSec", |_, it| Some(it.bytes_in as f64));
+    "BytesOutPerSec" BytesPerSecond
+        "Bytes sent to consumers over the last second."
+        => rate(|_, it| Some(it.bytes_out as f64));
+    "BytesOutPerSec.Count" Bytes
+        "The same since the process started."
+        => count("server_BrokerTopicMetrics_BytesOutPerSec", |_, it| Some(it.bytes_out as f64));
+    "TotalProduceRequestsPerSec" PerSecond
+        "Batches received over the last second."
+        => rate(|_, it| Some(it.produce_requests as f64));
+    "TotalProduceRequestsPerSec.Count" Count
+        "The same since the process started."
+        => count("server_BrokerTopicMetrics_TotalProduceRequestsPerSec", |_, it| {
+            Some(it.produce_requests as f64)
+        });
+    "FailedProduceRequestsPerSec" PerSecond
+        "Batches refused over the last second, except for leadership, size and storage errors."
+        => rate(|_, it| Some(it.failed_produce_requests as f64));
+    "FailedProduceRequestsPerSec.Count" Count
+        "The same since the process started."
+        => count("server_BrokerTopicMetrics_FailedProduceRequestsPerSec", |_, it| {
+            Some(it.failed_produce_requests as f64)
+        });
 }
 
 table! {
     QUOTA: QuotaSensor;
-    added {
-        "byte-rate" BytesPerSecond
-            "Produced bytes that count towards the producer's quota; absent without a quota."
-            => gauge("server_Produce_byte_rate", |run, it| {
-                it.byte_rate(run.simulation.now().as_millis())
-            });
-        "throttle-time" Milliseconds
-            "Mean throttle time of the requests that this quota has recently throttled."
-            => gauge("server_Produce_throttle_time", |run, it| {
-                Some(it.throttle_time_ms(run.simulation.now().as_millis()))
-            });
-    }
+    "byte-rate" BytesPerSecond
+        "Produced bytes that count towards the producer's quota; absent without a quota."
+        => gauge("server_Produce_byte_rate", |run, it| {
+            it.byte_rate(run.simulation.now().as_millis())
+        });
+    "throttle-time" Milliseconds
+        "Mean throttle time of the requests that this quota has recently throttled."
+        => gauge("server_Produce_throttle_time", |run, it| {
+            Some(it.throttle_time_ms(run.simulation.now().as_millis()))
+        });
 }
 
 // The renamed ones would be counted twice, together with the partition's metric of the same name.
 table! {
     REPLICA: ReplicaState;
-    added {
-        "UnderReplicated" Count
-            "1 at the leader if the ISR lacks a replica; otherwise 0."
-            => gauge("cluster_Partition_UnderReplicated", |_, it| {
-                Some(it.leader.is_some_and(is_under_replicated).into())
-            });
-        "UnderMinIsr" Count
-            "1 at the leader if the ISR is smaller than `min.insync.replicas`; otherwise 0."
-            => gauge("cluster_Partition_UnderMinIsr", |_, it| {
-                Some(it.leader.is_some_and(|it| it.isr < it.min_isr).into())
-            });
-        "AtMinIsr" Count
-            "1 at the leader if the ISR has exactly `min.insync.replicas` members; otherwise 0."
-            => gauge("cluster_Partition_AtMinIsr", |_, it| {
-                Some(it.leader.is_some_and(|it| it.isr == it.min_isr).into())
-            });
-        "ReplicasCount" Count
-            "Replication factor at the leader; 0 at followers."
-            => gauge("cluster_Partition_ReplicasCount", |_, it| {
-                Some(it.leader.map_or(0, |it| it.replication_factor) as f64)
-            });
-        "Size" Bytes
-            "Size of the replica's log."
-            => gauge("log_Log_Size", |run, it| Some(run.simulation.replica_bytes(it) as f64));
-        "InSyncReplicasCount" Count
-            "Size of the ISR at the leader; 0 at followers."
-            => renamed("cluster_Partition_InSyncReplicasCount", |_, it| {
-                Some(it.leader.map_or(0, |it| it.isr) as f64)
-            });
-        "LastStableOffsetLag" Count
-            "The replica's high watermark minus the last stable offset."
-            => renamed("cluster_Partition_LastStableOffsetLag", |_, it| {
-                Some(it.last_stable_offset_lag as f64)
-            });
-        "LogStartOffset" Count
-            "First retained offset."
-            => renamed("log_Log_LogStartOffset", |_, it| Some(it.start_offset as f64));
-        "LogEndOffset" Count
-            "Next offset that the replica will write."
-            => renamed("log_Log_LogEndOffset", |_, it| Some(it.end_offset as f64));
-    }
+    "UnderReplicated" Count
+        "1 at the leader if the ISR lacks a replica; otherwise 0."
+        => gauge("cluster_Partition_UnderReplicated", |_, it| {
+            Some(it.leader.is_some_and(is_under_replicated).into())
+        });
+    "UnderMinIsr" Count
+        "1 at the leader if the ISR is smaller than `min.insync.replicas`; otherwise 0."
+        => gauge("cluster_Partition_UnderMinIsr", |_, it| {
+            Some(it.leader.is_some_and(|it| it.isr < it.min_isr).into())
+        });
+    "AtMinIsr" Count
+        "1 at the leader if the ISR has exactly `min.insync.replicas` members; otherwise 0."
+        => gauge("cluster_Partition_AtMinIsr", |_, it| {
+            Some(it.leader.is_some_and(|it| it.isr == it.min_isr).into())
+        });
+    "ReplicasCount" Count
+        "Replication factor at the leader; 0 at followers."
+        => gauge("cluster_Partition_ReplicasCount", |_, it| {
+            Some(it.leader.map_or(0, |it| it.replication_factor) as f64)
+        });
+    "Size" Bytes
+        "Size of the replica's log."
+        => gauge("log_Log_Size", |run, it| Some(run.simulation.replica_bytes(it) as f64));
+    "InSyncReplicasCount" Count
+        "Size of the ISR at the leader; 0 at followers."
+        => renamed("cluster_Partition_InSyncReplicasCount", |_, it| {
+            Some(it.leader.map_or(0, |it| it.isr) as f64)
+        });
+    "LastStableOffsetLag" Count
+        "The replica's high watermark minus the last stable offset."
+        => renamed("cluster_Partition_LastStableOffsetLag", |_, it| {
+            Some(it.last_stable_offset_lag as f64)
+        });
+    "LogStartOffset" Count
+        "First retained offset."
+        => renamed("log_Log_LogStartOffset", |_, it| Some(it.start_offset as f64));
+    "LogEndOffset" Count
+        "Next offset that the replica will write."
+        => renamed("log_Log_LogEndOffset", |_, it| Some(it.end_offset as f64));
 }
 
 table! {
     CONTROLLER: Voter;
-    added {
-        "ActiveControllerCount" Count
-            "1 while a controller is active; otherwise 0."
-            => gauge("controller_KafkaController_ActiveControllerCount", |run, &it| {
-                Some(run.simulation.is_active_controller(it).into())
-            });
-        "OfflinePartitionsCount" Count
-            "Partitions without a leader."
-            => gauge("controller_KafkaController_OfflinePartitionsCount", |run, &it| {
-                partitions(run, it, |_, leader| leader.is_none())
-            });
-        "PreferredReplicaImbalanceCount" Count
-            "Partitions that their preferred replica does not lead."
-            => gauge("controller_KafkaController_PreferredReplicaImbalanceCount", |run, &it| {
-                partitions(run, it, |it, leader| leader != run.simulation.preferred_leader(it))
-            });
-        "GlobalPartitionCount" Count
-            "Partitions in the cluster."
-            => gauge("controller_KafkaController_GlobalPartitionCount", |run, &it| {
-                partitions(run, it, |_, _| true)
-            });
-        "GlobalTopicCount" Count
-            "Topics in the cluster."
-            => gauge("controller_KafkaController_GlobalTopicCount", |run, &it| {
-                partitions(run, it, |it, _| it.name().number == 0)
-            });
-        "ActiveBrokerCount" Count
-            "Unfenced brokers."
-            => gauge("controller_KafkaController_ActiveBrokerCount", |run, &it| {
-                let unfenced = &run.simulation.controller_image(it)?.unfenced;
-                Some(unfenced.iter().filter(|&&it| it).count() as f64)
-            });
-        "FencedBrokerCount" Count
-            "Fenced brokers."
-            => gauge("controller_KafkaController_FencedBrokerCount", |run, &it| {
-                let unfenced = &run.simulation.controller_image(it)?.unfenced;
-                Some(unfenced.iter().filter(|&&it| !it).count() as f64)
-            });
-        "UncleanLeaderElectionsPerSec" PerSecond
-            "Elections of a replica that was neither in sync nor eligible, over the last second."
-            => rate(|run, &it| Some(run.simulation.unclean_elections(it) as f64));
-        "UncleanLeaderElectionsPerSec.Count" Count
-            "The same in total."
-            => count("controller_ControllerStats_UncleanLeaderElectionsPerSec", |run, &it| {
-                Some(run.simulation.unclean_elections(it) as f64)
-            });
-    }
+    "ActiveControllerCount" Count
+        "1 while a controller is active; otherwise 0."
+        => gauge("controller_KafkaController_ActiveControllerCount", |run, &it| {
+            Some(run.simulation.is_active_controller(it).into())
+        });
+    "OfflinePartitionsCount" Count
+        "Partitions without a leader."
+        => gauge("controller_KafkaController_OfflinePartitionsCount", |run, &it| {
+            partitions(run, it, |_, leader| leader.is_none())
+        });
+    "PreferredReplicaImbalanceCount" Count
+        "Partitions that their preferred replica does not lead."
+        => gauge("controller_KafkaController_PreferredReplicaImbalanceCount", |run, &it| {
+            partitions(run, it, |it, leader| leader != run.simulation.preferred_leader(it))
+        });
+    "GlobalPartitionCount" Count
+        "Partitions in the cluster."
+        => gauge("controller_KafkaController_GlobalPartitionCount", |run, &it| {
+            partitions(run, it, |_, _| true)
+        });
+    "GlobalTopicCount" Count
+        "Topics in the cluster."
+        => gauge("controller_KafkaController_GlobalTopicCount", |run, &it| {
+            partitions(run, it, |it, _| it.name().number == 0)
+        });
+    "ActiveBrokerCount" Count
+        "Unfenced brokers."
+        => gauge("controller_KafkaController_ActiveBrokerCount", |run, &it| {
+            let unfenced = &run.simulation.controller_image(it)?.unfenced;
+            Some(unfenced.iter().filter(|&&it| it).count() as f64)
+        });
+    "FencedBrokerCount" Count
+        "Fenced brokers."
+        => gauge("controller_KafkaController_FencedBrokerCount", |run, &it| {
+            let unfenced = &run.simulation.controller_image(it)?.unfenced;
+            Some(unfenced.iter().filter(|&&it| !it).count() as f64)
+        });
+    "UncleanLeaderElectionsPerSec" PerSecond
+        "Elections of a replica that was neither in sync nor eligible, over the last second."
+        => rate(|run, &it| Some(run.simulation.unclean_elections(it) as f64));
+    "UncleanLeaderElectionsPerSec.Count" Count
+        "The same in total."
+        => count("controller_ControllerStats_UncleanLeaderElectionsPerSec", |run, &it| {
+            Some(run.simulation.unclean_elections(it) as f64)
+        });
 }
 
 pub(super) const fn is_under_replicated(leader: LeaderState) -> bool {
@@ -263,7 +255,7 @@ fn request_time(
             .into_iter()
             .chain(quantile)
             .collect(),
-        is_released: false,
+
         ..definition.with_origin(Origin::Bean(bean, attribute))
     }
 }

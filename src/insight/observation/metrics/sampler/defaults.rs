@@ -2,30 +2,29 @@
 
 use super::{GROUPS_SHOWN_MAX, PARTITIONS_SHOWN_MAX, PRODUCERS_SHOWN_MAX};
 use crate::compact::Sort;
-use crate::insight::observation::metrics::metric::{
-    BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure,
-};
-use crate::insight::observation::metrics::registry::{MetricId, Scope};
+use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::metrics::subject::{Statistics, Subject};
+use crate::insight::observation::metrics::{
+    BrokerMetric, GroupMetric, Metric, OwnMetric, PartitionMetric,
+};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;
 use crate::sim::config::focus::Focus;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
-use crate::sim::view::RdkafkaFigure;
 
 /// The maximum number of brokers for which librdkafka's metrics are aggregated for the report.
 const REPORTED_BROKERS_MAX: usize = 10;
 
 /// The metrics of a partition on the dashboard's first screen.
 pub(super) fn shown_of(partition: TopicPartition) -> [Metric; 2] {
-    let kinds = [PartitionFigure::RecordsInRate, PartitionFigure::QueuedBytes];
-    kinds.map(|kind| Metric::Partition(partition, kind))
+    let kinds = [PartitionMetric::RecordsInRate, PartitionMetric::QueuedBytes];
+    kinds.map(|kind| Metric::partition(partition, kind))
 }
 
 /// The client metrics of a producer that a report lists. For librdkafka, these are the statistics
 /// of the client, of the first brokers, and of the topics that its loads produce to.
-pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId> {
+pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
     let Some(configured) = config.producers.get(producer.index()) else {
         return Vec::new();
     };
@@ -54,11 +53,11 @@ pub(super) fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     }
     for broker in config.broker_indices() {
         let kinds = [
-            BrokerFigure::AppendRate,
-            BrokerFigure::DiskBacklogMs,
-            BrokerFigure::Requests,
+            BrokerMetric::AppendRate,
+            BrokerMetric::DiskBacklogMs,
+            BrokerMetric::Requests,
         ];
-        metrics.extend(kinds.map(|kind| Metric::Broker(broker, kind)));
+        metrics.extend(kinds.map(|kind| Metric::broker(broker, kind)));
     }
     let partitions = config.topic_indices().flat_map(|topic| {
         let numbers = 0..config.partitions_of(topic);
@@ -71,48 +70,48 @@ pub(super) fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     groups.stable_sort_by_key(|it| !focus.has_group(*it));
     for group in groups.into_iter().take(GROUPS_SHOWN_MAX) {
         let kinds = [
-            GroupFigure::Lag,
-            GroupFigure::ConsumeRate,
-            GroupFigure::IdleMembers,
+            GroupMetric::Lag,
+            GroupMetric::ConsumeRate,
+            GroupMetric::IdleMembers,
         ];
-        metrics.extend(kinds.map(|kind| Metric::Group(group, kind)));
+        metrics.extend(kinds.map(|kind| Metric::group(group, kind)));
     }
     metrics
 }
 
 /// The metrics of a producer on the dashboard's first screen.
 pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
-    const SIMULATOR: [OwnFigure; 13] = [
-        OwnFigure::TrueWaitShare,
-        OwnFigure::TrueBufferpoolWaitRatio,
-        OwnFigure::OpenBytes,
-        OwnFigure::ReadyBytes,
-        OwnFigure::InFlightBytes,
-        OwnFigure::RetryingBytes,
-        OwnFigure::WrittenBytes,
-        OwnFigure::OldestBatchAgeMs,
-        OwnFigure::BlockedThreads,
-        OwnFigure::LoopRate,
-        OwnFigure::AckRate,
-        OwnFigure::RecordsFailed,
-        OwnFigure::Refusals,
+    const SIMULATOR: [OwnMetric; 13] = [
+        OwnMetric::TrueWaitShare,
+        OwnMetric::TrueBufferpoolWaitRatio,
+        OwnMetric::OpenBytes,
+        OwnMetric::ReadyBytes,
+        OwnMetric::InFlightBytes,
+        OwnMetric::RetryingBytes,
+        OwnMetric::WrittenBytes,
+        OwnMetric::OldestBatchAgeMs,
+        OwnMetric::BlockedThreads,
+        OwnMetric::LoopRate,
+        OwnMetric::AckRate,
+        OwnMetric::RecordsFailed,
+        OwnMetric::Refusals,
     ];
     const CLIENT: [ProducerMetric; 3] = [
         ProducerMetric::BufferAvailableBytes,
         ProducerMetric::BufferpoolWaitRatio,
         ProducerMetric::WaitingThreads,
     ];
-    const RDKAFKA_SIMULATOR: [OwnFigure; 10] = [
-        OwnFigure::TrueWaitShare,
-        OwnFigure::InFlightMessages,
-        OwnFigure::ReportedMessages,
-        OwnFigure::QueueFull,
-        OwnFigure::OldestBatchAgeMs,
-        OwnFigure::BlockedThreads,
-        OwnFigure::LoopRate,
-        OwnFigure::AckRate,
-        OwnFigure::RecordsFailed,
-        OwnFigure::Refusals,
+    const RDKAFKA_SIMULATOR: [OwnMetric; 10] = [
+        OwnMetric::TrueWaitShare,
+        OwnMetric::InFlightMessages,
+        OwnMetric::ReportedMessages,
+        OwnMetric::QueueFull,
+        OwnMetric::OldestBatchAgeMs,
+        OwnMetric::BlockedThreads,
+        OwnMetric::LoopRate,
+        OwnMetric::AckRate,
+        OwnMetric::RecordsFailed,
+        OwnMetric::Refusals,
     ];
     const RDKAFKA: [RdkafkaMetric; 3] = [
         RdkafkaMetric::MsgCnt,
@@ -124,7 +123,7 @@ pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec
         let client = |metric| Metric::client(producer, metric);
         [&SIMULATOR.map(simulator)[..], &CLIENT.map(client)].concat()
     } else {
-        let client = |metric| Metric::Rdkafka(producer, RdkafkaFigure::Client(metric));
+        let client = |metric| Metric::rdkafka(producer, metric);
         [&RDKAFKA_SIMULATOR.map(simulator)[..], &RDKAFKA.map(client)].concat()
     }
 }

@@ -11,6 +11,7 @@ use crate::insight::observation::names;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::observation::subject::Subject;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
+use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::insight::verdict::expect::limit::{Limit, LimitKind};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
@@ -43,10 +44,13 @@ pub(super) struct Run<'a> {
 impl Run<'_> {
     /// At most one caveat for each expectation that held.
     pub(super) fn caveats(&self, judge: &Judge) -> Vec<(usize, Caveat)> {
-        let limits = judge.expectations.iter().filter_map(|it| it.limit.as_ref());
+        let limits = judge.expectations.iter().filter_map(|it| match &it.check {
+            Check::Limit(limit) => Some(limit),
+            _ => None,
+        });
         let mut caveats = Vec::new();
-        for (index, spec) in judge.expectations.iter().enumerate() {
-            if spec.is_lesson || judge.judgements[index].outcome != Outcome::Held {
+        for (index, expectation) in judge.expectations.iter().enumerate() {
+            if expectation.is_lesson || judge.judgements[index].outcome != Outcome::Held {
                 continue;
             }
 
@@ -68,16 +72,19 @@ impl Run<'_> {
                         _ => None,
                     })
                 }
-                _ => spec.forbidden.iter().find_map(|outcome| match outcome {
-                    RecordOutcome::Unwritten => self.never_sent(&is_unlimited),
-                    RecordOutcome::Reorder => self.split_keys(judge),
-                    RecordOutcome::AcknowledgedLoss => {
-                        self.skipped_offsets(&|_| true).or_else(|| self.weak_acks())
-                    }
-                    _ => None,
-                }),
+                _ => expectation
+                    .forbidden()
+                    .iter()
+                    .find_map(|outcome| match outcome {
+                        RecordOutcome::Unwritten => self.never_sent(&is_unlimited),
+                        RecordOutcome::Reorder => self.split_keys(judge),
+                        RecordOutcome::AcknowledgedLoss => {
+                            self.skipped_offsets(&|_| true).or_else(|| self.weak_acks())
+                        }
+                        _ => None,
+                    }),
             };
-            caveats.extend(doubt.map(|it| (index, it.about(&spec.expectation.name))));
+            caveats.extend(doubt.map(|it| (index, it.about(&expectation.name))));
         }
         caveats
     }
@@ -179,7 +186,7 @@ impl Run<'_> {
 
     fn split_keys(&self, judge: &Judge) -> Option<Doubt> {
         let keys = self.simulation.split_keys_in_all();
-        let mut forbidden = judge.expectations.iter().flat_map(|it| &it.forbidden);
+        let mut forbidden = judge.expectations.iter().flat_map(Expectation::forbidden);
         let is_covered = forbidden
             .any(|it| matches!(it, RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead));
         (keys > 0 && !is_covered).then(|| Doubt {

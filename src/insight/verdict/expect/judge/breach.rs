@@ -35,17 +35,17 @@ impl Judge {
             subjects: vec![producer.map_or(Subject::Ledger, Subject::ProducerLedger)],
         };
         let mut breaches = Vec::new();
-        for (index, spec) in self.expectations.iter().enumerate() {
-            if spec.is_lesson || self.judgements[index].outcome != Outcome::Failed {
+        for (index, expectation) in self.expectations.iter().enumerate() {
+            if expectation.is_lesson || self.judgements[index].outcome != Outcome::Failed {
                 continue;
             }
             if let State::Limit(state) = &self.states[index] {
                 breaches.extend_from_slice(&state.breaches);
                 continue;
             }
-            breaches.extend(match (&self.states[index], &spec.expectation.check) {
+            breaches.extend(match (&self.states[index], &expectation.check) {
                 (State::Metric(state), _) => state.breach(),
-                (_, Check::No(_)) => Some(of_records(spec.forbidden.clone(), spec.only)),
+                (_, Check::No { outcomes, only }) => Some(of_records(outcomes.clone(), *only)),
                 (_, Check::Event(check)) if check.at_least == 0 => {
                     Some(of_records(outcomes_of(&check.event), check.producer))
                 }

@@ -2,14 +2,13 @@
 
 use super::wording::time;
 use super::{Decision, Outcome};
-use crate::insight::observation::events::kind::{FactKind, kind_name};
+use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::events::log;
 use crate::insight::observation::events::log::producer_of;
 use crate::insight::observation::events::message::sentence;
 use crate::insight::observation::monitor::Monitor;
 use crate::insight::observation::names;
-use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind};
-use crate::insight::verdict::expect::spec::{Options, Spec};
+use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind, Expectation};
 use crate::sim::Simulation;
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::{Exception, Fact};
@@ -30,16 +29,16 @@ pub(super) struct EventState {
 }
 
 impl EventState {
-    pub(super) fn new(check: &EventCheck, options: &Options, config: &Config) -> Self {
+    pub(super) fn new(check: &EventCheck, config: &Config) -> Self {
         let kind = match &check.event {
-            EventKind::Fact(name) => name,
-            EventKind::Exception(class) => options.subclass.unwrap_or(class.name()),
+            EventKind::Fact(kind) => kind.name(),
+            EventKind::Exception(class) => check.subclass.unwrap_or(class.name()),
         };
         let producer = check.producer.map(|it| names::producer(config, it));
-        let producer = producer.or(options.producers.as_deref());
+        let producer = producer.or(check.producers.as_deref());
         let filters = [
             producer.map(|name| format!(" of producer {name}")),
-            options
+            check
                 .message
                 .as_ref()
                 .map(|text| format!(" with \"{text}\"")),
@@ -83,7 +82,7 @@ impl EventState {
         self.count > 0
     }
 
-    /// The observed value in the JSON report, whose wording is released.
+    /// The observed value in the JSON report, whose wording is stable.
     pub(super) fn plain(&self) -> String {
         match self.span {
             None => "never".to_owned(),
@@ -110,24 +109,22 @@ impl EventState {
 }
 
 /// Why an alert that the expectation is about might have fired on a real cluster.
-pub(super) fn alert_gap(spec: &Spec, monitor: &Monitor) -> Option<String> {
-    if !is_about(spec, FactKind::AlertFiring.name()) {
-        return None;
-    }
+pub(super) fn alert_gap(expectation: &Expectation, monitor: &Monitor) -> Option<String> {
+    let message = counting(expectation, FactKind::AlertFiring)?
+        .message
+        .as_ref();
     if monitor.setup().groups.is_empty() && monitor.setup().skipped.is_empty() {
         return Some("the run has no alert rules".to_owned());
     }
-    let is_selected = |name: &str| {
-        let message = spec.options.message.as_ref();
-        message.is_none_or(|it| it.contains(name) || pattern::contains(it, name))
-    };
+    let is_selected =
+        |name: &str| message.is_none_or(|it| it.contains(name) || pattern::contains(it, name));
     let mut alerts = monitor.unobserved_alerts().into_iter();
     let (name, reason) = alerts.find(|(name, _)| is_selected(name))?;
     Some(format!("alert {name} is undecided: {reason}"))
 }
 
 /// Why events of consumer groups may be missing.
-pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> {
+pub(super) fn focus_gap(expectation: &Expectation, simulation: &Simulation) -> Option<String> {
     const OF_GROUPS: [FactKind; 13] = [
         FactKind::ConsumerStarted,
         FactKind::ConsumerExited,
@@ -143,7 +140,9 @@ pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> 
         FactKind::StaticMemberRejoined,
         FactKind::TruncationDetected,
     ];
-    OF_GROUPS.into_iter().find(|it| is_about(spec, it.name()))?;
+    OF_GROUPS
+        .into_iter()
+        .find_map(|it| counting(expectation, it))?;
     let config = simulation.config();
     let group = config
         .group_indices()
@@ -152,32 +151,32 @@ pub(super) fn focus_gap(spec: &Spec, simulation: &Simulation) -> Option<String> 
     Some(format!("group `{name}` is outside the focus"))
 }
 
-/// Whether the expectation counts events of this kind.
-pub(super) fn is_about(spec: &Spec, kind: &str) -> bool {
-    let Check::Event(check) = &spec.expectation.check else {
-        return false;
+/// The expectation's check, if it counts events of this kind.
+pub(super) fn counting(expectation: &Expectation, kind: FactKind) -> Option<&EventCheck> {
+    let Check::Event(check) = &expectation.check else {
+        return None;
     };
-    matches!(&check.event, EventKind::Fact(name) if name == kind)
+    (check.event == EventKind::Fact(kind)).then_some(check)
 }
 
 /// Whether an event has the expected kind, producer and message.
-pub(crate) fn matches(check: &EventCheck, options: &Options, fact: &Fact, config: &Config) -> bool {
+pub(crate) fn matches(check: &EventCheck, fact: &Fact, config: &Config) -> bool {
     let exception = || exception_of(fact, config);
     let producer = || producer_of(fact);
     let is_kind = match &check.event {
-        EventKind::Fact(name) => kind_name(fact) == name,
+        EventKind::Fact(kind) => FactKind::of(fact) == *kind,
         EventKind::Exception(class) => exception().is_some_and(|it| {
-            it.class.is_a(*class) && options.subclass.is_none_or(|name| name == it.name())
+            it.class.is_a(*class) && check.subclass.is_none_or(|name| name == it.name())
         }),
     };
     is_kind
         && check
             .producer
             .is_none_or(|expected| producer() == Some(expected))
-        && options.producers.as_ref().is_none_or(|expected| {
+        && check.producers.as_ref().is_none_or(|expected| {
             producer().is_some_and(|it| pattern::matches(expected, names::producer(config, it)))
         })
-        && options.message.as_ref().is_none_or(|expected| {
+        && check.message.as_ref().is_none_or(|expected| {
             exception().is_some_and(|it| pattern::contains(expected, &it.text))
                 || pattern::contains(expected, &sentence(fact, config))
         })

@@ -9,7 +9,6 @@ use crate::insight::measurement::accounts::Accounts;
 use crate::insight::observation::ledger::{Audit, DuplicateCause, Ledger, Tally};
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::observation::real_clients::{Contents, Count};
-use crate::insight::verdict::expect::spec::Spec;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::OnFailed;
@@ -29,12 +28,16 @@ pub(crate) struct Records<'a> {
     pub(crate) contents: Option<&'a Contents>,
 }
 
-pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
-    if spec.forbidden.is_empty() {
+pub(super) fn check(
+    outcomes: &[RecordOutcome],
+    only: Option<ProducerIndex>,
+    records: Records<'_>,
+) -> Decision {
+    if outcomes.is_empty() {
         return Outcome::Inconclusive.with("the list is empty".to_owned());
     }
     let judge = |&item: &RecordOutcome| {
-        let count = records.count(item, spec.only);
+        let count = records.count(item, only);
         let text = records.text(item);
         match (count.found, count.gap) {
             (0, None) => (Outcome::Held, format!("0 {text}")),
@@ -45,7 +48,7 @@ pub(super) fn check(spec: &Spec, records: Records<'_>) -> Decision {
             (found, _) => (Outcome::Failed, format!("{found} {text}")),
         }
     };
-    let mut items: Vec<_> = spec.forbidden.iter().map(judge).collect();
+    let mut items: Vec<_> = outcomes.iter().map(judge).collect();
     items.stable_sort_by_key(|(outcome, _)| {
         (*outcome == Outcome::Held, *outcome != Outcome::Failed)
     });

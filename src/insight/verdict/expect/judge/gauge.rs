@@ -7,9 +7,8 @@ use crate::insight::observation::metrics::sampler::Sampler;
 use crate::insight::observation::names;
 use crate::insight::observation::subject::Subject;
 use crate::insight::verdict::expect::expectation::{
-    Bound, Check, EventCheck, Expectation, MetricCheck, Window,
+    Across, Bound, EventCheck, MetricCheck, Window,
 };
-use crate::insight::verdict::expect::spec::{Options, Spec};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::fact::Stamped;
@@ -24,13 +23,12 @@ const COMPARED_MAX: usize = 8;
 pub(crate) struct GaugeSpec {
     pub(crate) label: String,
     pub(crate) source: Source,
-    pub(crate) options: Options,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Source {
     /// A path that gives one value per sample, and the samples that count.
-    Metric(String, Window),
+    Metric(String, Across, Window),
     Event(EventCheck),
 }
 
@@ -38,7 +36,7 @@ impl GaugeSpec {
     /// If its label names its producer, topic or group: the same measure for each of the others,
     /// labelled with that one's name.
     pub(crate) fn compared(&self, config: &Config) -> Option<Vec<Self>> {
-        let Source::Metric(path, window) = &self.source else {
+        let Source::Metric(path, across, window) = &self.source else {
             return None;
         };
         let (kind, rest) = path.split_once('.')?;
@@ -57,8 +55,11 @@ impl GaugeSpec {
 
         let others = names.iter().filter(|&&it| it != own).map(|&name| Self {
             label: name.to_owned(),
-            source: Source::Metric(format!("{kind}.{name}{}", &rest[own.len()..]), *window),
-            options: self.options.clone(),
+            source: Source::Metric(
+                format!("{kind}.{name}{}", &rest[own.len()..]),
+                *across,
+                *window,
+            ),
         });
         (names.len() <= COMPARED_MAX).then(|| others.collect())
     }
@@ -76,20 +77,16 @@ impl Gauge {
     pub(crate) fn new(spec: &GaugeSpec, sampler: &mut Sampler, config: &Config) -> Self {
         let metric = match &spec.source {
             Source::Event(_) => None,
-            Source::Metric(path, window) => {
+            Source::Metric(path, across, window) => {
                 let check = MetricCheck {
                     path: path.clone(),
+                    across: *across,
                     window: *window,
                     bound: Bound::Between(f64::NEG_INFINITY, f64::INFINITY),
+                    ignores_from: false,
+                    is_last_by_default: false,
                 };
-                let unbounded = Spec {
-                    options: spec.options.clone(),
-                    ..Spec::new(Expectation {
-                        name: String::new(),
-                        check: Check::Metric(check.clone()),
-                    })
-                };
-                MetricState::open(&check, &unbounded, sampler, config).ok()
+                MetricState::open(&check, false, sampler, config).ok()
             }
         };
         Self {
@@ -101,7 +98,7 @@ impl Gauge {
 
     pub(crate) fn observe(&mut self, events: &[Stamped], config: &Config) {
         if let Source::Event(check) = &self.spec.source {
-            let counts = |event: &&Stamped| matches(check, &self.spec.options, &event.fact, config);
+            let counts = |event: &&Stamped| matches(check, &event.fact, config);
             self.events += events.iter().filter(counts).count() as u64;
         }
     }
@@ -132,14 +129,14 @@ impl Gauge {
             Subject::Broker(it) => format!("broker.{}.", names::broker(config, it)),
             Subject::Run => return false,
         };
-        matches!(&self.spec.source, Source::Metric(path, _) if path.starts_with(&prefix))
+        matches!(&self.spec.source, Source::Metric(path, ..) if path.starts_with(&prefix))
     }
 
     /// Whether the measure covers only part of a run that ends at `end`, and `now` is before the
     /// end of that part. Its label, which names the whole part, is not true of its value then.
     pub(crate) fn is_incomplete(&self, now: SimTime, end: SimTime) -> bool {
         match self.spec.source {
-            Source::Metric(_, Window::Reduced { to, .. }) => now < to && to < end,
+            Source::Metric(_, _, Window::Reduced { to, .. }) => now < to && to < end,
             _ => false,
         }
     }

@@ -2,8 +2,9 @@
 //! out-of-order reads needs. If not, the expectation is inconclusive.
 
 use crate::insight::observation::events::kind::FactKind;
-use crate::insight::observation::metrics::metric::{GroupFigure, Metric, TopicFigure};
-use crate::insight::observation::metrics::{MetricId, pattern};
+use crate::insight::observation::metrics::pattern;
+use crate::insight::observation::metrics::registry::Needs;
+use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::expect::expectation::{Check, EventKind};
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -17,28 +18,22 @@ pub(super) fn topics(check: &Check, config: &Config) -> Vec<TopicIndex> {
     match check {
         Check::Metric(check) => {
             let metrics = pattern::expand(&check.path, config).unwrap_or_default();
-            let of_metric = |metric| match metric {
-                Metric::Topic(topic, TopicFigure::SplitKeys | TopicFigure::KeysKeptSplit) => {
-                    vec![topic]
-                }
-                Metric::Group(
-                    group,
-                    GroupFigure::OutOfOrderReads | GroupFigure::OutOfOrderKeys,
-                ) => consumed_topics(config, Some(group)).collect(),
+            let of_keys = metrics
+                .iter()
+                .filter(|it| it.definition().needs == Needs::KeyHistory);
+            let topics = of_keys.flat_map(|metric| match metric.subject {
+                Subject::Topic(topic) => vec![topic],
+                Subject::Group(group) => consumed_topics(config, Some(group)).collect(),
                 _ => Vec::new(),
-            };
-            let released = metrics.into_iter().filter_map(MetricId::released);
-            released.flat_map(of_metric).collect()
+            });
+            topics.collect()
         }
         Check::Event(check) => match &check.event {
-            EventKind::Fact(name) => match FactKind::from_name(name) {
-                Some(FactKind::SplitKey) => config.topic_indices().collect(),
-                Some(FactKind::OutOfOrderRead) => consumed_topics(config, None).collect(),
-                _ => Vec::new(),
-            },
-            EventKind::Exception(_) => Vec::new(),
+            EventKind::Fact(FactKind::SplitKey) => config.topic_indices().collect(),
+            EventKind::Fact(FactKind::OutOfOrderRead) => consumed_topics(config, None).collect(),
+            _ => Vec::new(),
         },
-        Check::Log { .. } | Check::No(_) => Vec::new(),
+        Check::Log { .. } | Check::No { .. } | Check::Limit(_) => Vec::new(),
     }
 }
 

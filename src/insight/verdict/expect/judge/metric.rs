@@ -13,10 +13,9 @@ use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::insight::observation::metrics::sampler::Sampler;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::metrics::subject::Subject;
-use crate::insight::observation::metrics::{MetricId, pattern};
+use crate::insight::observation::metrics::{Metric, pattern};
 use crate::insight::observation::outcome::RecordOutcome;
-use crate::insight::verdict::expect::expectation::{Bound, MetricCheck, Reduce, Window};
-use crate::insight::verdict::expect::spec::{Across, Spec};
+use crate::insight::verdict::expect::expectation::{Across, Bound, MetricCheck, Reduce, Window};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
@@ -57,9 +56,9 @@ struct Traffic {
 
 /// What is uncertain about a series that satisfies its bound.
 pub(super) struct Observation<'a> {
-    pub(super) metrics: &'a [MetricId],
+    pub(super) metrics: &'a [Metric],
     /// One whose missing values could have broken the bound, with the time of its last value.
-    pub(super) gap: Option<(MetricId, SimTime)>,
+    pub(super) gap: Option<(Metric, SimTime)>,
     /// By how much a count may still rise, if it has an upper bound until the end of the run.
     pub(super) headroom: Option<u64>,
     /// Whether the window lasts to the end of the run, and the bound allows zero and no more than a
@@ -74,12 +73,12 @@ impl MetricState {
     /// Starts sampling the metrics, or says why the path is invalid.
     pub(super) fn open(
         check: &MetricCheck,
-        spec: &Spec,
+        is_lesson: bool,
         sampler: &mut Sampler,
         config: &Config,
     ) -> Result<Self, String> {
         let metrics = pattern::expand(&check.path, config).map_err(|it| it.to_string())?;
-        let across = spec.options.across;
+        let across = check.across;
         let watched = sampler.watch(&metrics, config);
         let top_max = match check.window {
             Window::Reduced {
@@ -131,13 +130,13 @@ impl MetricState {
             }
         );
         let (Window::At(end) | Window::Reduced { to: end, .. }) = check.window;
-        let tracks = tracks.map(|it| with_twins(it, check.window, spec, sampler, config));
+        let tracks = tracks.map(|it| with_twins(it, check.window, is_lesson, sampler, config));
         Ok(Self {
             reads_end: end == SimTime::ZERO + config.duration
                 && !is_average
                 && metrics.iter().all(|it| it.is_instant()),
-            ignores_from: spec.ignores_from,
-            notes_excursions: spec.is_last_by_default && metrics.iter().copied().all(can_fall),
+            ignores_from: check.ignores_from,
+            notes_excursions: check.is_last_by_default && metrics.iter().copied().all(can_fall),
             traffic: (is_rate || is_average).then(Traffic::default),
             window: check.window,
             bound: check.bound,
@@ -248,7 +247,7 @@ impl MetricState {
     }
 
     /// Once the window has closed, asks `is_gap` about each metric that has lost its value.
-    pub(super) fn find_gaps(&mut self, is_gap: impl Fn(MetricId, SimTime) -> bool) {
+    pub(super) fn find_gaps(&mut self, is_gap: impl Fn(Metric, SimTime) -> bool) {
         if !self.is_closed || std::mem::replace(&mut self.are_gaps_known, true) {
             return;
         }
@@ -285,7 +284,7 @@ impl MetricState {
                     Bound::Equals(limit) | Bound::Between(_, limit) => Some(limit - value),
                 };
                 // An aggregate stands without a broker or consumer, whose work others take over.
-                let counts = |metric: MetricId| {
+                let counts = |metric: Metric| {
                     track.missing > 0 && !self.is_replaced(track)
                         || headroom.is_some()
                             && matches!(metric.subject.client(config), Some(Peer::Producer(_)))
@@ -469,14 +468,14 @@ pub(super) fn number(value: f64) -> String {
 fn with_twins(
     mut track: Track,
     window: Window,
-    spec: &Spec,
+    is_lesson: bool,
     sampler: &mut Sampler,
     config: &Config,
 ) -> Track {
     let needed = first_needed(window, config.sample);
     track.add_twin(Twin::ByRecord, needed, sampler, config);
     if let Window::Reduced { from, .. } = window
-        && !spec.is_lesson
+        && !is_lesson
     {
         track.add_twin(Twin::Total, from, sampler, config);
         if from > SimTime::ZERO {
@@ -487,7 +486,7 @@ fn with_twins(
 }
 
 /// Whether a metric describes the present, and not the run so far.
-fn can_fall(metric: MetricId) -> bool {
+fn can_fall(metric: Metric) -> bool {
     !metric.is_count() && metric.recent().is_none()
 }
 
@@ -501,7 +500,7 @@ fn first_needed(window: Window, interval: SimSpan) -> SimTime {
     }
 }
 
-fn is_rate(metric: MetricId) -> bool {
+fn is_rate(metric: Metric) -> bool {
     use MetricUnit::{BytesPerSecond, PerSecond, RecordsPerSecond};
     matches!(
         metric.definition().unit,

@@ -16,8 +16,9 @@ use crate::insight::measurement::accounts::unfinished::{self, Unfinished};
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::insight::observation::outcome::RecordOutcome;
-use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind};
-use crate::insight::verdict::expect::spec::{Across, Spec};
+use crate::insight::verdict::expect::expectation::{
+    Across, Check, EventCheck, EventKind, Expectation,
+};
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::MetricUnit;
 use crate::kafka::rdkafka_error::RdkafkaError;
@@ -59,23 +60,27 @@ impl<'a> Proof<'a> {
     }
 
     /// Why an expectation that held is not proved, if it is not.
-    pub(super) fn doubt(&self, spec: &Spec, state: &State) -> Option<String> {
+    pub(super) fn doubt(&self, expectation: &Expectation, state: &State) -> Option<String> {
         // Real clients cannot be continued; `serve` lets the cluster settle before it ends.
         if self.records.simulation.external_producer().is_some() {
             return None;
         }
-        match (state, &spec.expectation.check) {
-            (State::Metric(state), _) => self.of_metric(state, spec.options.across),
-            (State::Event(state), Check::Event(check)) => self.of_event(spec, check, state.count),
-            (State::Limit(_), _) => None,
-            _ => self
-                .unsettled_beyond(0, &spec.forbidden, &|_| true)
-                .or_else(|| {
-                    self.nothing_stored(&spec.forbidden, &|it| {
-                        spec.only.is_none_or(|only| only == it)
-                    })
-                }),
+        match (state, &expectation.check) {
+            (State::Metric(state), Check::Metric(check)) => self.of_metric(state, check.across),
+            (State::Event(state), Check::Event(check)) => self.of_event(check, state.count),
+            (_, Check::No { outcomes, only }) => self.of_records(outcomes, *only),
+            (_, Check::Log { .. }) => self.of_records(&[], None),
+            _ => None,
         }
+    }
+
+    fn of_records(
+        &self,
+        outcomes: &[RecordOutcome],
+        only: Option<ProducerIndex>,
+    ) -> Option<String> {
+        self.unsettled_beyond(0, outcomes, &|_| true)
+            .or_else(|| self.nothing_stored(outcomes, &|it| only.is_none_or(|only| only == it)))
     }
 
     /// No record can be lost or stored wrongly if none is stored.
@@ -228,7 +233,7 @@ impl<'a> Proof<'a> {
         (unsettled.records > headroom).then_some(unsettled.reason)
     }
 
-    fn of_event(&self, spec: &Spec, check: &EventCheck, seen: u64) -> Option<String> {
+    fn of_event(&self, check: &EventCheck, seen: u64) -> Option<String> {
         let headroom = check
             .at_most
             .filter(|_| check.at_least == 0)?
@@ -237,8 +242,7 @@ impl<'a> Proof<'a> {
         let is_about = |producer| {
             let name = names::producer(self.records.simulation.config(), producer);
             check.producer.is_none_or(|it| it == producer)
-                && spec
-                    .options
+                && check
                     .producers
                     .as_ref()
                     .is_none_or(|it| pattern::matches(it, name))
@@ -356,6 +360,6 @@ pub(super) fn outcomes_of(event: &EventKind) -> Vec<RecordOutcome> {
             | ErrorClass::Rdkafka(RdkafkaError::QueueFull),
         ) => vec![RecordOutcome::Refused],
         EventKind::Exception(_) => vec![RecordOutcome::Failed, RecordOutcome::Refused],
-        EventKind::Fact(name) => RecordOutcome::counted_by(name),
+        EventKind::Fact(kind) => RecordOutcome::counted_by(kind.name()),
     }
 }

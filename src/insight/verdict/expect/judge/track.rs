@@ -7,11 +7,10 @@ use std::sync::Arc;
 use super::Outcome;
 use super::proof::latency::LatencyBound;
 use crate::compact::Sort;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::sampler::{Sampler, Watched};
 use crate::insight::observation::metrics::series::Bucket;
-use crate::insight::verdict::expect::expectation::{Bound, Reduce};
-use crate::insight::verdict::expect::spec::Across;
+use crate::insight::verdict::expect::expectation::{Across, Bound, Reduce};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
@@ -19,7 +18,7 @@ use crate::sim::time::SimTime;
 /// One series that is compared with the bound: a metric, or an aggregate of several.
 #[derive(Clone, Debug)]
 pub(super) struct Track {
-    pub(super) ids: Arc<[MetricId]>,
+    pub(super) ids: Arc<[Metric]>,
     pub(super) metrics: Vec<Watched>,
     /// The metric's meaning and subject.
     pub(super) label: String,
@@ -33,7 +32,7 @@ pub(super) struct Track {
     pub(super) last_seen: Vec<Option<SimTime>>,
     pub(super) sampled_at: SimTime,
     /// Those that were no longer observed when the window closed, with that time.
-    pub(super) gaps: Vec<(MetricId, SimTime)>,
+    pub(super) gaps: Vec<(Metric, SimTime)>,
     /// The largest values, for the 99th percentile.
     pub(super) top: BinaryHeap<Reverse<Ordered>>,
     pub(super) top_max: usize,
@@ -109,7 +108,7 @@ impl Track {
         sampler: &mut Sampler,
         config: &Config,
     ) {
-        let of = |metric: &MetricId| match twin {
+        let of = |metric: &Metric| match twin {
             Twin::ByRecord => metric.by_record(),
             Twin::Recent => metric.recent(),
             Twin::Total => metric.total(),

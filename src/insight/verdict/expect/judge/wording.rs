@@ -1,6 +1,6 @@
 //! Formats the observed value of an expectation: times, units, metric descriptions and subjects.
 
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::config::Config;
@@ -34,7 +34,7 @@ pub(super) fn with_unit(digits: &str, unit: MetricUnit) -> String {
 }
 
 /// The first clause of a metric's description, or its name if that only explains a value.
-pub(super) fn meaning(metric: MetricId) -> String {
+pub(super) fn meaning(metric: Metric) -> String {
     let definition = metric.definition();
     let text = definition.description.trim_end_matches('.');
     let end = ["; ", " ("].iter().filter_map(|it| text.find(it)).min();

@@ -2,14 +2,15 @@
 //! to. Each compares the verdict with that of a second reading.
 
 use super::MetricState;
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::caveat::{CaveatKind, Doubt};
-use crate::insight::verdict::expect::expectation::{Bound, Reduce, Window};
+use crate::insight::verdict::expect::expectation::{
+    Across, Bound, Check, Expectation, Reduce, Window,
+};
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::insight::verdict::expect::judge::track::{Track, Twin};
 use crate::insight::verdict::expect::judge::wording::{self, quantity, time};
-use crate::insight::verdict::expect::spec::{Across, Spec};
 use crate::sim::config::{Config, Peer};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -18,7 +19,7 @@ const RATE_WINDOW: SimSpan = SimSpan::from_seconds(60);
 
 /// An expectation, evaluated on the twins of its metrics.
 pub(super) struct TwinResult {
-    pub(super) metric: MetricId,
+    pub(super) metric: Metric,
     /// With its unit.
     pub(super) value: String,
     outcome: Outcome,
@@ -28,17 +29,18 @@ impl MetricState {
     /// The first that applies to an expectation with this outcome.
     pub(in crate::insight::verdict::expect::judge) fn doubt(
         &self,
-        spec: &Spec,
+        expectation: &Expectation,
         outcome: Outcome,
         config: &Config,
     ) -> Option<Doubt> {
         let has_held = outcome == Outcome::Held;
         let by_batch = has_held.then(|| self.counts_batches()).flatten();
-        if by_batch.is_some() || spec.is_lesson || !self.is_closed {
+        if by_batch.is_some() || expectation.is_lesson || !self.is_closed {
             return by_batch;
         }
 
-        let is_last = has_held && spec.is_last_by_default;
+        let is_last =
+            has_held && matches!(&expectation.check, Check::Metric(it) if it.is_last_by_default);
         self.ignores_window(outcome)
             .or_else(|| self.counts_from_start(outcome))
             .or_else(|| self.has_unfilled_window(outcome, config))
@@ -171,7 +173,7 @@ impl MetricState {
     pub(in crate::insight::verdict::expect::judge) fn limited_until(
         &self,
         end: SimTime,
-    ) -> impl Iterator<Item = MetricId> {
+    ) -> impl Iterator<Item = Metric> {
         let is_upper = self.bound.is_upper();
         let lasts = matches!(self.window, Window::Reduced { to, .. } if end <= to);
         let tracks = self.tracks.iter().filter(move |_| is_upper && lasts);

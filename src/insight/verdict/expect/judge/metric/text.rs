@@ -56,7 +56,7 @@ impl MetricState {
         }
     }
 
-    /// The final observed value in the JSON report, whose wording is released.
+    /// The final observed value in the JSON report, whose wording is stable.
     pub(in crate::insight::verdict::expect::judge) fn plain(&self, now: SimTime) -> String {
         let track = self.deciding();
         let reduce = self.reduce();

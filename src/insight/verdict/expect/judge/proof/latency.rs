@@ -1,7 +1,7 @@
 //! An upper limit on a producer's latency is unproved if the records that were not delivered could
 //! break it. A p99 allows 1% of the records to be slow, failed, refused or unsent, all together.
 
-use crate::insight::observation::metrics::MetricId;
+use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::insight::observation::metrics::latency::unmeasured::Missing;
 use crate::insight::observation::metrics::latency::windowed::{Period, Population};
@@ -46,14 +46,14 @@ pub(in crate::insight::verdict::expect::judge) struct Counts {
 
 impl LatencyBound {
     /// Empty unless `bound` is an upper limit on latencies of producers.
-    pub(crate) fn all(metrics: &[MetricId], bound: Bound, config: &Config) -> Vec<Self> {
+    pub(crate) fn all(metrics: &[Metric], bound: Bound, config: &Config) -> Vec<Self> {
         metrics
             .iter()
             .filter_map(|&it| Self::of(it, bound, config))
             .collect()
     }
 
-    fn of(metric: MetricId, bound: Bound, config: &Config) -> Option<Self> {
+    fn of(metric: Metric, bound: Bound, config: &Config) -> Option<Self> {
         let definition = metric.definition();
         let name = definition.name;
         let Peer::Producer(producer) = metric.subject.client(config)? else {
