@@ -2,46 +2,25 @@
 //! keys.
 //!
 //! Results are in keys per second, and comparable within one run: `hashes` (the three hashes
-//! alone), `murmur2` (one of them), `pass` (reading lines, counting, hashing and summing for seven
+//! alone), `murmur2` (one of them), `pass` (reading a file, counting, hashing and summing for seven
 //! partitioners), and `pass-and-grow`.
 
 use std::hint::black_box;
-use std::sync::atomic::AtomicBool;
 
+use clap::Parser;
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use kdrill::app::keys::{
-    Format, Lines, List, Placed, Request, Rows, Separator, Source, Tally, literal_reader, pass_with,
-};
+use kdrill::app::keys::KeysArgs;
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::kafka::rdkafka_partitioner::KeyHash;
-use kdrill::kafka::serializer::KeySerializer;
 
 /// Keys of one measurement.
 const KEYS: u64 = 1_000_000;
 const PARTITIONS: u32 = 12;
 
-/// Counts the keys and prints nothing.
-struct NoRows;
-
-impl Rows for NoRows {
-    fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> std::io::Result<()> {
-        tally.count(placed);
-        Ok(())
-    }
-}
-
-fn request(grow: Option<u32>) -> Request {
-    Request {
-        source: Source::Stdin,
-        partitions: PARTITIONS,
-        grow,
-        serializer: KeySerializer::String,
-        separator: Separator::Byte(b'\t'),
-        null_marker: None,
-        format: Format::Text,
-        list: List::First(0),
-        output: None,
-    }
+#[derive(Parser)]
+struct Line {
+    #[command(flatten)]
+    keys: KeysArgs,
 }
 
 fn keys(criterion: &mut Criterion) {
@@ -73,20 +52,25 @@ fn keys(criterion: &mut Criterion) {
             black_box(partitions.sum::<u64>())
         });
     });
-    for (name, grow) in [("pass", None), ("pass-and-grow", Some(18))] {
-        let request = request(grow);
+    let folder = tempfile::tempdir().expect("a folder");
+    let [input, output] = ["keys", "report"].map(|it| folder.path().join(it).display().to_string());
+    std::fs::write(&input, &lines).expect("a file");
+    let partitions = PARTITIONS.to_string();
+    let words = [
+        "keys",
+        "-f",
+        &input,
+        "-o",
+        &output,
+        "-p",
+        &partitions,
+        "--list",
+        "0",
+    ];
+    for (name, grow) in [("pass", None), ("pass-and-grow", Some("--grow=18"))] {
+        let line = Line::parse_from(words.into_iter().chain(grow));
         group.bench_function(name, |bench| {
-            bench.iter(|| {
-                let never = AtomicBool::new(false);
-                let mut lines = Lines::new(lines.as_bytes(), &never);
-                black_box(pass_with(
-                    &mut literal_reader(&request),
-                    &mut lines,
-                    &request,
-                    &mut NoRows,
-                    ("bench", None),
-                ))
-            });
+            bench.iter(|| line.keys.run().expect("a report"))
         });
     }
     group.finish();

@@ -1,4 +1,5 @@
-//! The subcommands of the `kdrill` program: one module for each, with its options and its work.
+//! The subcommands of the `kdrill` program: one module for each, with an `…Args` struct that holds
+//! its flags and runs it. A group of flags that several share is an `…Options` struct.
 //!
 //! A function that returns `Err(Exit)` has already printed the error.
 
@@ -11,21 +12,23 @@ pub(crate) mod dashboard;
 pub(crate) mod diff;
 pub(crate) mod draw;
 pub(crate) mod explain;
-pub(crate) mod headless;
 pub mod keys;
 pub(crate) mod learn;
 pub(crate) mod lint;
 pub(crate) mod merge;
 pub(crate) mod options;
 pub mod placement;
+pub(crate) mod record;
 pub mod recording;
 #[cfg(test)]
 mod reference;
 pub mod rehearse;
+pub(crate) mod run;
 pub(crate) mod runbook;
 pub(crate) mod scaffold;
 pub mod screenshot;
 pub(crate) mod serve;
+pub(crate) mod shot;
 pub mod swarm;
 pub(crate) mod sweep;
 mod symptoms;
@@ -43,7 +46,7 @@ fn rendered(problems: &Problems) -> String {
 }
 
 /// Writes `text` to standard output.
-fn print(text: &str) -> Exit {
+pub(crate) fn print(text: &str) -> Exit {
     let written = Destination::stdout().write(text);
     written.map_or_else(unwritten, |()| Exit::Held)
 }

@@ -1,34 +1,17 @@
-//! The `kdrill` command line: its clap definition, and the dispatch to each subcommand.
-//!
-//! The public `…Args` structs are exhaustive and never gain a field. Each subcommand's private
-//! struct flattens them with its newer options.
+//! The `kdrill` command line: the tree of subcommands, its help, completions and man pages, and
+//! `main`. Each subcommand has its flags and its work in [`crate::app`].
 
 mod completions;
-mod diff;
 mod examples;
-mod explain;
 mod help;
-mod keys;
-mod learn;
 mod man;
-mod picker;
-mod record;
-mod rehearse;
-mod run;
-mod serve;
-mod shot;
-mod swarm;
-mod sweep;
 mod tree;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::parser::ValueSource;
-use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use clap::{CommandFactory, FromArgMatches};
 
 use crate::app::refuse;
-use crate::os::print_error;
 use crate::scenario::select;
 
 pub use crate::app::runbook::ChecklistOptions;
@@ -53,36 +36,12 @@ pub fn main() -> ExitCode {
     }
     let matches = command.get_matches();
     let root = tree::Root::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    suggest_format(&matches);
-    root.run(&matches)
-}
-
-/// Notes an output file whose extension names a format, where only `--format` selects one.
-fn suggest_format(matches: &ArgMatches) {
-    let (name, own) = matches.subcommand().unwrap_or(("run", matches));
-    let formats: &[&str] = match name {
-        "run" | "serve" => &["json", "xml", "csv"],
-        "runbook" | "alerts" => &["json", "xml"],
-        "keys" => &["json", "csv"],
-        "diff" => &["json"],
-        _ => return,
-    };
-    if own.value_source("format") == Some(ValueSource::CommandLine) {
-        return;
-    }
-
-    let output = own.get_one::<PathBuf>("output");
-    let extension = output.and_then(|it| it.extension()).unwrap_or_default();
-    if let Some(&found) = formats.iter().find(|it| extension.eq_ignore_ascii_case(it)) {
-        let format = if found == "xml" { "junit" } else { found };
-        print_error(&format!(
-            "note: the report is text, although the file ends in .{found}; add --format {format}"
-        ));
-    }
+    root.run()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
 
     use super::*;
 

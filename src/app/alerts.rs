@@ -11,9 +11,10 @@ use std::sync::atomic::AtomicBool;
 use clap::{Args, ValueEnum};
 
 use super::batch::pool::{self, Pool};
+use super::options::monitor::MonitorOptions;
+use super::options::{Defaulted, suggest_format};
+use super::placement::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
-use crate::app::options::monitor::MonitorOptions;
-use crate::app::placement::{ClusterOptions, Placed, Skipped};
 use crate::command::units;
 use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};
@@ -25,51 +26,46 @@ use crate::sim::time::SimSpan;
 use coverage::Coverage;
 use drill::{Drill, Outcome};
 
-/// Options of `kdrill alerts`.
-#[derive(Clone, Debug, Args)]
-#[non_exhaustive]
-#[command(about = "Check which incidents your Prometheus rules would page for", long_about = None)]
+/// Check which incidents your Prometheus rules would page for.
+#[derive(Args)]
 #[command(
     after_help = "Exit codes: 0 every incident is caught and no rule fires on a healthy run, \
     1 an incident is not caught or a rule fires on a healthy run, 2 invalid usage, rules or \
     scenario, 3 an incident or a false alarm is undecided, 4 the report could not be written."
 )]
-pub struct AlertsOptions {
+pub(crate) struct AlertsArgs {
     /// Rule file, `PrometheusRule` resource or folder of them; `builtin` is kdrill's producer
     /// rules.
     #[arg(value_name = "RULES")]
-    pub file: PathBuf,
+    file: PathBuf,
     /// Scenario files, folders or built-in names; by default all built-in incidents.
     #[arg(value_name = "SCENARIO")]
-    pub scenarios: Vec<PathBuf>,
-    /// Further rule files, and metric naming.
+    scenarios: Vec<PathBuf>,
     #[command(flatten)]
-    pub monitor: MonitorOptions,
+    monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
     /// Let an incident last at most this long; a rule that needs longer is undecided.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = units::duration)]
-    pub max_time: SimSpan,
+    max_time: SimSpan,
     /// Override the random seed.
     #[arg(long, value_name = "N")]
-    pub seed: Option<u64>,
+    seed: Option<u64>,
     /// Override a value in every scenario, such as prometheus.scrape-interval=30s.
     #[arg(long, value_name = "PATH=VALUE")]
-    pub set: Vec<String>,
+    set: Vec<String>,
     /// Report format.
-    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
-    pub format: AlertsFormat,
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    format: Defaulted<Format>,
     /// Write the report to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
-    pub output: Option<PathBuf>,
+    output: Option<PathBuf>,
 }
 
 /// A format of the alert coverage report.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
-pub enum AlertsFormat {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
     /// Human-readable text.
-    #[default]
     Text,
     /// JSON.
     Json,
@@ -77,56 +73,60 @@ pub enum AlertsFormat {
     Junit,
 }
 
-/// Runs the scenarios and writes the report.
-pub fn run(options: &AlertsOptions) -> Exit {
-    report(options).unwrap_or_else(|exit| exit)
-}
-
-fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
-    let (sources, skipped) = sources(options).map_err(refuse)?;
-    let scenarios = load(&sources, options).map_err(refuse)?;
-    let interrupted = interrupt_flag();
-    let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
-    let destination = open_output(options.output.as_deref(), inputs)?;
-    let drills = scenarios
-        .iter()
-        .flat_map(|(it, length)| Drill::of(it, *length, options.max_time));
-    let outcomes = run_all(&drills.collect::<Vec<_>>(), &interrupted).ok_or(Exit::Interrupted)?;
-    let coverage = Coverage::of(&outcomes, skipped);
-    let text = match options.format {
-        AlertsFormat::Text => render::text(&coverage),
-        AlertsFormat::Json => format!("{:#}\n", serde_json::json!(coverage)),
-        AlertsFormat::Junit => render::junit(&coverage),
-    };
-    destination.write(&text).map_err(unwritten)?;
-    Ok(coverage.exit())
+impl AlertsArgs {
+    /// Runs the scenarios and writes the report.
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
+        suggest_format(
+            self.output.as_deref(),
+            self.format.is_given,
+            &["json", "xml"],
+        );
+        let (sources, skipped) = sources(self).map_err(refuse)?;
+        let scenarios = load(&sources, self).map_err(refuse)?;
+        let interrupted = interrupt_flag();
+        let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
+        let destination = open_output(self.output.as_deref(), inputs)?;
+        let drills = scenarios
+            .iter()
+            .flat_map(|(it, length)| Drill::of(it, *length, self.max_time));
+        let outcomes =
+            run_all(&drills.collect::<Vec<_>>(), &interrupted).ok_or(Exit::Interrupted)?;
+        let coverage = Coverage::of(&outcomes, skipped);
+        let text = match self.format.value {
+            Format::Text => render::text(&coverage),
+            Format::Json => format!("{:#}\n", serde_json::json!(coverage)),
+            Format::Junit => render::junit(&coverage),
+        };
+        destination.write(&text).map_err(unwritten)?;
+        Ok(coverage.exit())
+    }
 }
 
 /// The scenarios on the chosen cluster, and those that do not apply to it. The rules under test
 /// take no part in fitting an incident.
-fn sources(options: &AlertsOptions) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
-    let sources = if options.scenarios.is_empty() {
+fn sources(args: &AlertsArgs) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
+    let sources = if args.scenarios.is_empty() {
         library::incidents()
             .iter()
             .map(|it| Source::Embedded(it.name.clone()))
             .collect()
     } else {
-        let selected: Result<_, _> = select::select(&options.scenarios).into_iter().collect();
+        let selected: Result<_, _> = select::select(&args.scenarios).into_iter().collect();
         selected.map_err(|nothing| nothing.to_string())?
     };
     let overrides = Overrides {
-        seed: options.seed,
-        set: options.set.clone(),
+        seed: args.seed,
+        set: args.set.clone(),
         ..Overrides::default()
     };
-    options.cluster.apply_all(sources, &overrides)
+    args.cluster.apply_all(sources, &overrides)
 }
 
 /// Loads each scenario, extended by `--max-time`, together with its original duration.
-fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Scenario, SimSpan)>, String> {
-    let mut monitor = options.monitor.clone();
-    monitor.rules.insert(0, options.file.clone());
-    let mut set = [options.set.clone(), options.cluster.overrides()].concat();
+fn load(sources: &[Placed], args: &AlertsArgs) -> Result<Vec<(Scenario, SimSpan)>, String> {
+    let mut monitor = args.monitor.clone();
+    monitor.rules.insert(0, args.file.clone());
+    let mut set = [args.set.clone(), args.cluster.overrides()].concat();
     // Only the given rules are checked.
     set.extend(
         monitor
@@ -136,7 +136,7 @@ fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Scenario, Si
     );
     let open = |placed: &Placed, until| {
         let overrides = Overrides {
-            seed: options.seed,
+            seed: args.seed,
             until,
             set: set.clone(),
             vary: None,
@@ -147,7 +147,7 @@ fn load(sources: &[Placed], options: &AlertsOptions) -> Result<Vec<(Scenario, Si
     let load = |source: &Placed| {
         let length = open(source, None)?.config.duration;
         Ok((
-            open(source, Some((length + options.max_time).min(DURATION_MAX)))?,
+            open(source, Some((length + args.max_time).min(DURATION_MAX)))?,
             length,
         ))
     };
@@ -181,16 +181,12 @@ fn run_all(drills: &[Drill], interrupted: &Arc<AtomicBool>) -> Option<Vec<Outcom
 
 #[cfg(test)]
 mod tests {
-    use clap::{Command, FromArgMatches};
-
     use super::*;
+    use crate::app::options::parse;
 
     #[test]
     fn without_a_scenario_no_incident_is_skipped() {
-        let command = AlertsOptions::augment_args(Command::new("alerts"));
-        let matches = command.get_matches_from(["alerts", "builtin"]);
-        let (placed, skipped) =
-            sources(&AlertsOptions::from_arg_matches(&matches).unwrap()).unwrap();
+        let (placed, skipped) = sources(&parse(&["builtin"]).unwrap()).unwrap();
 
         let names: Vec<_> = placed.iter().map(|it| select::shown(&it.source)).collect();
         let all = library::list().into_iter();

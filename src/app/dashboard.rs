@@ -5,10 +5,10 @@ use std::net::SocketAddr;
 use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
-use crate::app::options::screen::ScreenArgs;
-use crate::app::recording::saved::{self, Invocation};
-use crate::app::screenshot::ansi;
-use crate::app::{catalog, refuse, unwritten_to};
+use super::options::screen::ScreenOptions;
+use super::recording::saved::{self, Invocation};
+use super::screenshot::ansi;
+use super::{print, refuse, unwritten_to};
 use crate::os::home::{self, State};
 use crate::os::output::Destination;
 use crate::os::{Exit, print_error};
@@ -17,9 +17,10 @@ use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::tui::frontend::event_loop::{self, Cue, Library};
 use crate::tui::frontend::picker::Activity;
+use crate::tui::frontend::plain;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
-use crate::tui::{Checklist, Launch, Outcome, Run, Start, frontend::plain};
+use crate::tui::{Checklist, Launch, Outcome, Run, Start};
 use crate::wire::ServeFrame;
 
 /// Optional inputs of the front end, which only some subcommands provide.
@@ -54,14 +55,18 @@ pub(crate) fn serve(address: Option<SocketAddr>) -> Result<Option<Exporter>, Exi
 }
 
 /// Shows the front end until the user quits.
-pub(crate) fn show(start: Start, screen: &ScreenArgs, extras: Extras<'_>) -> Result<Outcome, Exit> {
+pub(crate) fn show(
+    start: Start,
+    screen: &ScreenOptions,
+    extras: Extras<'_>,
+) -> Result<Outcome, Exit> {
     browse(start, screen, extras).map(|(outcome, _)| outcome)
 }
 
 /// [`show`], which also ends when the user chooses an activity in the picker.
 pub(crate) fn browse(
     start: Start,
-    screen: &ScreenArgs,
+    screen: &ScreenOptions,
     extras: Extras<'_>,
 ) -> Result<(Outcome, Option<Activity>), Exit> {
     static PANIC_LOG: Once = Once::new();
@@ -76,7 +81,7 @@ pub(crate) fn browse(
     }
     let reload = start.loader();
     let is_watched = has_terminal() || extras.exporter.is_some();
-    let config_file = screen.looks.config.clone().or_else(home::config_file);
+    let config_file = screen.appearance.config.clone().or_else(home::config_file);
     let invocation = Invocation {
         arguments: extras.arguments,
         config_file: config_file.as_deref(),
@@ -117,7 +122,7 @@ pub(crate) fn browse(
             .map_err(|error| refuse(format!("error: cannot use the terminal: {error}")))?,
     };
     if let Some(frame) = &outcome.last_frame {
-        let _printed = catalog::print(&ansi::render(frame));
+        let _printed = print(&ansi::render(frame));
     }
     Ok((outcome, activity))
 }

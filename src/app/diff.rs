@@ -8,11 +8,16 @@ mod differences;
 mod text;
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
+use super::dashboard::{self, Extras};
+use super::options::screen::ScreenOptions;
+use super::options::suggest_format;
+use super::placement::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
-use crate::app::placement::{ClusterOptions, Placed};
+use crate::command::units::duration;
 use crate::insight::comparison::{Summary, changes};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, interrupt, open_output};
@@ -23,71 +28,103 @@ use crate::session::assumptions::Assumptions;
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::Start;
 
-pub use differences::Comparison;
+use differences::Comparison;
 
-/// The format of the diff report.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Format {
-    /// Human-readable text, 80 columns wide.
-    #[default]
-    Text,
-    /// Machine-readable JSON.
-    Json,
-}
-
-/// The two runs to compare, and the destination of the report.
-#[derive(Clone, Debug, Default)]
-pub struct Request {
-    /// Scenario A: a file or a library name.
-    pub a: PathBuf,
-    /// Scenario B: a file or a library name.
-    pub b: PathBuf,
-    /// `path=value` overrides for both scenarios.
-    pub set: Vec<String>,
-    /// Overrides for A only.
-    pub set_a: Vec<String>,
-    /// Overrides for B only.
-    pub set_b: Vec<String>,
-    /// A seed that overrides both scenarios' seeds.
-    pub seed: Option<u64>,
-    /// The simulated time at which both runs stop.
-    pub until: Option<SimSpan>,
-    /// The format of the report.
-    pub format: Format,
-    /// The output file; `None` is standard output.
-    pub output: Option<PathBuf>,
-}
-
-/// The options that [`Request`] cannot hold.
-#[derive(Default, Args)]
-pub(crate) struct Options {
+/// Compare two runs side by side or in a report.
+#[derive(Args)]
+#[command(
+    after_help = "Exit codes: 0 the runs are identical, 1 they differ, 2 invalid usage or \
+     scenario, 4 the report could not be written."
+)]
+pub(crate) struct DiffArgs {
+    /// Scenario file or built-in name; an existing path takes precedence.
+    #[arg(value_name = "A")]
+    a: PathBuf,
+    /// Scenario to compare with; A by default.
+    #[arg(value_name = "B", required_unless_present_any = ["set_a", "set_b"])]
+    b: Option<PathBuf>,
+    /// Override a value in A only.
+    #[arg(long = "a", value_name = "PATH=VALUE")]
+    set_a: Vec<String>,
+    /// Override a value in B only, such as producer.trips.config.linger.ms=20.
+    #[arg(long = "b", value_name = "PATH=VALUE")]
+    set_b: Vec<String>,
+    /// Override a value in both scenarios.
+    #[arg(long, value_name = "PATH=VALUE")]
+    set: Vec<String>,
+    /// Override the random seed of both runs.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Stop at this simulated time, such as 90s.
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    until: Option<SimSpan>,
+    /// Run without the dashboard and print the differences.
+    #[arg(long)]
+    headless: bool,
+    /// Report format; implies --headless.
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    format: Option<Format>,
+    /// Write the report to FILE atomically; implies --headless.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    screen: ScreenOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
     /// Print only the summaries, the changes and the caveats. Implies --headless.
     #[arg(long = "brief", short = 'q')]
-    pub(crate) is_brief: bool,
+    is_brief: bool,
 }
 
-/// One of the two, as people know it.
+/// A diff report format.
+#[derive(Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Human-readable text.
+    #[default]
+    Text,
+    /// JSON with every value that differs.
+    Json,
+}
+
+/// One of the two runs.
 #[derive(Clone, Debug)]
 pub struct Side {
-    /// What it amounts to.
+    /// Its report.
     pub report: Report,
     /// What was changed in it.
     pub changes: Vec<String>,
 }
 
+impl DiffArgs {
+    /// Uses the dashboard on a terminal, unless an option asks for a report.
+    pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
+        suggest_format(self.output.as_deref(), self.format.is_some(), &["json"]);
+        let (a, b) = open_sides(self).map_err(refuse)?;
+        let wants_report =
+            self.headless || self.format.is_some() || self.output.is_some() || self.is_brief;
+        if wants_report || !dashboard::has_terminal() || self.screen.is_plain() {
+            return report(self, a, b).map(Into::into);
+        }
+        let both = Start::Pair(Box::new(
+            [a, b].map(|it| Session::open(it, Memory::Snapshots)),
+        ));
+        let outcome = dashboard::show(both, &self.screen, Extras::default())?;
+        Ok(outcome.exit.code().into())
+    }
+}
+
 /// Runs both scenarios and writes their differences.
-pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    let (a, b) = open_sides(request, options).map_err(refuse)?;
+fn report(args: &DiffArgs, a: Scenario, b: Scenario) -> Result<Exit, Exit> {
+    let format = args.format.unwrap_or_default();
     let interrupted = interrupt_flag();
-    let destination = open_output(request.output.as_deref(), a.files().iter().chain(b.files()))?;
+    let destination = open_output(args.output.as_deref(), a.files().iter().chain(b.files()))?;
     let mut pair = Pair::new(
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),
     );
-    let until = SimTime::limit(request.until);
+    let until = SimTime::limit(args.until);
     let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
     let _settling = supervise(&pair.a.scenario().name, Some(interrupted.clone()));
     pair.advance_while(until, move |now| progress.continues(now, &interrupted))?;
@@ -95,9 +132,9 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let runs = [&pair.a, &pair.b].map(|it| (it, it.run_summary()));
     let summaries = runs.each_ref().map(|(run, it)| SummaryTable::of(run, it));
     interrupt::check()?;
-    let comparison = compare(&pair, request);
+    let comparison = compare(&pair, args);
     // JSON has the p99 of each producer, and text that of each service, as in the summaries.
-    let [before, after] = [&pair.a, &pair.b].map(|run| match request.format {
+    let [before, after] = [&pair.a, &pair.b].map(|run| match format {
         Format::Text => run.summary(),
         Format::Json => Summary::of(run.simulation(), run.insight())
             .with_instances(run.simulation(), run.insight()),
@@ -109,11 +146,11 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     caveats[1].extend(consumers::later_starts(b, a));
     let is_sizing = a.scenario().config.brokers.len() != b.scenario().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
-    let text = match request.format {
+    let text = match format {
         Format::Text => {
             changes.retain(|it| !consumers::is_commit_timing(it, [a, b]));
             let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
-            opening + &text::details(&comparison, &summaries, options.is_brief)
+            opening + &text::details(&comparison, &summaries, args.is_brief)
         }
         Format::Json => comparison.json(&summaries, &changes, &caveats, &assumptions),
     };
@@ -125,24 +162,18 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
 }
 
 /// Loads both scenarios, or reports all their problems.
-pub(crate) fn open_sides(
-    request: &Request,
-    options: &Options,
-) -> Result<(Scenario, Scenario), String> {
+fn open_sides(args: &DiffArgs) -> Result<(Scenario, Scenario), String> {
     let shared = Overrides {
-        seed: request.seed,
-        set: [request.set.clone(), options.cluster.overrides()].concat(),
+        seed: args.seed,
+        set: [args.set.clone(), args.cluster.overrides()].concat(),
         ..Overrides::default()
     };
     // `--a` and `--b` apply afterwards, so that they cannot change the victims.
-    let source = |path| options.cluster.apply(source(path)?, &shared);
-    let a = source(&request.a);
-    let b = if request.a == request.b {
-        a.clone()
-    } else {
-        source(&request.b)
-    };
-    let until = request.until.filter(|until| *until > SimSpan::ZERO);
+    let source = |path| args.cluster.apply(source(path)?, &shared);
+    let a = source(&args.a);
+    let other = args.b.as_ref().filter(|b| **b != args.a);
+    let b = other.map_or_else(|| a.clone(), source);
+    let until = args.until.filter(|until| *until > SimSpan::ZERO);
     let open = |placed: Result<Placed, String>, own: &[String]| {
         let mut overrides = shared.clone();
         overrides.set.extend_from_slice(own);
@@ -150,7 +181,7 @@ pub(crate) fn open_sides(
             .open_until(overrides, until)
             .map_err(|problems| rendered(&problems))
     };
-    match (open(a, &request.set_a), open(b, &request.set_b)) {
+    match (open(a, &args.set_a), open(b, &args.set_b)) {
         (Ok(a), Ok(b)) => Ok((a, b)),
         (Err(problems), Ok(_)) | (Ok(_), Err(problems)) => Err(problems),
         (Err(of_a), Err(of_b)) if of_a == of_b => Err(of_a),
@@ -159,7 +190,7 @@ pub(crate) fn open_sides(
 }
 
 /// Compares two finished runs.
-fn compare(pair: &Pair, request: &Request) -> Comparison {
+fn compare(pair: &Pair, args: &DiffArgs) -> Comparison {
     let side = |session: &Session, changes: &[String]| Side {
         report: Report::of(session),
         changes: changes
@@ -169,8 +200,8 @@ fn compare(pair: &Pair, request: &Request) -> Comparison {
     };
     let parting: Option<Parting> = pair.parting().cloned();
     Comparison::new(
-        side(&pair.a, &request.set_a),
-        side(&pair.b, &request.set_b),
+        side(&pair.a, &args.set_a),
+        side(&pair.b, &args.set_b),
         parting,
     )
 }

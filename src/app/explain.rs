@@ -2,17 +2,19 @@
 //! lists their likely causes.
 
 mod input;
-pub(crate) mod offer;
+mod offer;
+mod prompt;
 mod text;
 
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
-use super::{catalog, refuse, rendered, symptoms};
-use crate::app::options::client_file::ClientFileArgs;
+use super::options::client_file::ClientFileOptions;
+use super::{print, refuse, rendered, symptoms};
 use crate::explain::client::Library;
 use crate::explain::{self, Diagnosis, Settings, Symptom};
 use crate::import::config::{Imported, Selection};
@@ -25,13 +27,14 @@ use crate::scenario::open_producer_file;
 use crate::secrets;
 use crate::sim::config::ClientConfig;
 use crate::text::strings::{escaped_json, escaped_lines};
+
 use input::Input;
 use offer::Offer;
 
 /// Find the likely causes of an error message, log or symptom.
 #[derive(Args)]
 #[command(after_help = "Exit codes: 0 recognized, 1 not recognized, 2 invalid usage or input.")]
-pub(crate) struct ExplainOptions {
+pub(crate) struct ExplainArgs {
     /// The message or symptom, or files that contain it; - is standard input.
     #[arg(value_name = "MESSAGE|FILE", allow_negative_numbers = true)]
     input: Vec<String>,
@@ -45,7 +48,7 @@ pub(crate) struct ExplainOptions {
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t = Format::Text)]
     format: Format,
     #[command(flatten, next_help_heading = "Reading --properties")]
-    client: ClientFileArgs,
+    client: ClientFileOptions,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -70,9 +73,14 @@ struct Explanation {
     notes: Vec<String>,
 }
 
-impl ExplainOptions {
+impl ExplainArgs {
+    pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
+        let (exit, offer) = self.explain()?;
+        prompt::choose(offer, exit)
+    }
+
     /// Prints the explanation. Text output also yields the scenarios to offer.
-    pub(crate) fn run(&self) -> Result<(Exit, Option<Offer>), Exit> {
+    fn explain(&self) -> Result<(Exit, Option<Offer>), Exit> {
         let stdin = Path::new("-");
         if self.properties.as_deref() == Some(stdin) && self.input.iter().all(|it| it == "-") {
             return Err(refuse(
@@ -121,7 +129,7 @@ impl ExplainOptions {
         } else {
             Exit::Failed
         };
-        let exit = exit.merge(catalog::print(&text));
+        let exit = exit.merge(print(&text));
         let is_offered = exit == Exit::Held && matches!(self.format, Format::Text);
         let first = explanation.errors.first().filter(|_| is_offered);
         Ok((exit, first.and_then(|it| Offer::new(it, settings))))

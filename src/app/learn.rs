@@ -1,23 +1,109 @@
-//! The course of `kdrill learn`: finds its challenges, built in or in a folder, and lists which of
-//! them are solved.
+//! `kdrill learn`: finds the challenges of a course, built in or in a folder, and shows, lists or
+//! verifies them.
 
 mod verify;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
+use clap::Args;
 use include_dir::{Dir, include_dir};
 
-use super::{catalog, refuse};
+use super::dashboard::{self, Extras};
+use super::options::screen::ScreenOptions;
+use super::{print, refuse};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
-use crate::os::{Exit, paint_for};
+use crate::os::{Exit, paint_for, print_error};
+use crate::report::serve::Exporter;
 use crate::scenario::challenge::Challenge;
 use crate::scenario::{Scenario, Source, library};
 use crate::text::strings::{append, escaped, nearest};
-use crate::tui::state::lesson::{Entry, Progress};
+use crate::tui::state::lesson::{Entry, Lesson, Progress};
+use crate::tui::state::pace::Speed;
 
 static BUILT_IN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/app/learn/course");
+
+/// Take a course: predict a run, watch it, then fix it.
+///
+/// Without a terminal, it reads commands from standard input, as with --plain.
+#[derive(Args)]
+#[command(
+    after_help = "Exit codes: 0 success, 1 an exercise failed --verify, 2 invalid usage or \
+                  exercise."
+)]
+pub(crate) struct LearnArgs {
+    /// Exercise name or number; by default the first unsolved one.
+    #[arg(value_name = "EXERCISE")]
+    challenge: Option<String>,
+    /// List the exercises and your progress.
+    #[arg(long, conflicts_with_all = ["challenge", "verify"])]
+    list: bool,
+    /// Take the exercises from FOLDER instead of the built-in course.
+    #[arg(long, value_name = "FOLDER")]
+    course: Option<PathBuf>,
+    /// Check that the solutions pass, that the wrong answers fail, and that one choice is right.
+    #[arg(long)]
+    verify: bool,
+    #[command(flatten)]
+    screen: ScreenOptions,
+}
+
+impl LearnArgs {
+    pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
+        let mut course = Course::open(self.course.as_deref()).map_err(refuse)?;
+        let named = self.challenge.as_deref().map(|it| course.find(it));
+        let named = named.transpose().map_err(refuse)?;
+        if self.verify {
+            let indices = named.map_or(0..course.entries.len(), |it| it..it + 1);
+            return Ok(course.verify(indices).into());
+        }
+        read_progress(&mut course);
+        if self.list {
+            return Ok(course.list().into());
+        }
+        let Some(index) = named.or(course.next()) else {
+            let text = "You have solved the whole course. Name an exercise to repeat it.\n";
+            return Ok(print(text).into());
+        };
+        show(course, index, &self.screen, None)
+    }
+}
+
+/// Shows the built-in course at its first unsolved challenge, or else at its start.
+pub(super) fn resume(
+    screen: &ScreenOptions,
+    exporter: Option<&Exporter>,
+) -> Result<ExitCode, Exit> {
+    let mut course = Course::open(None).map_err(refuse)?;
+    read_progress(&mut course);
+    let index = course.next().unwrap_or(0);
+    show(course, index, screen, exporter)
+}
+
+fn read_progress(course: &mut Course) {
+    if let Err(warning) = course.read_progress() {
+        print_error(&warning);
+    }
+}
+
+fn show(
+    course: Course,
+    index: usize,
+    screen: &ScreenOptions,
+    exporter: Option<&Exporter>,
+) -> Result<ExitCode, Exit> {
+    let (scenario, _) = course.load(index)?;
+    let speed = screen.speed.map(Speed::nearest);
+    let extras = Extras {
+        exporter,
+        lesson: Some(Lesson::new(course.entries, index, course.progress, speed)),
+        ..Extras::default()
+    };
+    let outcome = dashboard::show(dashboard::start(scenario), screen, extras)?;
+    Ok(outcome.exit.code().into())
+}
 
 /// The challenges in course order. There is at least one.
 pub(crate) struct Course {
@@ -143,7 +229,7 @@ impl Course {
         let solved = self.solved();
         let all = self.entries.len();
         append(&mut text, format_args!("\n{solved} of {all} solved.\n"));
-        catalog::print(&text).merge(exit)
+        print(&text).merge(exit)
     }
 }
 

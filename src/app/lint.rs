@@ -7,10 +7,13 @@ mod rdkafka;
 mod retries;
 mod review;
 
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
 use serde::Serialize;
 
-use crate::app::options::client_file::{LintFormat, LintOptions};
-use crate::app::{catalog, refuse, rendered};
+use super::options::client_file::{ClientFileOptions, rate, value_bytes};
+use super::{print, refuse, rendered};
 use crate::explain::client::Configured;
 use crate::kafka::settings::TopicSettings;
 use crate::os::Exit;
@@ -21,6 +24,39 @@ use crate::text::number::{bytes, seconds};
 use crate::text::strings::escaped;
 
 use review::Review;
+
+/// Validate a producer configuration, and explain its guarantees.
+#[derive(Args)]
+pub(crate) struct LintArgs {
+    /// Properties, YAML, JSON, an env file, Python or a client's log; - is standard input.
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    #[command(flatten)]
+    client: ClientFileOptions,
+    /// Records per second, such as 500 or 10k.
+    #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = rate)]
+    rate: u64,
+    /// Size of a record's value, such as 200 or 1KiB.
+    #[arg(long, value_name = "BYTES", default_value_t = 1_024, value_parser = value_bytes)]
+    value_bytes: u32,
+    /// Number of partitions that the producer writes to.
+    #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..))]
+    partitions: u32,
+    /// Exit with 1 if the settings put records at risk, and with 3 if the file leaves that open.
+    #[arg(long = "strict")]
+    is_strict: bool,
+    /// Output format.
+    #[arg(id = "output-format", long = "format", value_name = "FORMAT")]
+    #[arg(value_enum, default_value_t)]
+    format: Format,
+}
+
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum Format {
+    #[default]
+    Text,
+    Json,
+}
 
 /// One paragraph of the explanation.
 #[derive(Serialize)]
@@ -33,33 +69,35 @@ struct Meaning {
     is_risk: bool,
 }
 
-/// Prints the risks to data and the settings that the client silently changes, explains the rest,
-/// and ends with notes on how the file was read.
-pub fn explain(options: &LintOptions) -> Exit {
-    if is_scenario(&options.file) && options.client.selection().section.is_none() {
-        let file = escaped(&options.file.to_string_lossy());
-        let command = format!("kdrill check {}", shell_words::quote(&file));
-        return refuse(format!(
-            "error: {file} is a scenario; `{command}` checks it"
-        ));
-    }
+impl LintArgs {
+    /// Prints the risks to data and the settings that the client silently changes, explains the rest,
+    /// and ends with notes on how the file was read.
+    pub(crate) fn run(&self) -> Exit {
+        if is_scenario(&self.file) && self.client.selection().section.is_none() {
+            let file = escaped(&self.file.to_string_lossy());
+            let command = format!("kdrill check {}", shell_words::quote(&file));
+            return refuse(format!(
+                "error: {file} is a scenario; `{command}` checks it"
+            ));
+        }
 
-    let version = options.client.version.as_deref();
-    let file = match open_producer_file(&options.file, &options.client.selection(), version) {
-        Ok(file) => file,
-        Err(problems) => return refuse(rendered(&problems)),
-    };
-    let review = Review::of(&file, options);
-    let text = match options.format {
-        LintFormat::Text => review.text(),
-        LintFormat::Json => review.json(),
-    };
-    let exit = if options.is_strict {
-        review.exit()
-    } else {
-        Exit::Held
-    };
-    exit.merge(catalog::print(&text))
+        let version = self.client.version.as_deref();
+        let file = match open_producer_file(&self.file, &self.client.selection(), version) {
+            Ok(file) => file,
+            Err(problems) => return refuse(rendered(&problems)),
+        };
+        let review = Review::of(&file, self);
+        let text = match self.format {
+            Format::Text => review.text(),
+            Format::Json => review.json(),
+        };
+        let exit = if self.is_strict {
+            review.exit()
+        } else {
+            Exit::Held
+        };
+        exit.merge(print(&text))
+    }
 }
 
 fn meaning(topic: &'static str, text: String) -> Meaning {

@@ -1,11 +1,39 @@
 //! The groups of flags and the value parsers that several subcommands share.
 
 pub(crate) mod client_file;
+mod defaulted;
 pub(crate) mod focus;
+pub(crate) mod image;
 pub(crate) mod monitor;
 pub(crate) mod screen;
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
+
+use crate::os::output::has_extension;
+use crate::os::print_error;
+
+pub(crate) use defaulted::{Defaulted, DefaultedParser};
+
+/// Notes an output file whose name has one of these `extensions` of formats, for a subcommand in
+/// which only `--format` selects one.
+pub(crate) fn suggest_format(output: Option<&Path>, has_format: bool, extensions: &[&str]) {
+    let output = output.filter(|_| !has_format);
+    let is_named = |extension: &&&str| output.is_some_and(|it| has_extension(it, extension));
+    if let Some(&found) = extensions.iter().find(is_named) {
+        let format = if found == "xml" { "junit" } else { found };
+        print_error(&format!(
+            "note: the report is text, although the file ends in .{found}; add --format {format}"
+        ));
+    }
+}
+
+/// The arguments of a subcommand, from the words after its name.
+#[cfg(test)]
+pub(crate) fn parse<T: clap::Args>(words: &[&str]) -> Result<T, clap::Error> {
+    let command = T::augment_args(clap::Command::new("test").no_binary_name(true));
+    T::from_arg_matches(&command.try_get_matches_from(words)?)
+}
 
 /// Parses `--speed`: a factor above 0, a fraction, or `max` for infinity.
 pub(crate) fn speed(text: &str) -> Result<f64, &'static str> {

@@ -47,7 +47,6 @@ use request::TAIL_MICROS;
 
 /// The extension point for [`Request`], which is exhaustive.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct Options {
     /// Choose speeds and pauses automatically, instead of the request's speed and script.

@@ -1,72 +1,160 @@
-//! `kdrill rehearse`: opens an incident, plays a script against it without the dashboard, and
-//! writes the debrief.
+//! `kdrill rehearse`: chooses the incident, and plays it in the dashboard or from a script.
 
-pub(crate) mod list;
-pub(crate) mod verify;
+mod list;
+mod recorder;
+mod scripted;
+mod verify;
 
-use std::fmt;
-use std::path::{Path, PathBuf};
+use std::cell::RefCell;
+use std::io::{self, IsTerminal};
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
+use super::dashboard::{self, Extras, has_terminal};
+use super::draw::record::Record;
+use super::options::address;
 use super::options::monitor::MonitorOptions;
-use super::{refuse, unwritten};
-use crate::insight::observation::events::message::count;
-use crate::os::input::{self, FileKind};
+use super::options::screen::ScreenOptions;
+use super::placement::setting::{Arranged, Detail, Setting, Twists};
+use super::placement::{begin_from, replay_command};
+use super::runbook::{ChecklistOptions, Maintenance};
+use super::{draw, refuse, unwritten};
 use crate::os::output::Destination;
-use crate::os::progress::supervise;
-use crate::os::{Exit, open_output, print_error, protect_inputs};
+use crate::os::{Exit, open_output, protect_inputs};
+use crate::rehearsal::Mode;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::debrief::page::Page;
-use crate::rehearsal::log::Kind;
-use crate::rehearsal::result_note::ResultNote;
-use crate::rehearsal::script::{self, ScriptLine};
-use crate::rehearsal::{Mode, Verdict};
-use crate::report::summary::summarized;
-use crate::scenario::Source;
-use crate::session::{Memory, Session, Trials};
-use crate::text::strings::escaped;
+use crate::rehearsal::script::{ScriptLine, ScriptProblem};
+use crate::report::serve::Exporter;
+use crate::scenario::transplant::twist::Twist;
+use crate::scenario::{Overrides, Source, library, select};
+use crate::session::Session;
+use crate::tui::{Checklist, Run, Start};
+
+use recorder::Recorder;
 
 pub use super::attempts;
 pub(crate) use super::placement::ClusterOptions;
 pub use super::placement::{begin, open_rehearsal, own_cluster};
 
-/// The incident to rehearse, and the destination of its debrief.
-#[derive(Clone, Debug)]
-pub struct Request {
-    /// The incident's scenario.
-    pub source: Source,
-    /// The seed for all random streams, and for the values that the incident varies.
-    pub seed: Option<u64>,
-    /// The script of commands; without one, no action is taken.
-    pub script: Option<PathBuf>,
-    /// The file for the debrief in Markdown.
-    pub debrief: Option<PathBuf>,
-    /// The format of the printed debrief.
-    pub format: Format,
-}
+/// The bound of random seeds, which keeps them short enough to retype.
+const DRAWN_SEEDS: u64 = 1_000_000;
+const DRAWN_VARIANTS: u64 = 9_999;
 
-/// The options that [`Request`] cannot hold.
+/// Rehearse an incident: respond to a page, then read the debrief.
 #[derive(Default, Args)]
-pub(crate) struct Options {
+#[command(
+    after_help = "Exit codes: 0 won, 1 lost, 2 invalid usage or scenario, 4 the debrief could not \
+ be written."
+)]
+#[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
+pub(crate) struct RehearseArgs {
+    /// Incident file or built-in name; a random incident by default.
+    #[arg(value_name = "NAME")]
+    scenario: Option<PathBuf>,
+    /// Pick a random incident (the default without NAME).
+    #[arg(long, conflicts_with = "scenario")]
+    random: bool,
+    /// Pick among incidents of this level: 1 is the easiest.
+    #[arg(long, value_name = "1..3", value_parser = clap::value_parser!(u8).range(1..=3))]
+    level: Option<u8>,
+    /// Seed for the simulation, the choice of incident and its varied parameters.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Run headless with the commands in FILE, such as `at 75s broker start 2` or `at page+5s
+    /// hint`.
+    #[arg(long, value_name = "FILE")]
+    script: Option<PathBuf>,
+    /// Write the debrief to FILE atomically, as Markdown.
+    #[arg(long, value_name = "FILE")]
+    debrief: Option<PathBuf>,
+    /// Debrief format.
+    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
+    format: Format,
+    #[command(flatten)]
+    screen: ScreenOptions,
     /// What you can see and do; operator on a terminal, practice with --script.
     #[arg(long, value_name = "MODE")]
-    pub(crate) mode: Option<Mode>,
+    mode: Option<Mode>,
     #[command(flatten)]
     monitor: MonitorOptions,
     #[command(flatten)]
-    pub(crate) cluster: ClusterOptions,
+    cluster: ClusterOptions,
     /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
-    pub(crate) set: Vec<String>,
+    set: Vec<String>,
     /// Print the whole debrief on a terminal too, and not only its opening.
     #[arg(short, long)]
-    pub(crate) verbose: bool,
+    verbose: bool,
+    #[command(flatten)]
+    runbook: ChecklistOptions,
+    /// Serve Prometheus metrics at ADDRESS while you play, such as 127.0.0.1:9464; port 0 picks a
+    /// free port. On call, only the series of real exporters are served.
+    #[arg(long, value_name = "ADDRESS", value_parser = address, conflicts_with = "script")]
+    serve_metrics: Option<SocketAddr>,
+    /// Check an incident instead of playing it: doing nothing must page and lose, the solution must
+    /// win and the trap must not, also with other seeds and in variants. Without NAME, check the
+    /// library. With --twist, list the combinations that apply. Exits with 1 if something is wrong.
+    #[arg(long, conflicts_with_all = ["random", "level", "script", "debrief", "runbook", "serve_metrics"])]
+    verify: bool,
+    /// List the incidents with your rehearsals, wins, best score and complications won.
+    #[arg(long, conflicts_with_all = ["scenario", "verify", "script", "debrief", "variant", "twist", "on"])]
+    list: bool,
 }
 
-impl Options {
+/// The format of a printed debrief.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Format {
+    /// Markdown.
+    #[default]
+    Text,
+    /// Machine-readable JSON.
+    Json,
+}
+
+/// Plays what `kdrill rehearse` plays without arguments.
+pub(super) fn random(
+    screen: &ScreenOptions,
+    exporter: Option<&Exporter>,
+) -> Result<ExitCode, Exit> {
+    let args = RehearseArgs {
+        screen: screen.clone(),
+        ..RehearseArgs::default()
+    };
+    args.run(exporter)
+}
+
+impl RehearseArgs {
+    /// `exporter` is one that listens already.
+    pub(crate) fn run(&self, exporter: Option<&Exporter>) -> Result<ExitCode, Exit> {
+        if self.verify {
+            return self.verify().map(Into::into);
+        }
+        if self.list {
+            return Ok(list::print(self.level, self.format).into());
+        }
+        let checklist = self.runbook.open(has_terminal(), self.debrief.as_deref())?;
+        if self.serve_metrics.is_some() && !self.is_interactive() {
+            return Err(refuse(
+                "error: --serve-metrics requires a terminal: without one, a rehearsal ends at once",
+            ));
+        }
+        let named = self.scenario.as_ref().map(named_incident);
+        let named = named.transpose().map_err(refuse)?;
+        if let Some((source, checklist)) = named.as_ref().zip(checklist.as_ref())
+            && let Some(maintenance) = self.maintenance(source)?
+        {
+            return self.step_through(&maintenance, checklist.clone(), exporter);
+        }
+        self.incident(named, checklist, exporter)
+    }
+
     /// The `--set` overrides, preceded by those equivalent to the monitor options.
-    pub(crate) fn overrides(&self) -> Vec<String> {
+    fn overrides(&self) -> Vec<String> {
         [
             self.monitor.overrides(),
             self.set.clone(),
@@ -74,134 +162,273 @@ impl Options {
         ]
         .concat()
     }
-}
 
-/// The format of a printed debrief.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// Markdown.
-    Text,
-    /// JSON with sorted keys.
-    Json,
-}
+    /// Opens the file of `--debrief`, which must not be one of `inputs`.
+    fn open_debrief<'a>(
+        &self,
+        inputs: impl IntoIterator<Item = &'a PathBuf>,
+    ) -> Result<Option<Destination>, Exit> {
+        let file = self.debrief.as_deref();
+        file.map(|_| open_output(file, inputs)).transpose()
+    }
 
-/// A script line whose command is invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Untypable {
-    /// The line number, from 1.
-    pub line: usize,
-    /// The error message.
-    pub text: String,
-}
+    fn is_interactive(&self) -> bool {
+        has_terminal() && self.script.is_none()
+    }
 
-impl fmt::Display for Untypable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.text)
-    }
-}
-
-impl std::error::Error for Untypable {}
-
-/// Plays the script and writes the debrief. `replay` is the command that opens a variant again.
-pub(crate) fn execute(
-    request: &Request,
-    options: &Options,
-    replay: Option<String>,
-    trials: Option<Trials>,
-) -> Result<Exit, Exit> {
-    let set = options.overrides();
-    let scenario = open_rehearsal(&request.source, request.seed, &set).map_err(refuse)?;
-    let (lines, note) = match &request.script {
-        Some(path) => read_script(path).map_err(refuse)?,
-        None => (Vec::new(), None),
-    };
-    let file = open_debrief(request, scenario.files().iter().chain(&request.script))?;
-    let mut session = Session::open(scenario, Memory::ForwardsOnly);
-    session.set_mode(options.mode.unwrap_or_default());
-    session.set_replay(replay);
-    session.set_trials(trials);
-    session.expect_failed_inspections();
-    if note.is_some() {
-        session.expect_saved_attempt();
-    }
-    let progress = supervise(&session.scenario().name, None);
-    if let Err(problem) = play(&mut session, &lines) {
-        drop(progress);
-        return Err(refuse(format!("error: {problem}")));
-    }
-    let review = session
-        .compared_debrief()
-        .map(|it| summarized(it, &session));
-    drop(progress);
-    // The files that commands read are known only now.
-    protect_inputs(request.debrief.as_deref(), [])?;
-    for failure in session.attempt().failures.iter().flatten() {
-        print_error(&format!("warning: {failure}"));
-    }
-    if let unplayed @ [first, ..] = &session.attempt().unplayed[..] {
-        print_error(&format!(
-            "note: the rehearsal ended before {} could run, from line {first}",
-            count(unplayed.len() as u64, "script line")
-        ));
-    }
-    for entry in session.command_log().entries() {
-        if let Kind::Refused(why) = &entry.kind {
-            print_error(&escaped(&format!(
-                "warning: `{}` was refused: {why}",
-                entry.line
-            )));
-        }
-    }
-    let published = review.map(|review| {
-        let is_brief = !options.verbose && Destination::stdout().is_terminal();
-        let text = match request.format {
-            Format::Text => is_brief.then(|| Page::brief(&review)),
-            Format::Json => Some(review.json()),
+    /// Plays the `named` incident, or else a drawn one.
+    fn incident(
+        &self,
+        named: Option<Source>,
+        checklist: Option<Checklist>,
+        exporter: Option<&Exporter>,
+    ) -> Result<ExitCode, Exit> {
+        let set = &self.overrides();
+        let is_interactive = self.is_interactive();
+        let own = &self.cluster;
+        // Other options can refer to the names of the incident as written.
+        let can_vary = (self.seed.is_none() && own.on.is_none())
+            && (self.set.is_empty() && own.overrides().is_empty())
+            && matches!(named, None | Some(Source::Embedded(_)));
+        let picks_variant = can_vary && is_interactive && checklist.is_none();
+        let picks_game =
+            own.twist.is_some() && self.seed.is_none() && (is_interactive || named.is_none());
+        let drawn = (own.variant.is_none() && (picks_variant || picks_game))
+            .then(|| 1 + fresh_seed() % DRAWN_VARIANTS);
+        let variant = drawn.unwrap_or(own.setting(None, set).variant);
+        // A variant that is given must select the same game for everyone.
+        let record = drawn.map_or_else(Record::default, |_| Record::read());
+        let twist = own
+            .twist
+            .or_else(|| drawn.map(|_| default_twist(named.as_ref(), &record)));
+        // Without a name or variant, each invocation gets a new random seed.
+        let is_drawn = named.is_none() && variant == 0;
+        let seed = self.seed.or_else(|| is_drawn.then(fresh_seed));
+        let mut setting = Setting {
+            variant,
+            twist,
+            is_random: drawn.is_some(),
+            player: is_interactive.then(|| self.mode.unwrap_or(Mode::Operator)),
+            ..own.setting(seed, set)
         };
-        let markdown = review.markdown();
-        print(text.as_ref().unwrap_or(&markdown), &markdown, file)
-    });
-    let published = published.ok_or_else(|| refuse("error: no incident to rehearse"))?;
-    Ok(published.merge(exit_of(session.verdict())))
+        if is_interactive && own.on.is_some() && setting.detail == Detail::AsWritten {
+            setting.detail = Detail::Quick;
+        }
+        // A combined scenario does not refer to the incident's file.
+        protect_inputs(self.debrief.as_deref(), &self.scenario)?;
+        let shown = self.scenario.as_ref().map(|it| it.display().to_string());
+        let arranged = match shown.zip(named) {
+            Some((name, incident)) if drawn.is_some() => {
+                own_cluster::arrange_drawn(&incident, &record, &mut setting).map(|it| (name, it))
+            }
+            Some((name, incident)) => own_cluster::arrange(&incident, setting).map(|it| (name, it)),
+            None if twist.is_some() => own_cluster::arrange_any(self.level, Some(&record), setting),
+            None => self.any_incident(setting),
+        };
+        let (name, arranged) = arranged.map_err(refuse)?;
+        let mut arguments = setting.arguments(&name, &arranged);
+        if can_vary && variant == 0 && seed.is_none() {
+            // Without the option, a terminal would draw a variant.
+            arguments += " --variant 0";
+        }
+        if is_interactive {
+            return self.on_screen(seed, checklist, &arguments, arranged, exporter);
+        }
+        let replay = (variant > 0).then(|| replay_command(&arguments));
+        scripted::run(self, seed, replay, arranged).map(Into::into)
+    }
+
+    /// `None` unless the scenario, on its own cluster, has no goals.
+    fn maintenance(&self, source: &Source) -> Result<Option<Maintenance>, Exit> {
+        let own = &self.cluster;
+        if own.on.is_some() || own.variant > Some(0) || own.twist.is_some() {
+            return Ok(None);
+        }
+        let overrides = Overrides {
+            seed: self.seed,
+            vary: self.seed,
+            set: self.overrides(),
+            until: None,
+        };
+        Maintenance::of(source, overrides)
+    }
+
+    /// Shows planned maintenance beside its runbook, and then judges the steps that were taken.
+    fn step_through(
+        &self,
+        maintenance: &Maintenance,
+        checklist: Checklist,
+        exporter: Option<&Exporter>,
+    ) -> Result<ExitCode, Exit> {
+        if self.format == Format::Json {
+            return Err(refuse(
+                "error: for a JSON report of maintenance, use `kdrill runbook`",
+            ));
+        }
+        let inputs = maintenance
+            .files()
+            .iter()
+            .chain(&self.scenario)
+            .chain(&self.screen.appearance.config);
+        let file = self.open_debrief(inputs)?;
+        let session = maintenance.begin(self.mode.unwrap_or(Mode::Operator))?;
+
+        let own = dashboard::serve(self.serve_metrics)?;
+        let extras = Extras {
+            exporter: own.as_ref().or(exporter),
+            checklist: Some(checklist),
+            ..Extras::default()
+        };
+        let outcome = dashboard::show(Start::Run(Box::new(session)), &self.screen, extras)?;
+
+        let stepped = outcome
+            .run
+            .and_then(|run| Some((run.model.checklist()?.clone(), run.session)));
+        let Some((checklist, session)) = stepped.filter(|it| it.0.has_begun()) else {
+            return Ok(outcome.exit.code().into());
+        };
+        maintenance
+            .conclude(session, &checklist, file, self.verbose)
+            .map(Into::into)
+    }
+
+    fn verify(&self) -> Result<Exit, Exit> {
+        let embedded = |it: &library::Entry| (it.name.clone(), Source::Embedded(it.name.clone()));
+        let incidents = match &self.scenario {
+            Some(name) => vec![(
+                name.display().to_string(),
+                named_incident(name).map_err(refuse)?,
+            )],
+            None => library::incidents().iter().map(embedded).collect(),
+        };
+        let own = &self.cluster;
+        let set = self.overrides();
+        let setting = own.setting(self.seed, &set);
+        if setting.twist.is_some() {
+            return verify::twists::run(&incidents, setting, self.format);
+        }
+        // Other options can refer to the names of the incident as written.
+        let can_vary =
+            own.variant.is_none() && own.on.is_none() && setting.seed.is_none() && set.is_empty();
+        let jobs = verify::jobs(&incidents, setting, can_vary);
+        verify::run(&jobs, self.mode.unwrap_or(Mode::Operator), self.format)
+    }
+
+    /// The name of a drawn incident, and that incident in `setting`.
+    fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Arranged), String> {
+        let draw = setting.seed.unwrap_or(setting.variant);
+        let level = self.level;
+        if setting.on.is_some() {
+            return own_cluster::arrange_any(level, None, setting);
+        }
+        let earlier = attempts::earlier();
+        let last = earlier.last();
+        // An explicit seed or variant must select the same incident again.
+        let is_chosen = self.seed.is_some() || self.cluster.variant > Some(0);
+        let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
+        let name = draw::pick(draw, level, last);
+        let name = name.ok_or("error: the library has no incident of this level")?;
+        let arranged = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
+        Ok((name, arranged))
+    }
+
+    /// Plays the rehearsal in the dashboard. `arguments` select the same incident again.
+    fn on_screen(
+        &self,
+        seed: Option<u64>,
+        checklist: Option<Checklist>,
+        arguments: &str,
+        arranged: Arranged,
+        exporter: Option<&Exporter>,
+    ) -> Result<ExitCode, Exit> {
+        let screen = &self.screen;
+        let set = self.overrides();
+        let scenario = open_rehearsal(&arranged.source, seed, &set).map_err(refuse)?;
+        let inputs = scenario.files().iter().chain(&screen.appearance.config);
+        let file = self.open_debrief(inputs)?;
+        let session = begin_from(&scenario, self.mode, arranged.opening);
+        let mut session = session.map_err(refuse)?;
+        let has_trials = arranged.trials.is_some();
+        session.set_trials(arranged.trials);
+        session.set_replay(Some(replay_command(arguments)));
+        if self.scenario.is_none() {
+            session.hide_name();
+        }
+        // A variant has no other briefing than the one that was printed during its trials.
+        if scenario.playbook.variant > 0 && has_trials && io::stderr().is_terminal() {
+            session.mark_briefed();
+        }
+        let own = dashboard::serve(self.serve_metrics)?;
+        let recorder = RefCell::new(Recorder::new(arguments, arranged.twist.as_deref()));
+        let record = |run: &Run| recorder.borrow_mut().follow(run);
+        let extras = Extras {
+            observer: Some(&record),
+            arguments: Some(arguments),
+            exporter: own.as_ref().or(exporter),
+            checklist,
+            ..Extras::default()
+        };
+        let outcome = dashboard::show(Start::Run(Box::new(session)), screen, extras)?;
+        let is_decided = outcome.run.as_ref().is_some_and(|run| run.is_decided());
+        let debriefed = outcome.run.and_then(|mut run| Some((run.debrief()?, run)));
+        let Some((debrief, run)) = debriefed else {
+            return Ok(outcome.exit.code().into());
+        };
+        // Plain mode has no sheet on which to read the rest.
+        let is_verbose = self.verbose || screen.is_plain();
+        let exit = conclude(&debrief, is_verbose, file, self.format);
+        recorder.into_inner().finish(&run, &debrief);
+        Ok(match exit {
+            Exit::Held if !is_decided => outcome.exit.code().into(),
+            // Only a rehearsal that was won has a time of mitigation.
+            Exit::Held if debrief.times.mitigate.is_none() => Exit::Failed.into(),
+            exit => exit.into(),
+        })
+    }
 }
 
-/// Opens the debrief file, if the request names one. It must not be one of `inputs`.
-pub(crate) fn open_debrief<'a>(
-    request: &Request,
-    inputs: impl IntoIterator<Item = &'a PathBuf>,
-) -> Result<Option<Destination>, Exit> {
-    let file = request.debrief.as_deref();
-    file.map(|_| open_output(file, inputs)).transpose()
+/// A player who names an incident meets it without a twist until they have won it.
+fn default_twist(named: Option<&Source>, record: &Record) -> Twists {
+    match named {
+        Some(Source::Embedded(name)) if !record.has_won(name) => Twists::Named(&Twist::all()[0]),
+        _ => Twists::Any,
+    }
 }
 
-/// Prints a review, and writes it to a file where one is named.
-pub fn publish_review(review: &Debrief, file: Option<Destination>, format: Format) -> Exit {
-    write(&review.markdown(), &review.json(), file, format)
+/// A random seed, taken from the system clock.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "a person wants another incident each time; the run is a function of this seed"
+)]
+fn fresh_seed() -> u64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    let nanos = now.map_or(0, |since| since.subsec_nanos());
+    u64::from(nanos) / 7 % DRAWN_SEEDS
 }
 
-/// [`publish_review`] for a terminal, which gets only the opening unless it `is_verbose`.
-pub(crate) fn conclude(
-    review: &Debrief,
+fn named_incident(wanted: &PathBuf) -> Result<Source, String> {
+    let found = select::select(std::slice::from_ref(wanted)).pop();
+    let found = found.ok_or("error: no incident given")?;
+    found.map_err(|nothing| nothing.to_string())
+}
+
+/// Prints the debrief of a rehearsal on a terminal: only its opening, unless it `is_verbose`.
+fn conclude(
+    debrief: &Debrief,
     is_verbose: bool,
     file: Option<Destination>,
     format: Format,
 ) -> Exit {
     let text = match format {
-        Format::Json => return publish_review(review, file, format),
-        Format::Text if is_verbose => Page::of(review).plain(),
-        Format::Text => Page::brief(review),
+        Format::Json => debrief.json(),
+        Format::Text if is_verbose => Page::of(debrief).plain(),
+        Format::Text => Page::brief(debrief),
     };
-    print(&text, &review.markdown(), file)
+    publish(&text, &debrief.markdown(), file)
 }
 
-fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) -> Exit {
-    match format {
-        Format::Text => print(markdown, markdown, file),
-        Format::Json => print(json, markdown, file),
-    }
-}
-
-fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
+/// Prints `text`, and writes `markdown` to a file where one is named.
+fn publish(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
     // The debrief is printed even if its file cannot be written.
     let written = file.map_or(Ok(()), |file| file.write(markdown));
     match written.and(Destination::stdout().write(text)) {
@@ -210,54 +437,7 @@ fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
     }
 }
 
-/// The lines of a script, and its result if it is a saved attempt.
-fn read_script(path: &Path) -> Result<(Vec<ScriptLine>, Option<ResultNote>), String> {
-    let shown = escaped(&path.display().to_string());
-    let unreadable = |text: String| format!("error: {shown}: {text}");
-    let text =
-        input::read(path, FileKind::Script).map_err(|error| unreadable(error.to_string()))?;
-    let lines = script::parse(&text).map_err(|problem| unreadable(problem.to_string()))?;
-    Ok((lines, ResultNote::find(&text)))
-}
-
-/// The exit code for a verdict.
-pub const fn exit_of(verdict: Verdict) -> Exit {
-    match verdict {
-        Verdict::Won { .. } => Exit::Held,
-        Verdict::Lost { .. } | Verdict::UnderWay => Exit::Failed,
-    }
-}
-
 /// Plays a script until the rehearsal is won or lost, or the run is over.
-pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), Untypable> {
-    session.play(lines).map_err(|problem| Untypable {
-        line: problem.line,
-        text: problem.text,
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_brief_debrief_has_the_unmet_goals_the_score_and_the_cause() {
-        let source = Source::Embedded("missing-replica".to_owned());
-        let scenario = open_rehearsal(&source, None, &[]).unwrap();
-        let mut session = Session::open(scenario, Memory::ForwardsOnly);
-        play(&mut session, &[]).unwrap();
-        let review = summarized(session.debrief().unwrap(), &session);
-
-        let brief = Page::brief(&review);
-        for part in [
-            "Lost: ",
-            "Score: ",
-            "- Goal not met: ",
-            "Replicas",
-            "Root cause: ",
-        ] {
-            assert!(brief.contains(part), "{brief}");
-        }
-        assert!(!brief.contains("Timeline") && review.markdown().contains("## Timeline"));
-    }
+pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
+    session.play(lines)
 }

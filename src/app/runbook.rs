@@ -16,9 +16,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 
+use super::options::monitor::MonitorOptions;
+use super::options::{Defaulted, suggest_format};
+use super::placement::ClusterOptions;
 use super::{refuse, rendered, unwritten};
-use crate::app::options::monitor::MonitorOptions;
-use crate::app::placement::ClusterOptions;
 use crate::command::units;
 use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, print_error, protect_inputs};
@@ -37,17 +38,15 @@ const WAITS: SimSpan = SimSpan::from_seconds(1_800);
 /// The maximum number of warnings about lines that look like commands outside a code block.
 const WARNINGS_MAX: usize = 100;
 
-/// Options of `kdrill runbook`.
-#[derive(Clone, Debug, Args)]
-#[non_exhaustive]
-#[command(about = "Play the commands of a Markdown runbook against an incident", long_about = None)]
+/// Play the commands of a Markdown runbook against an incident.
+#[derive(Args)]
 #[command(
     after_help = "Exit codes: 0 the incident was resolved, no line failed and the runbook did no \
     harm, 1 it was not resolved, a line failed or is outdated, or the runbook did harm, 2 invalid \
     usage, runbook or scenario, 3 the result is open, as when a line that could change something \
     was not played, 4 the report could not be written."
 )]
-pub struct RunbookOptions {
+pub(crate) struct RunbookArgs {
     /// The runbook, or - for standard input.
     #[arg(value_name = "FILE.md")]
     file: PathBuf,
@@ -83,17 +82,16 @@ pub struct RunbookOptions {
     #[arg(short, long)]
     verbose: bool,
     /// Report format.
-    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
-    format: Format,
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    format: Defaulted<Format>,
     /// Write the report to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
 
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+#[derive(Clone, Copy, ValueEnum)]
 enum Format {
     /// Human-readable text.
-    #[default]
     Text,
     /// JSON.
     Json,
@@ -110,7 +108,7 @@ struct Stage {
     duration: SimSpan,
 }
 
-#[derive(Clone, Debug, Args)]
+#[derive(Default, Args)]
 struct Selection {
     /// Fill the runbook's placeholder or shell variable NAME, such as topic=orders.
     #[arg(long = "var", value_name = "NAME=VALUE")]
@@ -143,11 +141,8 @@ impl Selection {
     }
 }
 
-// clap would take a doc comment for the description of the command that this extends.
-#[cfg_attr(doc, doc = "The runbook options of `kdrill rehearse`.")]
-#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
-#[derive(Clone, Debug, Args)]
-#[non_exhaustive]
+/// The runbook options of `kdrill rehearse`.
+#[derive(Default, Args)]
 #[command(mut_arg("variables", |it| it.requires("runbook")))]
 #[command(mut_arg("sections", |it| it.requires("runbook")))]
 pub struct ChecklistOptions {
@@ -181,13 +176,14 @@ impl ChecklistOptions {
     }
 }
 
-impl RunbookOptions {
+impl RunbookArgs {
     /// Plays the runbook and writes the report.
-    pub fn run(&self) -> Exit {
-        self.report().unwrap_or_else(|exit| exit)
-    }
-
-    fn report(&self) -> Result<Exit, Exit> {
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
+        suggest_format(
+            self.output.as_deref(),
+            self.format.is_given,
+            &["json", "xml"],
+        );
         let runbook = self.selection.open(&self.file).map_err(refuse)?;
         let commands = runbook.commands().count();
         if commands == 0 {
@@ -205,7 +201,7 @@ impl RunbookOptions {
         drop(supervision);
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;
-        let text = match self.format {
+        let text = match self.format.value {
             Format::Text if destination.is_terminal() && !self.verbose => {
                 render::brief(&report, "`--verbose` shows each of them.")
             }

@@ -9,8 +9,11 @@ mod cluster;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use crate::app::options::client_file::NewOptions;
-use crate::app::{refuse, rendered, unwritten};
+use clap::Args;
+
+use super::options::client_file::{ClientFileOptions, rate, value_bytes};
+use super::{refuse, rendered, unwritten};
+use crate::command::units;
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::import::cluster::{Cluster, Outcome};
 use crate::kafka::config::catalog::Component;
@@ -22,21 +25,59 @@ use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
 
-/// Writes a new scenario. Notes about its inputs go to standard error.
-pub fn generate(options: &NewOptions) -> Exit {
-    let output = options.output.as_deref().unwrap_or(Path::new("-"));
-    let text = if output.exists() && !is_stream(output) {
-        Err(about(
-            output,
-            "it already exists; choose another name, or remove it first",
-        ))
-    } else {
-        scenario(options, &folder_of_output(output))
-    };
-    match text.map(|text| Destination::file(output)?.write(&text)) {
-        Ok(Ok(())) => Exit::Held,
-        Ok(Err(error)) => unwritten(error),
-        Err(problem) => refuse(problem),
+/// Generate a scenario from a template, or your clients and cluster.
+#[derive(Args)]
+pub(crate) struct NewArgs {
+    /// Producer configuration files, in any format that `lint` reads; - is standard input.
+    #[arg(long, visible_alias = "producer", value_name = "FILE", num_args = 1..)]
+    properties: Vec<PathBuf>,
+    #[command(flatten)]
+    client: ClientFileOptions,
+    /// Copy the simulated settings into the scenario instead of referring to the files.
+    #[arg(long)]
+    inline: bool,
+    /// The cluster: output of `kafka-topics.sh --describe`, `kcat -L` or
+    /// `kafka-consumer-groups.sh --describe`, Strimzi resources, a Compose file, or
+    /// server.properties.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    describe: Vec<PathBuf>,
+    /// Two outputs of `kafka-get-offsets.sh`, the earlier first, for each partition's traffic.
+    #[arg(long, value_name = "FILE", num_args = 1..=2, requires = "interval")]
+    offsets: Vec<PathBuf>,
+    /// The time between the two --offsets outputs, such as 60s.
+    #[arg(long, value_name = "TIME", value_parser = units::duration, requires = "offsets")]
+    interval: Option<SimSpan>,
+    /// The topic to write to: once for all producers, or once for each.
+    #[arg(long, value_name = "NAME")]
+    topic: Vec<String>,
+    /// Records per second of each producer, such as 500 or 10k.
+    #[arg(long, value_name = "N", value_parser = rate, conflicts_with = "offsets")]
+    rate: Option<u64>,
+    /// Size of a record's value, such as 200 or 1KiB.
+    #[arg(long, value_name = "BYTES", value_parser = value_bytes)]
+    value_bytes: Option<u32>,
+    /// Write the scenario to FILE, which must not exist.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+impl NewArgs {
+    /// Writes a new scenario. Notes about its inputs go to standard error.
+    pub(crate) fn run(&self) -> Exit {
+        let output = self.output.as_deref().unwrap_or(Path::new("-"));
+        let text = if output.exists() && !is_stream(output) {
+            Err(about(
+                output,
+                "it already exists; choose another name, or remove it first",
+            ))
+        } else {
+            scenario(self, &folder_of_output(output))
+        };
+        match text.map(|text| Destination::file(output)?.write(&text)) {
+            Ok(Ok(())) => Exit::Held,
+            Ok(Err(error)) => unwritten(error),
+            Err(problem) => refuse(problem),
+        }
     }
 }
 
@@ -109,19 +150,19 @@ fn describe(paths: &[PathBuf]) -> Result<Cluster, String> {
     Ok(cluster)
 }
 
-fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
-    let inputs = options
+fn scenario(args: &NewArgs, folder: &Path) -> Result<String, String> {
+    let inputs = args
         .properties
         .iter()
-        .chain(&options.describe)
-        .chain(&options.offsets);
+        .chain(&args.describe)
+        .chain(&args.offsets);
     if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
         return Err("error: only one input can be standard input".to_owned());
     }
-    let mut cluster = describe(&options.describe)?;
-    let traffic = match &options.offsets[..] {
+    let mut cluster = describe(&args.describe)?;
+    let traffic = match &args.offsets[..] {
         [] => Traffic::new(),
-        [before, after] if options.interval > Some(SimSpan::ZERO) => offsets::traffic(
+        [before, after] if args.interval > Some(SimSpan::ZERO) => offsets::traffic(
             &mut cluster,
             &read(before, offsets::parse)?,
             &read(after, offsets::parse)?,
@@ -129,8 +170,8 @@ fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
         .map_err(|why| about(after, &why))?,
         _ => return Err("error: --offsets takes two files, and an --interval above 0".to_owned()),
     };
-    let mut producers = clients::read(options, folder)?;
-    clients::choose_topics(&mut producers, &mut cluster, &traffic, options)
+    let mut producers = clients::read(args, folder)?;
+    clients::choose_topics(&mut producers, &mut cluster, &traffic, args)
         .map_err(|why| escaped(&format!("error: {why}")))?;
     let mut out = Writer {
         text: HEAD.to_owned(),
@@ -141,7 +182,7 @@ fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
     }
     let is_transactional = producers.iter().any(|it| it.transactional_id().is_some());
     cluster::write(&mut out, &cluster, is_transactional)?;
-    clients::write(&mut out, &producers, &cluster, &traffic, options);
+    clients::write(&mut out, &producers, &cluster, &traffic, args);
     let topic = cluster
         .topics
         .iter()

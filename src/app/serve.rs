@@ -5,17 +5,23 @@ mod application;
 mod checks;
 mod control;
 mod processes;
-pub(crate) mod suite;
+mod suite;
 
 use std::ffi::OsString;
-use std::net::{IpAddr, Ipv4Addr};
-use std::path::Path;
-use std::process::ExitStatus;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::process::{ExitCode, ExitStatus};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Args, ValueEnum};
 
+use super::dashboard::{self, Extras, has_terminal};
+use super::options::focus::FocusOptions;
+use super::options::monitor::MonitorOptions;
+use super::options::screen::{AppearanceOptions, ScreenOptions};
+use super::options::{address, suggest_format};
 use super::{refuse, unwritten};
 use crate::command::units;
 use crate::insight::observation::real_clients::TimelineStart;
@@ -27,13 +33,60 @@ use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
 use crate::scenario::{Clients, Overrides, Scenario, Source, select};
 use crate::session::{Memory, Session};
 use crate::sim::command::ProducerFault;
-use crate::wire::{Listen, Server};
+use crate::tui::{self, Start};
+use crate::wire::{Listen, ServeFrame, Server};
 
 use application::{Application, Termination};
 use control::{Control, TOKEN_VARIABLE};
+use suite::{Suite, SuiteOptions};
 
 /// Real time between two checks of the command's status and of signals.
 const STEP: Duration = Duration::from_millis(20);
+
+/// Let real Kafka clients connect to a scenario's cluster.
+///
+/// The timeline starts at the first produced record. With a COMMAND, kdrill runs it with
+/// `KAFKA_BOOTSTRAP_SERVERS` set, ends when it exits, and fails if it or an expectation fails.
+/// With --suite it needs no scenario, and reports which faults the COMMAND survives.
+#[derive(Args)]
+#[command(mut_arg("presenter", |it| it.hide(true)))]
+pub(crate) struct ServeArgs {
+    /// Scenario file or built-in name.
+    #[arg(value_name = "SCENARIO", required_unless_present = "suite")]
+    scenario: Option<PathBuf>,
+    #[command(flatten)]
+    server: ServerOptions,
+    /// Run without the dashboard and print a report.
+    #[arg(long)]
+    headless: bool,
+    /// Override the random seed.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Override a scenario value, such as scenario.duration=10m.
+    #[arg(long, value_name = "PATH=VALUE")]
+    set: Vec<String>,
+    /// Report format; implies --headless.
+    #[arg(long, value_name = "FORMAT", value_parser = format())]
+    format: Option<Format>,
+    /// Write the report to FILE atomically; implies --headless.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Serve Prometheus metrics at ADDRESS/metrics, such as 127.0.0.1:9464.
+    #[arg(long = "serve-metrics", value_name = "ADDRESS", value_parser = address)]
+    #[arg(conflicts_with = "suite")]
+    metrics_address: Option<SocketAddr>,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    #[command(flatten)]
+    focus: FocusOptions,
+    #[command(flatten)]
+    appearance: AppearanceOptions,
+    /// The application or test to run; implies --headless.
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+    #[command(flatten)]
+    suite: SuiteOptions,
+}
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ServerOptions {
@@ -58,6 +111,15 @@ pub(crate) struct ServerOptions {
     start: Option<TimelineStart>,
 }
 
+/// A run in real time has no backfill.
+fn format() -> impl TypedValueParser<Value = Format> {
+    let formats = Format::value_variants()
+        .iter()
+        .filter(|it| **it != Format::Openmetrics);
+    PossibleValuesParser::new(formats.filter_map(Format::to_possible_value))
+        .try_map(|name| Format::from_str(&name, false))
+}
+
 fn timeline_start(text: &str) -> Result<TimelineStart, &'static str> {
     match (text, text.parse()) {
         ("request", _) => Ok(TimelineStart::OnRequest),
@@ -76,7 +138,7 @@ fn host(text: &str) -> Result<String, &'static str> {
 
 impl ServerOptions {
     /// Whether only the control endpoint of a headless run can start the timeline.
-    pub(crate) fn starts_on_request(&self) -> bool {
+    fn starts_on_request(&self) -> bool {
         self.start == Some(TimelineStart::OnRequest)
     }
 
@@ -119,7 +181,7 @@ impl ServerOptions {
     }
 
     /// Loads the scenario and opens the brokers' ports.
-    pub(crate) fn open(
+    fn open(
         &self,
         scenario: &Path,
         overrides: &Overrides,
@@ -172,20 +234,96 @@ const fn note_of(fault: ProducerFault) -> &'static str {
     }
 }
 
-/// A run without the dashboard.
-pub(crate) struct Headless<'a> {
-    /// The program and its arguments; empty if the user starts the clients.
-    pub(crate) command: &'a [OsString],
-    pub(crate) format: Format,
-    pub(crate) output: Option<&'a Path>,
-    pub(crate) exporter: Option<Exporter>,
+fn show<'a>(
+    session: Session,
+    serve: ServeFrame<'a>,
+    screen: &ScreenOptions,
+    exporter: Option<&'a Exporter>,
+) -> Result<tui::Outcome, Exit> {
+    let extras = Extras {
+        exporter,
+        server: Some(serve),
+        ..Extras::default()
+    };
+    dashboard::show(Start::Run(Box::new(session)), screen, extras)
 }
 
-impl Headless<'_> {
+fn watch(suite: &Suite<'_>, screen: &ScreenOptions) -> Result<Exit, Exit> {
+    if !has_terminal() || screen.is_plain() {
+        return Err(refuse(
+            "error: --watch needs a terminal; omit it for a report",
+        ));
+    }
+    suite.watch(|session, serve| {
+        let outcome = show(session, serve, screen, None)?;
+        let run = outcome.run.filter(|_| outcome.exit == tui::Exit::Quit);
+        Ok(run.map(|run| run.session))
+    })
+}
+
+impl ServeArgs {
+    pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
+        suggest_format(
+            self.output.as_deref(),
+            self.format.is_some(),
+            &["json", "xml", "csv"],
+        );
+        let screen = ScreenOptions {
+            appearance: self.appearance.clone(),
+            ..ScreenOptions::default()
+        };
+        let wants_report = self.headless || self.format.is_some() || self.output.is_some();
+        let wants_report = wants_report || self.server.starts_on_request();
+        let has_command = !self.command.is_empty();
+        let is_shown = has_terminal() && !screen.is_plain() && !wants_report && !has_command;
+        let overrides = Overrides {
+            seed: self.seed,
+            set: [
+                self.set.clone(),
+                self.monitor.overrides(),
+                self.focus.overrides(),
+            ]
+            .concat(),
+            ..Overrides::default()
+        };
+        let Some(scenario) = self.scenario.as_ref().filter(|_| !self.suite.suite) else {
+            let suite = Suite {
+                options: &self.suite,
+                server: &self.server,
+                scenario: self.scenario.as_deref(),
+                overrides: &overrides,
+                command: &self.command,
+            };
+            if self.suite.watch {
+                return watch(&suite, &screen).map(Into::into);
+            }
+            return suite
+                .run(self.format.unwrap_or_default(), self.output.as_deref())
+                .map(Into::into);
+        };
+        let (session, mut server) =
+            self.server
+                .open(scenario, &overrides, is_shown || has_command)?;
+        let exporter = dashboard::serve(self.metrics_address)?;
+        if is_shown {
+            let serve = &mut |session: &mut Session, span| server.serve_frame(session, span);
+            let outcome = show(session, serve, &screen, exporter.as_ref())?;
+            return Ok(outcome.exit.code().into());
+        }
+        self.headless(session, server, exporter.as_ref())
+            .map(Into::into)
+    }
+
     /// Serves until the command exits, or else until the scenario ends or a signal comes.
-    pub(crate) fn run(self, mut session: Session, mut server: Server) -> Result<Exit, Exit> {
+    fn headless(
+        &self,
+        mut session: Session,
+        mut server: Server,
+        exporter: Option<&Exporter>,
+    ) -> Result<Exit, Exit> {
+        let format = self.format.unwrap_or_default();
         let termination = Termination::listen();
-        let destination = open_output(self.output, session.files())?;
+        let destination = open_output(self.output.as_deref(), session.files())?;
         for note in &session.scenario().notes {
             print_error(&note.rendered);
         }
@@ -196,18 +334,19 @@ impl Headless<'_> {
             print_error(&format!("serving control at {}", control.url()));
         }
         // A machine-readable report must not share standard output with the command.
-        let keeps_stdout = self.output.is_some() || self.format == Format::Text;
-        let command = application::command(self.command, &bootstrap, keeps_stdout);
+        let keeps_stdout = self.output.is_some() || format == Format::Text;
+        let command = application::command(&self.command, &bootstrap, keeps_stdout);
         let application = command.map(|mut command| {
             command.envs(control.iter().flat_map(Control::environment));
             Application::start(command, cfg!(unix) && session.live().control_real_process())
         });
         let application = application.transpose()?;
-        let status = self.serve(
+        let status = serve(
             &mut session,
             &mut server,
             application,
             control,
+            exporter,
             &termination,
         )?;
         let is_command_down = session.has_outlasted_application();
@@ -229,7 +368,7 @@ impl Headless<'_> {
             server.serve_for(&mut session, STEP);
         }
         server.finish(&mut session);
-        let mut report = Report::untested(&session, self.format);
+        let mut report = Report::untested(&session, format);
         checks::add(&mut report.expectations, &session, status, unplayed);
         report
             .expectations
@@ -245,7 +384,7 @@ impl Headless<'_> {
             ..Presentation::default()
         };
         let outcomes = [Outcome::Ran(Box::new(report))];
-        let written = destination.write(&render(&outcomes, self.format, presentation));
+        let written = destination.write(&render(&outcomes, format, presentation));
         written
             .map(|()| exit)
             .map_err(|it| exit.merge(unwritten(it)))
@@ -262,45 +401,45 @@ impl Headless<'_> {
         }
         Ok(control)
     }
+}
 
-    /// Returns the application's exit status, unless the timeline has left it paused or dead.
-    fn serve(
-        &self,
-        session: &mut Session,
-        server: &mut Server,
-        mut application: Option<Application>,
-        mut control: Option<Control>,
-        termination: &Termination,
-    ) -> Result<Option<ExitStatus>, Exit> {
-        while !session.is_at_end() && !session.has_outlasted_application() {
-            if termination.flag.load(Ordering::Relaxed) {
-                drop(control);
-                let mut serve = || server.serve_for(session, STEP);
-                return Ok(application.and_then(|mut it| it.terminate(termination, &mut serve)));
+/// Returns the application's exit status, unless the timeline has left it paused or dead.
+fn serve(
+    session: &mut Session,
+    server: &mut Server,
+    mut application: Option<Application>,
+    mut control: Option<Control>,
+    exporter: Option<&Exporter>,
+    termination: &Termination,
+) -> Result<Option<ExitStatus>, Exit> {
+    while !session.is_at_end() && !session.has_outlasted_application() {
+        if termination.flag.load(Ordering::Relaxed) {
+            drop(control);
+            let mut serve = || server.serve_for(session, STEP);
+            return Ok(application.and_then(|mut it| it.terminate(termination, &mut serve)));
+        }
+        server.serve_for(session, STEP);
+        if let Some(control) = &mut control {
+            control.step(session, server);
+        }
+        for note in server.take_notes() {
+            print_error(&format!("note: {}", note.text));
+        }
+        if let Some(exporter) = exporter {
+            exporter.publish(session);
+        }
+        if let Some(application) = &mut application {
+            // Ctrl+C can end the command before its children.
+            let is_running = !termination.flag.load(Ordering::Relaxed);
+            if let Some(status) = is_running.then(|| application.exit_status()).flatten() {
+                return Ok(Some(status));
             }
-            server.serve_for(session, STEP);
-            if let Some(control) = &mut control {
-                control.step(session, server);
-            }
-            for note in server.take_notes() {
-                print_error(&format!("note: {}", note.text));
-            }
-            if let Some(exporter) = &self.exporter {
-                exporter.publish(session);
-            }
-            if let Some(application) = &mut application {
-                // Ctrl+C can end the command before its children.
-                let is_running = !termination.flag.load(Ordering::Relaxed);
-                if let Some(status) = is_running.then(|| application.exit_status()).flatten() {
-                    return Ok(Some(status));
-                }
-                for fault in session.live().take_process_faults() {
-                    print_error(note_of(fault));
-                    application.apply(fault)?;
-                }
+            for fault in session.live().take_process_faults() {
+                print_error(note_of(fault));
+                application.apply(fault)?;
             }
         }
-        let status = application.and_then(|mut it| it.kill());
-        Ok(status.filter(|_| !session.has_outlasted_application()))
     }
+    let status = application.and_then(|mut it| it.kill());
+    Ok(status.filter(|_| !session.has_outlasted_application()))
 }

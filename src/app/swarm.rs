@@ -28,6 +28,7 @@ mod transactions;
 mod watch;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
 
 use clap::Args;
 
@@ -36,28 +37,58 @@ use crate::os::Exit;
 use crate::scenario::{self, Overrides, Paint, Source};
 use crate::sim::extension::Setup;
 
+use exemption::{Coverage, exemptions_help};
+
 pub use check::Ending;
-use exemption::Coverage;
-pub(crate) use exemption::exemptions_help;
-pub use fuzz::Request;
 pub use generate::draw;
 pub use invariant::{Broken, Invariant};
 pub use plan::{Episode, HEALED_MS, Part, Piece, Plan, Step};
 pub(crate) use recorded::merge;
 pub use shrink::{RUNS_MAX, Shrunk, shrink};
 
-/// The options that [`Request`] cannot hold.
-#[derive(Default, Args)]
-pub(crate) struct Options {
+const SUMMARY: &str = "Invariants: each record has exactly one outcome; offsets have no gaps; the \
+    high watermark never decreases within a leader epoch; no acknowledged \
+    record is lost with acks=all, two in-sync replicas, clean elections and one \
+    failure at a time; idempotent producers write no duplicates unless the \
+    epoch is bumped; Kafka's ordering guarantees hold; no record stays pending \
+    after recovery; consumer groups receive every record; a seed gives the same \
+    run at any step size.\n\n\
+    Each failure is printed with a replay command and a minimized scenario \
+    file.\n\n\
+    Exit codes: 0 all invariants held, 1 an invariant was violated, 2 invalid \
+    usage.";
+
+/// Check simulator invariants with random clusters and faults.
+#[derive(Args)]
+#[command(after_help = SUMMARY)]
+#[command(after_long_help = format!("{SUMMARY}\n\n{}", exemptions_help()))]
+pub(crate) struct SwarmArgs {
+    /// Check these scenario files, folders or built-in names instead of random scenarios.
+    #[arg(value_name = "SCENARIO")]
+    scenarios: Vec<PathBuf>,
+    /// Number of runs.
+    #[arg(long, value_name = "N", default_value_t = 1_000)]
+    runs: u64,
+    /// Seed of the first run; incremented for each further run.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    seed: u64,
+    /// Number of parallel runs; one per core by default.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    jobs: Option<u16>,
+    /// Write failing scenarios to FOLDER instead of printing them.
+    #[arg(short, long, value_name = "FOLDER")]
+    output: Option<PathBuf>,
     #[command(flatten)]
     shards: ShardOptions,
 }
 
-/// Runs the swarm, with a results file if the options name one or a shard.
-pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    match options.shards.file("swarm") {
-        Some(file) => recorded::record(request, options.shards.shard, &file),
-        None => Ok(fuzz::run(request)),
+impl SwarmArgs {
+    /// Runs the swarm, with a results file if the flags name one or a shard.
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
+        match self.shards.file("swarm") {
+            Some(file) => recorded::record(self, &file),
+            None => Ok(fuzz::run(self)),
+        }
     }
 }
 

@@ -17,6 +17,7 @@ mod subject;
 
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -27,12 +28,13 @@ use super::batch::pool::{self, Pool};
 use super::batch::progress::Progress;
 use super::batch::shard::{Shard, ShardOptions};
 use super::batch::shards::Shards;
-use super::{catalog, refuse, unwritten};
-use crate::app::placement::ClusterOptions;
+use super::dashboard::{self, Extras};
+use super::options::screen::{AppearanceOptions, ScreenOptions};
+use super::placement::ClusterOptions;
+use super::{print, refuse, unwritten};
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
-use crate::os::{Exit, open_output, print_error, protect_inputs};
-use crate::scenario::Scenario;
+use crate::os::{Exit, check_extension, open_output, print_error, protect_inputs};
 use crate::tui::frontend::heat_map::{self, Choice, Cursor};
 use crate::tui::state::settings::Settings;
 
@@ -42,56 +44,86 @@ use results::Results;
 use runner::Runner;
 use subject::Subject;
 
-/// Options of `kdrill sweep`.
-#[derive(Clone, Debug, Args)]
-#[non_exhaustive]
-pub struct SweepOptions {
+/// The extensions that select the format of a report.
+const EXTENSIONS: &[&str] = &["csv", "json", "svg", "txt"];
+
+const HELP: &str = "\
+Values of --vary:
+  0,1,all            a list; its items may be ranges
+  1..5               every integer
+  10s..60s:10s       steps of 10s
+  1MiB..64MiB:x2     doubling
+  0..100:lin5        5 evenly spaced values
+  1ms..1s:log4       4 logarithmically spaced values
+Kafka properties accept units here, such as buffer.memory=32MiB.
+
+Exit codes: 0 the sweep finished, 1 --find found no value at which the expectations hold, \
+2 invalid usage, scenario or results file, 3 as 1, but some values are inconclusive, 4 a file \
+could not be written, 130 stopped early.";
+
+/// Run a scenario over a grid of settings, or find where it holds.
+#[derive(Args)]
+#[command(after_help = HELP)]
+#[command(mut_arg("plain", |it| it.help("Print the report instead of the heat map")))]
+#[command(mut_arg("leave_last_frame", |it| it.hide(true)))]
+pub(crate) struct SweepArgs {
     /// Scenario file or built-in name.
     #[arg(value_name = "SCENARIO")]
-    pub scenario: PathBuf,
+    scenario: PathBuf,
     /// Try these values of a setting, such as producer.trips.config.linger.ms=0,5,20; repeat it for
     /// a grid.
     #[arg(long, value_name = "PATH=VALUES")]
-    pub vary: Vec<String>,
+    vary: Vec<String>,
     /// Find the value at which the expectations start or stop holding, in each cell; add :STEP for
     /// a coarser result.
     #[arg(long, value_name = "PATH=LOW..HIGH")]
-    pub find: Option<String>,
+    find: Option<String>,
     /// Number of seeds per cell.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
-    pub seeds: u32,
+    seeds: u32,
     /// The first seed; the scenario's by default.
     #[arg(long, value_name = "N")]
-    pub seed: Option<u64>,
+    seed: Option<u64>,
     /// Override a value in every cell.
     #[arg(long, value_name = "PATH=VALUE")]
-    pub set: Vec<String>,
+    set: Vec<String>,
     #[command(flatten)]
     cluster: ClusterOptions,
     /// Report a metric's final value, or with :min, :max or :mean that of the whole run; * is a
     /// wildcard.
     #[arg(long = "metric", value_name = "PATH")]
-    pub metrics: Vec<String>,
+    metrics: Vec<String>,
     /// Number of parallel runs; one per core by default.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
-    pub jobs: Option<u16>,
-    /// The results file and the shard.
+    jobs: Option<u16>,
     #[command(flatten)]
-    pub shards: ShardOptions,
+    shards: ShardOptions,
     /// Print the report instead of showing the heat map.
     #[arg(long)]
-    pub headless: bool,
+    headless: bool,
     /// Report format; by default the extension of --output, or text. Implies --headless.
     #[arg(long, value_name = "FORMAT", value_enum, conflicts_with = "shard")]
-    pub format: Option<SweepFormat>,
+    format: Option<SweepFormat>,
     /// Write the report to FILE atomically; implies --headless.
     #[arg(short, long, value_name = "FILE")]
-    pub output: Option<PathBuf>,
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    screen: ScreenOptions,
 }
 
-impl SweepOptions {
+impl SweepArgs {
+    /// Shows the heat map on a terminal, unless a report is requested.
+    pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
+        let screen = &self.screen;
+        check_output((self.format, self.output.as_deref()), &screen.appearance)?;
+        if self.is_headless() || !dashboard::has_terminal() || screen.is_plain() {
+            return report(self, &screen.appearance.settings()?).map(Into::into);
+        }
+        show(self, &screen.settings()?).map(Into::into)
+    }
+
     /// Whether the options ask for a report or a shard, or leave no grid to show.
-    pub fn is_headless(&self) -> bool {
+    fn is_headless(&self) -> bool {
         let wants_report = self.headless || self.format.is_some() || self.output.is_some();
         wants_report || self.shards.shard.is_some() || self.vary.is_empty()
     }
@@ -99,8 +131,7 @@ impl SweepOptions {
 
 /// A format of a sweep's report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
-pub enum SweepFormat {
+pub(crate) enum SweepFormat {
     /// A table.
     Text,
     /// One row per cell.
@@ -109,6 +140,15 @@ pub enum SweepFormat {
     Json,
     /// Heat maps of the expectations and of each metric.
     Svg,
+}
+
+/// Refuses an output file that is the configuration file, or whose extension names no format.
+pub(super) fn check_output(
+    (format, file): (Option<SweepFormat>, Option<&Path>),
+    appearance: &AppearanceOptions,
+) -> Result<(), Exit> {
+    protect_inputs(file, &appearance.config)?;
+    check_extension(file.filter(|_| format.is_none()), EXTENSIONS)
 }
 
 /// The report's destination. It is opened before the runs, so that a bad path wastes none.
@@ -175,23 +215,23 @@ fn write_to(
 
 /// A sweep with its files open.
 struct Started<'a> {
-    options: &'a SweepOptions,
+    args: &'a SweepArgs,
     runner: Runner,
     journal: Option<Journal>,
     output: Output<'a>,
 }
 
 impl<'a> Started<'a> {
-    fn new(options: &'a SweepOptions, settings: &'a Settings) -> Result<Self, Exit> {
-        let subject = Subject::new(options).map_err(refuse)?;
-        let file = options.output.as_deref();
+    fn new(args: &'a SweepArgs, settings: &'a Settings) -> Result<Self, Exit> {
+        let subject = Subject::new(args).map_err(refuse)?;
+        let file = args.output.as_deref();
         protect_inputs(file, subject.base.files())?;
-        let output = Output::open(&subject.plan, (options.format, file), settings)?;
-        let runner = Runner::new(subject, options.shards.shard);
-        let journal = runner.resume(options)?;
+        let output = Output::open(&subject.plan, (args.format, file), settings)?;
+        let runner = Runner::new(subject, args.shards.shard);
+        let journal = runner.resume(args)?;
         protect_inputs(file, &journal.as_ref().map(|it| it.path().to_owned()))?;
         Ok(Self {
-            options,
+            args,
             runner,
             journal,
             output,
@@ -201,7 +241,7 @@ impl<'a> Started<'a> {
     /// Writes the report, if all runs have finished.
     fn finish(self, recorded: io::Result<()>) -> Result<Exit, Exit> {
         let runner = &self.runner;
-        let shards = &self.options.shards;
+        let shards = &self.args.shards;
         let file = self
             .journal
             .as_ref()
@@ -215,9 +255,7 @@ impl<'a> Started<'a> {
         if let Some(shard) = shards.shard {
             let runs = runner.results().runs;
             let file = journal::shown(&file);
-            return Ok(catalog::print(&format!(
-                "shard {shard}: {runs} runs in {file}\n"
-            )));
+            return Ok(print(&format!("shard {shard}: {runs} runs in {file}\n")));
         }
         let exit = self.output.write(&runner.subject.plan, &runner.results())?;
         if shards.results.is_none() && self.journal.is_some() {
@@ -229,48 +267,37 @@ impl<'a> Started<'a> {
 }
 
 /// Runs the sweep behind a progress bar, and writes its report. `settings` style an SVG.
-pub fn run(options: &SweepOptions, settings: &Settings) -> Exit {
-    let run = |mut sweep: Started<'_>| {
-        let runner = &sweep.runner;
-        let stop = interrupt_flag();
-        let file = sweep.journal.as_ref().map_or(Path::new(""), Journal::path);
-        let total = runner.subject.plan.runs(runner.shard);
-        let done = runner.results().runs;
-        let mut progress = Progress::resuming(total, done, file);
-        let pool = Pool {
-            jobs: pool::jobs(options.jobs),
-            stop: &stop,
-        };
-        let recorded = runner.run(pool, sweep.journal.as_mut(), |done| progress.show(done, 0));
-        drop(progress);
-        sweep.finish(recorded)
+fn report(args: &SweepArgs, settings: &Settings) -> Result<Exit, Exit> {
+    let mut sweep = Started::new(args, settings)?;
+    let runner = &sweep.runner;
+    let stop = interrupt_flag();
+    let file = sweep.journal.as_ref().map_or(Path::new(""), Journal::path);
+    let total = runner.subject.plan.runs(runner.shard);
+    let done = runner.results().runs;
+    let mut progress = Progress::resuming(total, done, file);
+    let pool = Pool {
+        jobs: pool::jobs(args.jobs),
+        stop: &stop,
     };
-    Started::new(options, settings)
-        .and_then(run)
-        .unwrap_or_else(|exit| exit)
+    let recorded = runner.run(pool, sweep.journal.as_mut(), |done| progress.show(done, 0));
+    drop(progress);
+    sweep.finish(recorded)
 }
 
-/// Shows a scenario on the dashboard until the user quits.
-pub type Dashboard<'a> = &'a dyn Fn(Scenario) -> Result<crate::tui::Exit, Exit>;
-
 /// Runs the sweep under a live heat map, then prints its report. Returns the exit code.
-pub fn show(
-    options: &SweepOptions,
-    settings: &Settings,
-    dashboard: Dashboard<'_>,
-) -> Result<u8, Exit> {
-    let mut sweep = Started::new(options, settings)?;
+fn show(args: &SweepArgs, settings: &Settings) -> Result<u8, Exit> {
+    let mut sweep = Started::new(args, settings)?;
     let runner = &sweep.runner;
     let journal = sweep.journal.as_mut();
     let stop = Arc::new(AtomicBool::new(false));
     let pool = Pool {
-        jobs: pool::jobs(options.jobs),
+        jobs: pool::jobs(args.jobs),
         stop: &stop,
     };
     let (left, recorded) = std::thread::scope(|scope| {
         let worker = scope.spawn(move || runner.run(pool, journal, |_| {}));
         let live = map::Live::new(runner, &stop);
-        let left = browse(&live, settings, dashboard);
+        let left = browse(&live, settings, &args.screen);
         stop.store(true, Ordering::Relaxed);
         let recorded = worker.join();
         (
@@ -289,8 +316,12 @@ pub fn show(
 fn browse(
     live: &map::Live<'_>,
     settings: &Settings,
-    dashboard: Dashboard<'_>,
+    screen: &ScreenOptions,
 ) -> Result<crate::tui::Exit, Exit> {
+    let dashboard = |scenario| {
+        let outcome = dashboard::show(dashboard::start(scenario), screen, Extras::default());
+        outcome.map(|it| it.exit)
+    };
     let mut cursor = Cursor::default();
     loop {
         let choice = heat_map::show(live, &mut cursor, &settings.looks())

@@ -4,7 +4,7 @@ use clap::{Command, CommandFactory};
 use clap_complete::Shell;
 
 use super::tree::Root;
-use crate::app::catalog;
+use crate::app;
 use crate::os::Exit;
 use crate::scenario::library;
 
@@ -31,7 +31,7 @@ pub(super) fn print(shell: Shell) -> Exit {
         generated(shell, command).replacen(ENTRY, &entry, 1)
     };
 
-    catalog::print(&match shell {
+    app::print(&match shell {
         Shell::Bash => wrapped(root.clone(), include_str!("completions/wrapper.bash")),
         Shell::Zsh => {
             // zsh would take a subcommand for the optional scenario.

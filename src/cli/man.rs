@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::app::{catalog, unwritten};
+use crate::app::{print, unwritten};
 use crate::os::Exit;
 use crate::os::output::Destination;
 
@@ -11,7 +11,7 @@ use crate::os::output::Destination;
 pub(super) fn pages(folder: Option<&Path>) -> Exit {
     let command = super::command();
     let written = match folder {
-        None => page(&command).map(|page| catalog::print(&page)),
+        None => page(&command).map(|page| print(&page)),
         Some(folder) => write_all(command, folder),
     };
     written.unwrap_or_else(|error| unwritten(format!("could not write the man page: {error}")))

@@ -6,19 +6,19 @@
 //! Sources: `StringSerializer` (UTF-8), `IntegerSerializer`, `LongSerializer` (big-endian); JSON as
 //! Jackson's default generator writes a string, which is what Java's JSON serializers use.
 
-/// A serializer of keys.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// A serializer of keys. The descriptions are the help of `kdrill keys --serializer`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum KeySerializer {
-    /// `StringSerializer`: UTF-8.
+    /// UTF-8 text.
     #[default]
     String,
-    /// `IntegerSerializer`: four bytes, big-endian.
+    /// 4-byte big-endian integer.
     Int32,
-    /// `LongSerializer`: eight bytes, big-endian.
+    /// 8-byte big-endian integer.
     Int64,
-    /// A JSON string, quotes included.
+    /// The text as a JSON string, quotes included.
     Json,
-    /// `ByteArraySerializer`: any bytes, written down as hexadecimal digits.
+    /// Any bytes, written as hexadecimal digits.
     Hex,
 }
 

@@ -11,7 +11,7 @@ const SHARDS_MAX: u64 = 100_000;
 
 /// One of several equal parts of a sweep or swarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shard {
+pub(crate) struct Shard {
     /// From 1 to `count`.
     pub(crate) index: u64,
     pub(crate) count: u64,
@@ -59,15 +59,14 @@ impl fmt::Display for Shard {
 // clap would use a doc comment as the description of the command.
 #[cfg_attr(doc, doc = "The results file and shard of a sweep or swarm.")]
 #[derive(Clone, Debug, Default, Args)]
-#[non_exhaustive]
-pub struct ShardOptions {
+pub(crate) struct ShardOptions {
     /// Append each finished run to FILE, and skip the runs that it already has.
     #[arg(long, value_name = "FILE")]
-    pub results: Option<PathBuf>,
+    pub(crate) results: Option<PathBuf>,
     /// Run only part I of N, from 1, and write its results file for `kdrill merge`; by default
     /// NAME.I-of-N.jsonl.
     #[arg(long, value_name = "I/N", conflicts_with = "output")]
-    pub shard: Option<Shard>,
+    pub(crate) shard: Option<Shard>,
 }
 
 impl ShardOptions {

@@ -1,21 +1,10 @@
 //! The input of `kdrill keys`: opens the file or standard input that holds the keys.
 
 use std::io::{self, IsTerminal, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::os::input;
 use crate::text::strings::escaped;
-
-/// The source of the keys.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
-    /// The command line: each argument is a key.
-    Arguments(Vec<String>),
-    /// A file with a key in each line; `-` is standard input.
-    File(PathBuf),
-    /// Standard input, with a key in each line.
-    Stdin,
-}
 
 /// An open input of key lines.
 pub struct Input {
@@ -27,12 +16,12 @@ pub struct Input {
     pub name: String,
 }
 
-/// Opens a source of lines; `None` for keys given as arguments.
-pub fn open(source: &Source) -> Result<Option<Input>, String> {
-    match source {
-        Source::Arguments(_) => Ok(None),
-        Source::File(path) if path.as_os_str() != "-" => of_file(path).map(Some),
-        Source::File(_) | Source::Stdin => of_stdin().map(Some),
+/// Opens a file of keys; `-` is standard input.
+pub(super) fn open(path: &Path) -> Result<Input, String> {
+    if path.as_os_str() == "-" {
+        of_stdin()
+    } else {
+        of_file(path)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::report::rounded;
 use crate::text::strings::{append, escaped_json};
 
-use super::Request;
+use super::KeysArgs;
 use super::place::Placed;
 use super::show::shown;
 use super::tally::{Amount, Spread, Tally};
@@ -75,8 +75,8 @@ struct Moved {
 
 impl<W: Write> JsonRows<W> {
     /// Writes the object up to the start of the `keys` array.
-    pub(super) fn new(mut output: W, request: &Request) -> io::Result<Self> {
-        let grow = request.grow.map_or(Value::Null, Value::from);
+    pub(super) fn new(mut output: W, args: &KeysArgs) -> io::Result<Self> {
+        let grow = args.grow.map_or(Value::Null, Value::from);
         write!(output, "{{\"format\":{FORMAT},\"grow\":{grow},\"keys\":[")?;
         Ok(Self { output, rows: 0 })
     }
@@ -99,7 +99,7 @@ impl<W: Write> JsonRows<W> {
     }
 
     /// Closes the `keys` array and writes the summary.
-    pub(super) fn finish(mut self, request: &Request, tally: &Tally) -> io::Result<W> {
+    pub(super) fn finish(mut self, args: &KeysArgs, tally: &Tally) -> io::Result<W> {
         let summary = Summary {
             keys: tally.all.keys,
             keys_apart: tally.apart.keys,
@@ -118,8 +118,8 @@ impl<W: Write> JsonRows<W> {
         writeln!(
             self.output,
             "{gap}],\n\"partitions\":{},\"serializer\":\"{}\",\n\"summary\":{}}}",
-            request.partitions,
-            request.serializer.name(),
+            args.partitions,
+            args.serializer.name(),
             serde_json::to_string(&summary)?,
         )?;
         Ok(self.output)

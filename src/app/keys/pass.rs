@@ -3,9 +3,7 @@
 
 use std::io::{self, Read};
 
-use crate::import::keys::{KeyReader, Row};
-use crate::kafka::serializer::{KeySerializer, Unfit};
-
+use super::KeysArgs;
 use super::lines::{LINE_BYTES_MAX, LineError, Lines};
 use super::merge::Merger;
 use super::place::{Hashes, Placed};
@@ -13,7 +11,8 @@ use super::progress::Progress;
 use super::rows::Rows;
 use super::show::shown;
 use super::tally::Tally;
-use super::{Request, Separator};
+use crate::import::keys::{KeyReader, Row};
+use crate::kafka::serializer::{KeySerializer, Unfit};
 
 /// The maximum number of errors that are printed; the others are counted.
 const PROBLEMS_MAX: usize = 10;
@@ -22,10 +21,9 @@ const QUOTED_CHARS_MAX: usize = 40;
 /// Lines between two updates of the progress bar.
 const KEYS_PER_LOOK: u64 = 32_768;
 
-/// The state of a pass: the request, a reusable key buffer and the errors so far.
-#[derive(Debug)]
+/// The state of a pass: the flags, a reusable key buffer and the errors so far.
 pub struct Reading<'a> {
-    request: &'a Request,
+    args: &'a KeysArgs,
     /// The name of the input; `None` for keys on the command line.
     name: Option<&'a str>,
     key: Vec<u8>,
@@ -77,25 +75,17 @@ impl Problems {
     }
 }
 
-pub fn literal_reader(request: &Request) -> KeyReader {
-    let separator = match request.separator {
-        Separator::Byte(byte) => Some(byte),
-        Separator::None => None,
-    };
-    KeyReader::lines(separator, request.null_marker.as_deref())
-}
-
 /// Maps the keys that `reader` finds in `lines` to partitions.
-pub fn pass_with<R: Read>(
+pub fn pass_lines<R: Read>(
     reader: &mut KeyReader,
     lines: &mut Lines<'_, R>,
-    request: &Request,
+    args: &KeysArgs,
     rows: &mut dyn Rows,
     (name, bytes): (&str, Option<u64>),
 ) -> Ended {
-    let mut reading = Reading::new(request, name);
-    let mut merger = Merger::new(rows, Tally::new(request.partitions, request.grow));
-    let mut progress = Progress::new(bytes, request);
+    let mut reading = Reading::new(args, name);
+    let mut merger = Merger::new(rows, Tally::new(args.partitions, args.grow));
+    let mut progress = Progress::new(bytes, args);
     loop {
         let number = lines.number() + 1;
         let line = match lines.next_line() {
@@ -140,12 +130,12 @@ pub fn pass_with<R: Read>(
 }
 
 /// Maps keys given as command-line arguments to partitions.
-pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -> Ended {
-    let mut reading = Reading::new(request, "");
+pub fn pass_arguments(keys: &[String], args: &KeysArgs, rows: &mut dyn Rows) -> Ended {
+    let mut reading = Reading::new(args, "");
     reading.name = None;
-    let mut merger = Merger::new(rows, Tally::new(request.partitions, request.grow));
+    let mut merger = Merger::new(rows, Tally::new(args.partitions, args.grow));
     for (number, key) in (1..).zip(keys) {
-        let is_null = request.null_marker.as_ref() == Some(key);
+        let is_null = args.null_marker.as_ref() == Some(key);
         if let Some(placed) = reading.placed(key.as_bytes(), is_null, 1, number)
             && let Err(error) = merger.add(&placed)
         {
@@ -157,9 +147,9 @@ pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -
 
 impl<'a> Reading<'a> {
     /// Starts a pass over the input called `name`.
-    pub fn new(request: &'a Request, name: &'a str) -> Self {
+    pub fn new(args: &'a KeysArgs, name: &'a str) -> Self {
         Self {
-            request,
+            args,
             name: Some(name),
             key: Vec::new(),
             problems: Problems::default(),
@@ -203,13 +193,13 @@ impl<'a> Reading<'a> {
         records: u64,
         number: u64,
     ) -> Option<Placed<'s>> {
-        let request = self.request;
+        let args = self.args;
 
         self.key.clear();
-        if !is_null && let Err(unfit) = request.serializer.serialize(text, &mut self.key) {
+        if !is_null && let Err(unfit) = args.serializer.serialize(text, &mut self.key) {
             let name = self.name;
             self.problems
-                .push(|| unfit_text(name, number, text, unfit, request.serializer));
+                .push(|| unfit_text(name, number, text, unfit, args.serializer));
         }
         if !self.problems.is_empty() {
             return None;
@@ -219,8 +209,8 @@ impl<'a> Reading<'a> {
             text,
             key: (!is_null).then_some(&self.key),
             records,
-            places: hashes.places(request.partitions),
-            grown: request.grow.map(|grow| hashes.places(grow)),
+            places: hashes.places(args.partitions),
+            grown: args.grow.map(|grow| hashes.places(grow)),
         })
     }
 }

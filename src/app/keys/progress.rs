@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 
 use indicatif::ProgressBar;
 
-use super::{Format, Request};
+use super::{Format, KeysArgs};
 use crate::os::progress::bar;
 
 /// The number of keys after which the bar appears. A smaller input ends too soon for it to be read.
@@ -20,10 +20,10 @@ pub(super) struct Progress {
 
 impl Progress {
     /// A bar for an input of `bytes`, if the size is known.
-    pub(super) fn new(bytes: Option<u64>, request: &Request) -> Self {
-        let rows_on_screen = request.output.is_none()
-            && request.format != Format::Text
-            && request.listed_max() > 0
+    pub(super) fn new(bytes: Option<u64>, args: &KeysArgs) -> Self {
+        let rows_on_screen = args.output.is_none()
+            && args.format.value != Format::Text
+            && args.listed_max() > 0
             && std::io::stdout().is_terminal();
         Self {
             bytes,

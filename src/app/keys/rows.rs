@@ -2,29 +2,26 @@
 //! chosen format.
 
 use std::io::{self, BufWriter, Read};
-use std::path::PathBuf;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use clap::Args;
-
+use super::block::KEYS_MAX;
+use super::csv_rows::CsvRows;
+use super::input::{self, Input};
+use super::json_rows::JsonRows;
+use super::lines::Lines;
+use super::pass::{Ended, pass_arguments, pass_lines};
+use super::place::Placed;
+use super::tally::Tally;
+use super::text::TextRows;
+use super::{Format, KeysArgs};
 use crate::app::{refuse, unwritten_to};
-use crate::import::keys::{FORMATS, HEAD_BYTES};
+use crate::import::keys::{HEAD_BYTES, KeyReader};
 use crate::insight::observation::events::message;
 use crate::os::output::{Stream, Tap};
 use crate::os::{Exit, open_output, paint_for, print_error};
 use crate::text::number::count;
-
-use super::block::KEYS_MAX;
-use super::csv_rows::CsvRows;
-use super::input::{self, Input, Source};
-use super::json_rows::JsonRows;
-use super::lines::Lines;
-use super::pass::{Ended, literal_reader, pass_arguments, pass_with};
-use super::place::Placed;
-use super::tally::Tally;
-use super::text::TextRows;
-use super::{Format, Request};
 
 /// The size of the output buffer.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -49,25 +46,16 @@ enum Listed {
 
 /// The output, and the number of keys that may still be listed.
 struct Writing<'a> {
-    request: &'a Request,
+    args: &'a KeysArgs,
     listed: Listed,
     left: u64,
     tap: Tap,
 }
 
-/// The options that [`Request`] cannot hold.
-#[derive(Default, Args)]
-#[non_exhaustive]
-pub(crate) struct Options {
-    /// The format of the key list; detected by default.
-    #[arg(id = "input-format", long, value_name = "FORMAT", value_parser = FORMATS.to_vec())]
-    pub(super) input_format: Option<String>,
-}
-
 /// Maps the keys and writes the result.
-pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
+pub(super) fn write(args: &KeysArgs) -> Result<Exit, Exit> {
     let interrupted = Arc::new(AtomicBool::new(false));
-    if request.output.is_some() {
+    if args.output.is_some() {
         // A half-written file must be removed; a second Ctrl+C exits without waiting for that.
         let code = i32::from(Exit::Interrupted.code());
         let flag = Arc::clone(&interrupted);
@@ -75,19 +63,15 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
         let _second = signal_hook::flag::register_conditional_shutdown(signal, code, flag);
         let _first = signal_hook::flag::register(signal, Arc::clone(&interrupted));
     }
-    let input = input::open(&request.source).map_err(|why| refuse(format!("error: {why}")))?;
-    let file = match &request.source {
-        Source::Arguments(_) => None,
-        Source::File(path) => Some(path.clone()),
-        Source::Stdin => Some(PathBuf::from("-")),
-    };
-    let output = request.output.as_deref();
+    let input = args.file().map(input::open).transpose();
+    let input = input.map_err(|why| refuse(format!("error: {why}")))?;
+    let file = args.file().map(Path::to_owned);
+    let output = args.output.as_deref();
     let stream = open_output(output, &file)?.stream();
-    let mut writing = Writing::new(stream, request).map_err(|it| unwritten_to(output, &it))?;
-    let ended = match (&request.source, input) {
-        (Source::Arguments(keys), _) => pass_arguments(keys, request, &mut writing),
-        (_, Some(input)) => read(input, options, request, &mut writing, &interrupted),
-        (_, None) => return Err(Exit::Usage),
+    let mut writing = Writing::new(stream, args).map_err(|it| unwritten_to(output, &it))?;
+    let ended = match input {
+        Some(input) => read(input, args, &mut writing, &interrupted),
+        None => pass_arguments(&args.keys, args, &mut writing),
     };
     if !matches!(ended, Ended::Whole(_)) {
         // Discards the buffered output too.
@@ -98,8 +82,8 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
             writing
                 .finish(&tally)
                 .map_err(|it| unwritten_to(output, &it))?;
-            let doubt = doubt(&tally).filter(|_| options.input_format.is_none());
-            for note in doubt.into_iter().chain(note(request, &tally)) {
+            let doubt = doubt(&tally).filter(|_| args.input_format.is_none());
+            for note in doubt.into_iter().chain(note(args, &tally)) {
                 print_error(&format!("note: {note}"));
             }
             Ok(Exit::Held)
@@ -124,7 +108,7 @@ fn doubt(tally: &Tally) -> Option<String> {
 }
 
 /// How the keys of the result differ from the lines of the input.
-fn note(request: &Request, tally: &Tally) -> Option<String> {
+fn note(args: &KeysArgs, tally: &Tally) -> Option<String> {
     if tally.all.keys == 0 {
         let advice = "give them as arguments, with --file, or on standard input";
         return Some(format!("no keys were read; {advice}"));
@@ -139,7 +123,7 @@ fn note(request: &Request, tally: &Tally) -> Option<String> {
     }
 
     // A program might pair these rows with its lines.
-    let has_rows = request.format != Format::Text && request.listed_max() > 0;
+    let has_rows = args.format.value != Format::Text && args.listed_max() > 0;
     (has_rows && tally.repeats > 0).then(|| {
         let lines = message::count(tally.repeats, "repeated line");
         format!("equal keys share a row, so there is none for {lines}")
@@ -148,8 +132,7 @@ fn note(request: &Request, tally: &Tally) -> Option<String> {
 
 fn read(
     mut input: Input,
-    options: &Options,
-    request: &Request,
+    args: &KeysArgs,
     writing: &mut Writing<'_>,
     interrupted: &AtomicBool,
 ) -> Ended {
@@ -162,8 +145,12 @@ fn read(
     {
         return Ended::Unread(error);
     }
-    let format = options.input_format.as_deref();
-    let mut reader = literal_reader(request).detect(format, &input.name, &head);
+    let format = args.input_format.as_deref();
+    let mut reader = KeyReader::lines(args.separator, args.null_marker.as_deref()).detect(
+        format,
+        &input.name,
+        &head,
+    );
 
     if !head.contains(&b'\n') && head.trim_ascii().contains(&b'\r') {
         return Ended::Unread(io::Error::other(
@@ -171,10 +158,10 @@ fn read(
         ));
     }
     let mut lines = Lines::new(head.chain(input.reader), interrupted);
-    let ended = pass_with(
+    let ended = pass_lines(
         &mut reader,
         &mut lines,
-        request,
+        args,
         writing,
         (&input.name, input.bytes),
     );
@@ -185,16 +172,16 @@ fn read(
 }
 
 impl<'a> Writing<'a> {
-    fn new(stream: Stream, request: &'a Request) -> io::Result<Self> {
+    fn new(stream: Stream, args: &'a KeysArgs) -> io::Result<Self> {
         let tap = stream.tap();
         let output = BufWriter::with_capacity(WRITE_BYTES, stream);
-        let partitions = request.partitions;
-        let grow = request.grow;
-        let listed = match request.format {
+        let partitions = args.partitions;
+        let grow = args.grow;
+        let listed = match args.format.value {
             Format::Text => Listed::Text(TextRows::default(), output),
-            Format::Json => Listed::Json(JsonRows::new(output, request)?),
+            Format::Json => Listed::Json(JsonRows::new(output, args)?),
             Format::Csv => {
-                let columns: &[&str] = match request.listed_max() {
+                let columns: &[&str] = match args.listed_max() {
                     // Partitions are listed, keys are not.
                     0 => &["partition"],
                     _ => &["key", "count"],
@@ -203,27 +190,27 @@ impl<'a> Writing<'a> {
             }
         };
         Ok(Self {
-            request,
+            args,
             listed,
-            left: request.listed_max(),
+            left: args.listed_max(),
             tap,
         })
     }
 
     fn finish(self, tally: &Tally) -> io::Result<()> {
-        let request = self.request;
+        let args = self.args;
         let output = match self.listed {
             Listed::Text(rows, mut output) => {
-                let paint = match request.output {
+                let paint = match args.output {
                     None => paint_for(&io::stdout()),
                     Some(_) => crate::scenario::Paint::Plain,
                 };
-                io::Write::write_all(&mut output, rows.text(request, tally, paint).as_bytes())?;
+                io::Write::write_all(&mut output, rows.text(args, tally, paint).as_bytes())?;
                 output
             }
-            Listed::Json(rows) => rows.finish(request, tally)?,
+            Listed::Json(rows) => rows.finish(args, tally)?,
             Listed::Csv(mut rows) => {
-                if request.listed_max() == 0 {
+                if args.listed_max() == 0 {
                     rows.partitions(tally)?;
                 }
                 rows.finish()?

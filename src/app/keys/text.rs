@@ -4,17 +4,16 @@
 mod ink;
 mod skew;
 
+use super::place::Placed;
+use super::show::{fit, percent, shown, width};
+use super::tally::Tally;
+use super::{KeysArgs, LISTED_IN_TEXT};
 use crate::insight::observation::events::message;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::serializer::KeySerializer;
 use crate::scenario::Paint;
-use crate::text::strings::append;
-
-use super::place::Placed;
-use super::show::{fit, percent, shown, width};
-use super::tally::Tally;
-use super::{LISTED_IN_TEXT, List, Request};
 use crate::text::number::count;
+use crate::text::strings::append;
 use crate::text::wrap::wrapped;
 
 use ink::{Ink, Tone};
@@ -132,19 +131,19 @@ impl TextRows {
     }
 
     /// Renders the whole output.
-    pub(super) fn text(&self, request: &Request, tally: &Tally, paint: Paint) -> String {
+    pub(super) fn text(&self, args: &KeysArgs, tally: &Tally, paint: Paint) -> String {
         let ink = Ink(paint);
         let mut text = String::new();
-        headline(&mut text, request, tally, ink);
+        headline(&mut text, args, tally, ink);
         if !self.rows.is_empty() {
             text.push('\n');
             self.table(&mut text, &families_of(tally), ink);
-            self.unlisted(&mut text, request, tally, ink);
+            self.unlisted(&mut text, args, tally, ink);
         }
         if tally.all.records > 0 {
-            skew::write(&mut text, request, tally, &families_of(tally), ink);
+            skew::write(&mut text, args, tally, &families_of(tally), ink);
         }
-        advice(&mut text, request, tally, ink);
+        advice(&mut text, args, tally, ink);
         text
     }
 
@@ -208,16 +207,15 @@ impl TextRows {
         }
     }
 
-    fn unlisted(&self, text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
+    fn unlisted(&self, text: &mut String, args: &KeysArgs, tally: &Tally, ink: Ink) {
         let unlisted = tally.all.keys.saturating_sub(self.rows.len() as u64);
         if unlisted == 0 {
             return;
         }
-        let how = match request.list {
-            List::Usual if self.rows.len() as u64 == LISTED_IN_TEXT => {
-                "; use --list all or --format csv to list every key"
-            }
-            _ => "",
+        let how = if args.list.is_none() && self.rows.len() as u64 == LISTED_IN_TEXT {
+            "; use --list all or --format csv to list every key"
+        } else {
+            ""
         };
         let line = format!("… and {} more{how}", count(unlisted));
         append(text, format_args!("{}\n", ink.paint(Tone::Dim, &line)));
@@ -304,14 +302,14 @@ impl Row {
     }
 }
 
-fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
-    let topic = match request.grow {
+fn headline(text: &mut String, args: &KeysArgs, tally: &Tally, ink: Ink) {
+    let topic = match args.grow {
         Some(grow) => format!(
             "{} → {} partitions",
-            count(request.partitions.into()),
+            count(args.partitions.into()),
             count(grow.into())
         ),
-        None => message::count(request.partitions.into(), "partition"),
+        None => message::count(args.partitions.into(), "partition"),
     };
     let about = if tally.is_estimate { "about " } else { "" };
     let keys = message::count(tally.all.keys, "key");
@@ -320,7 +318,7 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
     } else {
         format!(", {} records", count(tally.all.records))
     };
-    let bytes = match request.serializer {
+    let bytes = match args.serializer {
         KeySerializer::String => "as UTF-8 text",
         KeySerializer::Int32 => "as int32, 4 bytes big-endian",
         KeySerializer::Int64 => "as int64, 8 bytes big-endian",
@@ -332,7 +330,7 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
 }
 
 /// Appends advice on mixed clients, unhashed keys and keys that move.
-fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
+fn advice(text: &mut String, args: &KeysArgs, tally: &Tally, ink: Ink) {
     let mut say = |tone, words: &str| {
         let lines = ink.paint(tone, &wrapped(words, COLUMNS));
         append(text, format_args!("\n{lines}\n"));
@@ -358,7 +356,7 @@ fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
         );
     }
     let moved = tally.moved(RdkafkaPartitioner::Murmur2Random);
-    if let (Some(grow), Some(moved)) = (request.grow, moved.filter(|moved| moved.keys > 0)) {
+    if let (Some(grow), Some(moved)) = (args.grow, moved.filter(|moved| moved.keys > 0)) {
         let keys = match moved.keys {
             1 => "one key".to_owned(),
             keys => format!("{} keys", count(keys)),

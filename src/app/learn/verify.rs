@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::Course;
-use crate::app::catalog;
+use crate::app::print;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::os::Exit;
 use crate::os::interrupt::Interrupted;
@@ -51,9 +51,9 @@ impl Course {
             } else {
                 exit = exit.merge(Exit::Failed);
             }
-            exit = exit.merge(catalog::print(&text));
+            exit = exit.merge(print(&text));
         }
-        exit.merge(catalog::print(&format!("\n{sound} of {all} verified.\n")))
+        exit.merge(print(&format!("\n{sound} of {all} verified.\n")))
     }
 }
 

@@ -2,7 +2,7 @@
 //! and timeouts that its configuration gives.
 
 use super::retries::{FAILOVER_MS, Retries};
-use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, risk, seconds, span};
+use super::{LintArgs, Meaning, bytes, guarantees, meaning, record_size, risk, seconds, span};
 use crate::explain::client::Configured;
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
@@ -22,7 +22,7 @@ pub(super) fn meanings(
     settings: &JavaProducerSettings,
     python: Option<PythonClient>,
     client: Configured<'_>,
-    options: &LintOptions,
+    args: &LintArgs,
 ) -> Vec<Meaning> {
     let (expiry_key, expiry) = match python {
         None => (Some("delivery.timeout.ms"), settings.delivery_timeout_ms),
@@ -44,11 +44,11 @@ pub(super) fn meanings(
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
     meanings.extend(retries.and_then(Retries::short_expiry));
     meanings.extend(record_size(
-        record_bytes(options),
+        record_bytes(args),
         ("max.request.size", settings.max_request_size),
     ));
     if python.is_some() {
-        meanings.push(batches(settings, options));
+        meanings.push(batches(settings, args));
         meanings.extend(retries.map(|it| {
             let timeout = span(settings.request_timeout_ms);
             let text = format!("a batch's request times out after {timeout} (request_timeout_ms).");
@@ -58,10 +58,10 @@ pub(super) fn meanings(
         return meanings;
     }
     meanings.extend([
-        buffer(settings, options),
-        partitions(settings, options),
-        batches(settings, options),
-        blocking(settings, options),
+        buffer(settings, args),
+        partitions(settings, args),
+        batches(settings, args),
+        blocking(settings, args),
         delivery(settings, retries),
         in_flight(settings),
     ]);
@@ -101,50 +101,50 @@ fn promise(settings: &JavaProducerSettings) -> String {
 }
 
 /// Records that fit into one batch.
-fn records_in_batch(settings: &JavaProducerSettings, options: &LintOptions) -> u32 {
-    let payload = payload_bytes(None, Some(options.value_bytes), &[]);
+fn records_in_batch(settings: &JavaProducerSettings, args: &LintArgs) -> u32 {
+    let payload = payload_bytes(None, Some(args.value_bytes), &[]);
     let mut batch = FillingBatch::with_first(settings.batch_size, payload);
     while batch.records() < RECORDS_MAX && batch.append(0, RecordSize::new(payload)) {}
     batch.records()
 }
 
 /// The bytes that one batch allocates from the buffer pool.
-fn batch_bytes(settings: &JavaProducerSettings, options: &LintOptions) -> u64 {
-    u64::from(settings.batch_size.max(record_bytes(options)))
+fn batch_bytes(settings: &JavaProducerSettings, args: &LintArgs) -> u64 {
+    u64::from(settings.batch_size.max(record_bytes(args)))
 }
 
 /// The size that the client checks and allocates for a batch of one record.
-fn record_bytes(options: &LintOptions) -> u32 {
-    upper_bound_estimate(payload_bytes(None, Some(options.value_bytes), &[]))
+fn record_bytes(args: &LintArgs) -> u32 {
+    upper_bound_estimate(payload_bytes(None, Some(args.value_bytes), &[]))
 }
 
 /// The batches and the records that fit into the buffer.
-fn capacity(settings: &JavaProducerSettings, options: &LintOptions) -> (u64, u64) {
-    let batches = settings.buffer_memory / batch_bytes(settings, options);
-    let records = batches * u64::from(records_in_batch(settings, options));
+fn capacity(settings: &JavaProducerSettings, args: &LintArgs) -> (u64, u64) {
+    let batches = settings.buffer_memory / batch_bytes(settings, args);
+    let records = batches * u64::from(records_in_batch(settings, args));
     (batches, records)
 }
 
-fn buffer(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
-    let (batches, records) = capacity(settings, options);
-    let lasts = records as f64 / options.rate as f64;
+fn buffer(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
+    let (batches, records) = capacity(settings, args);
+    let lasts = records as f64 / args.rate as f64;
     let text = format!(
         "{} holds {batches} batches of {}, or {records} records: {} of this load if \
          acknowledgements stop. Memory is allocated in whole batches, even if they are \
          partly filled.",
         bytes(settings.buffer_memory),
-        bytes(batch_bytes(settings, options)),
+        bytes(batch_bytes(settings, args)),
         seconds(lasts),
     );
     meaning("buffer", text)
 }
 
-fn partitions(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
-    let batch = batch_bytes(settings, options);
-    let open = batch * u64::from(options.partitions);
+fn partitions(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
+    let batch = batch_bytes(settings, args);
+    let open = batch * u64::from(args.partitions);
     let share = open as f64 / settings.buffer_memory as f64;
     let most = settings.buffer_memory / batch;
-    let warning = if share > 0.5 && record_bytes(options) <= settings.batch_size {
+    let warning = if share > 0.5 && record_bytes(args) <= settings.batch_size {
         format!(
             " Open batches alone use most of the pool. {}",
             Remedy::SmallerBatches.plain_advice()
@@ -155,16 +155,16 @@ fn partitions(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning
     let text = format!(
         "one open batch for each of {} partitions uses {} ({:.1} % of the pool); {most} \
          partitions would exhaust the pool.{warning}",
-        options.partitions,
+        args.partitions,
         bytes(open),
         share * 100.0,
     );
     meaning("partitions", text)
 }
 
-fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
-    let records = records_in_batch(settings, options);
-    let fill = f64::from(records) * f64::from(options.partitions) / options.rate as f64;
+fn batches(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
+    let records = records_in_batch(settings, args);
+    let fill = f64::from(records) * f64::from(args.partitions) / args.rate as f64;
     let linger = settings.linger_ms as f64 / 1e3;
     let goes = if fill <= linger {
         format!(
@@ -172,7 +172,7 @@ fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
             span(settings.linger_ms)
         )
     } else {
-        let waited = (linger * options.rate as f64 / f64::from(options.partitions)).max(1.0);
+        let waited = (linger * args.rate as f64 / f64::from(args.partitions)).max(1.0);
         format!(
             "linger.ms ({}) expires first, at about {waited:.0} {}",
             span(settings.linger_ms),
@@ -188,7 +188,7 @@ fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
     meaning("batches", text)
 }
 
-fn blocking(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+fn blocking(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
     let text = format!(
         "send() blocks the calling thread while it waits for metadata and buffer memory. The \
          combined limit is {} (max.block.ms); the record then fails with a TimeoutException.",
@@ -199,8 +199,8 @@ fn blocking(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
         return risk("blocking", format!("{text} {first}"));
     }
 
-    let (_, records) = capacity(settings, options);
-    let bridged_ms = settings.max_block_ms as f64 + 1e3 * records as f64 / options.rate as f64;
+    let (_, records) = capacity(settings, args);
+    let bridged_ms = settings.max_block_ms as f64 + 1e3 * records as f64 / args.rate as f64;
     if FAILOVER_MS as f64 <= bridged_ms {
         return meaning("blocking", text);
     }

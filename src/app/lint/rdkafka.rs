@@ -2,7 +2,7 @@
 //! batching and timeouts that its configuration gives.
 
 use super::retries::Retries;
-use super::{LintOptions, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
+use super::{LintArgs, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
 use crate::explain::client::Configured;
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
@@ -14,7 +14,7 @@ const COUNTED: &str = "Timeouts, lost connections and NOT_ENOUGH_REPLICAS with a
 pub(super) fn meanings(
     settings: &RdkafkaProducerSettings,
     client: Configured<'_>,
-    options: &LintOptions,
+    args: &LintArgs,
 ) -> Vec<Meaning> {
     let range = (settings.retry_backoff_ms, settings.retry_backoff_max_ms);
     let jitter = [100 - JITTER_PERCENT, 100 + JITTER_PERCENT];
@@ -36,13 +36,13 @@ pub(super) fn meanings(
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
     meanings.extend(retries.and_then(Retries::short_expiry));
     meanings.extend(record_size(
-        options.value_bytes,
+        args.value_bytes,
         ("message.max.bytes", settings.message_max_bytes),
     ));
     meanings.extend([
-        queue(settings, options),
+        queue(settings, args),
         reports(settings),
-        batches(settings, options),
+        batches(settings, args),
         delivery(settings, retries),
         in_flight(settings),
     ]);
@@ -76,8 +76,8 @@ fn promise(settings: &RdkafkaProducerSettings) -> String {
     format!("{acks}; {order}.")
 }
 
-fn queue(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {
-    let by_bytes = settings.queue.value_bytes_max / u64::from(options.value_bytes.max(1));
+fn queue(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
+    let by_bytes = settings.queue.value_bytes_max / u64::from(args.value_bytes.max(1));
     let by_number = settings.queue.messages_max.map_or(u64::MAX, u64::from);
     let records = by_bytes.min(by_number);
     let limit = if by_number <= by_bytes {
@@ -91,7 +91,7 @@ fn queue(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {
     let text = format!(
         "{records} messages ({limit}): {} of this load if acknowledgements stop. produce() \
          then fails immediately with _QUEUE_FULL: call poll() and retry.",
-        seconds(records as f64 / options.rate as f64),
+        seconds(records as f64 / args.rate as f64),
     );
     meaning("queue", text)
 }
@@ -110,12 +110,12 @@ fn reports(settings: &RdkafkaProducerSettings) -> Meaning {
     meaning("reports", text.to_owned())
 }
 
-fn batches(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {
-    let by_bytes = settings.batch_size_bytes / options.value_bytes.max(1);
+fn batches(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
+    let by_bytes = settings.batch_size_bytes / args.value_bytes.max(1);
     let records = by_bytes.min(settings.batch_messages_max).max(1);
     let linger = settings.linger_us as f64 / 1e6;
     // The first message starts the linger.
-    let waiting = 1.0 + linger * options.rate as f64 / f64::from(options.partitions);
+    let waiting = 1.0 + linger * args.rate as f64 / f64::from(args.partitions);
     let waiting = waiting.min(f64::from(records));
     let text = format!(
         "up to about {records} messages; about {waiting:.0} accumulate per partition in {} \

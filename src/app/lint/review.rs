@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::json;
 
-use super::{LintOptions, Meaning, java, meaning, rdkafka};
+use super::{LintArgs, Meaning, java, meaning, rdkafka};
 use crate::explain::client::{Configured, Library};
 use crate::kafka::config::catalog::Component;
 use crate::os::Exit;
@@ -44,16 +44,16 @@ pub(super) struct Review<'a> {
 }
 
 impl<'a> Review<'a> {
-    pub(super) fn of(file: &'a ProducerFile, options: &LintOptions) -> Self {
+    pub(super) fn of(file: &'a ProducerFile, args: &LintArgs) -> Self {
         let configured = Configured {
             library: Library::of(&file.client, file.imported.python),
             given: &file.imported.pairs(),
         };
         let meanings = match &file.client {
             ClientConfig::Java(settings) => {
-                java::meanings(settings, file.imported.python, configured, options)
+                java::meanings(settings, file.imported.python, configured, args)
             }
-            ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, configured, options),
+            ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, configured, args),
         };
         let meanings = meanings.into_iter().chain([origin(file)]);
         let (risks, explanations) = meanings.partition(|it| it.is_risk);
@@ -62,11 +62,11 @@ impl<'a> Review<'a> {
         let unknown = file.imported.unknown.iter().map(String::as_str);
         Self {
             format: 1,
-            file: options.file.to_string_lossy().into_owned(),
+            file: args.file.to_string_lossy().into_owned(),
             client: file.client_name(),
-            records_per_second: options.rate,
-            value_bytes: options.value_bytes,
-            partitions: options.partitions,
+            records_per_second: args.rate,
+            value_bytes: args.value_bytes,
+            partitions: args.partitions,
             risks,
             undecided: unknown.filter(|it| is_decisive(it)).collect(),
             is_for_consumer: file.imported.is_for_consumer(),

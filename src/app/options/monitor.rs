@@ -12,22 +12,21 @@ use crate::scenario::BUILTIN_RULES;
 // clap would take a doc comment for the description of the command that this extends.
 #[cfg_attr(doc, doc = "Rule files and metric naming.")]
 #[derive(Clone, Debug, Default, Args)]
-#[non_exhaustive]
-pub struct MonitorOptions {
+pub(crate) struct MonitorOptions {
     /// Evaluate this Prometheus rule file or folder, or `builtin` for kdrill's producer rules.
     #[arg(long, value_name = "FILE")]
-    pub rules: Vec<PathBuf>,
+    pub(crate) rules: Vec<PathBuf>,
     /// Naming profile of exported series, rules and queries.
     #[arg(long, value_name = "PROFILE", value_parser = Profile::NAMES.to_vec())]
-    pub naming: Option<String>,
+    naming: Option<String>,
     /// Add a label to every series, such as env=prod; producer:job=shop labels only producers.
     #[arg(long = "label", value_name = "NAME=VALUE", value_parser = label)]
-    pub labels: Vec<String>,
+    labels: Vec<String>,
 }
 
 impl MonitorOptions {
     /// The equivalent values of `--set`.
-    pub fn overrides(&self) -> Vec<String> {
+    pub(crate) fn overrides(&self) -> Vec<String> {
         let list = |key, items: Vec<String>| {
             (!items.is_empty()).then(|| format!("prometheus.{key}={}", toml::Value::from(items)))
         };

@@ -17,52 +17,51 @@ use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 /// Dashboard options.
 #[derive(Clone, Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
-pub struct ScreenArgs {
+pub(crate) struct ScreenOptions {
     /// Simulated seconds per real second, such as 4, 1/2 or max. By default, captions set the pace.
     #[arg(long, value_name = "FACTOR", value_parser = speed)]
-    pub speed: Option<f64>,
+    pub(crate) speed: Option<f64>,
     /// Print one line per change, for screen readers and logs; implied by TERM=dumb.
     #[arg(long)]
-    pub plain: bool,
+    pub(crate) plain: bool,
     /// Enable the mouse: click panes, scroll, drag the timeline; Shift selects text.
     #[arg(long)]
-    pub mouse: bool,
+    pub(crate) mouse: bool,
     /// Keep the last frame in the terminal on exit.
     #[arg(long)]
-    pub leave_last_frame: bool,
-    /// Appearance options.
+    pub(crate) leave_last_frame: bool,
     #[command(flatten)]
-    pub looks: LooksArgs,
+    pub(crate) appearance: AppearanceOptions,
 }
 
 /// Appearance options for the dashboard, screenshots and recordings.
 #[derive(Clone, Debug, Default, Args)]
-pub struct LooksArgs {
+pub(crate) struct AppearanceOptions {
     /// Colour theme.
     #[arg(long, value_name = "NAME", help_heading = "Appearance")]
-    pub theme: Option<ThemeName>,
+    pub(crate) theme: Option<ThemeName>,
     /// Colour depth; by default detected from the terminal, and truecolor in files.
     #[arg(long, value_name = "COUNT", help_heading = "Appearance")]
-    pub colors: Option<Colors>,
+    pub(crate) colors: Option<Colors>,
     /// Draw with ASCII characters only.
     #[arg(long, help_heading = "Appearance")]
-    pub ascii: bool,
+    pub(crate) ascii: bool,
     /// Chart drawing style.
     #[arg(long, value_name = "NAME", help_heading = "Appearance")]
-    pub marker: Option<Marker>,
+    pub(crate) marker: Option<Marker>,
     /// Pane layout.
     #[arg(long, value_name = "NAME", help_heading = "Appearance")]
-    pub preset: Option<Preset>,
+    pub(crate) preset: Option<Preset>,
     /// Show captions and a large clock, and pause at each timeline mark.
     #[arg(long, help_heading = "Appearance")]
-    pub presenter: bool,
+    pub(crate) presenter: bool,
     /// Read settings from FILE. By default the dashboard reads your configuration file; screenshots
     /// and recordings read none.
     #[arg(long, value_name = "FILE", help_heading = "Appearance")]
-    pub config: Option<PathBuf>,
+    pub(crate) config: Option<PathBuf>,
 }
 
-impl ScreenArgs {
+impl ScreenOptions {
     /// Whether to print lines instead of drawing panes.
     pub(crate) fn is_plain(&self) -> bool {
         self.plain || Environment::of_process().is_dumb()
@@ -77,7 +76,7 @@ impl ScreenArgs {
                 has_colour: !self.is_plain() && settings.colors != Some(Colors::None),
             },
             _ => Style {
-                is_ascii: self.looks.ascii,
+                is_ascii: self.appearance.ascii,
                 has_colour: false,
             },
         }
@@ -89,7 +88,7 @@ impl ScreenArgs {
         let mut defaults = Settings::new(terminal.colors(), terminal.charset());
         defaults.is_on_light = Environment::has_light_background();
         let own = home::config_file().filter(|path| path.exists());
-        let mut settings = self.looks.layered(defaults, own)?;
+        let mut settings = self.appearance.layered(defaults, own)?;
         if self.mouse {
             settings.mouse = Switch::On;
         }
@@ -100,7 +99,7 @@ impl ScreenArgs {
     }
 }
 
-impl LooksArgs {
+impl AppearanceOptions {
     /// Settings for a screenshot or recording, which ignore the terminal and the user's file.
     pub(crate) fn settings(&self) -> Result<Settings, Exit> {
         self.layered(Settings::default(), None)

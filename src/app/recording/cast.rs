@@ -10,13 +10,13 @@ use serde_json::json;
 
 use crate::app::screenshot::Background;
 
-/// A version of the asciicast format.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// A version of the asciicast format. Event times count from the start in 2, and from the previous
+/// event in 3.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Asciicast {
-    /// Read by every player. Event times count from the start.
-    #[default]
+    /// Supported by all players.
     V2,
-    /// Read since asciinema 3.0. Event times count from the previous event.
+    /// Requires asciinema 3.0 or later.
     V3,
 }
 

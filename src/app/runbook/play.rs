@@ -2,7 +2,7 @@
 
 use super::report::{Played, Report, Status};
 use super::waiting::{self, Waiting};
-use super::{RunbookOptions, Stage, ending};
+use super::{RunbookArgs, Stage, ending};
 use crate::app::refuse;
 use crate::command::{self, Missing, Problem, Resembles};
 use crate::os::Exit;
@@ -42,17 +42,17 @@ struct Player {
 pub(super) fn play(
     mut runbook: Runbook,
     stage: &Stage,
-    options: &RunbookOptions,
+    args: &RunbookArgs,
 ) -> Result<Report, Exit> {
     let scenario = stage.scenario.clone();
     let is_judged = !scenario.playbook.victory.is_empty();
-    let delay = stage.start(options.at);
+    let delay = stage.start(args.at);
     let mut session = if is_judged {
         Session::open(scenario, Memory::ForwardsOnly)
     } else {
         Session::for_maintenance(scenario, SimTime::ZERO + delay, Memory::ForwardsOnly)
     };
-    session.set_mode(options.mode);
+    session.set_mode(args.mode);
     session.test_runbook();
     if let Some(folder) = runbook.folder() {
         session.allow_folder(folder);
@@ -64,10 +64,10 @@ pub(super) fn play(
         session,
         faulty_host: None,
         has_assumed_host: false,
-        is_on_own_cluster: options.cluster.on.is_some(),
+        is_on_own_cluster: args.cluster.on.is_some(),
     };
 
-    if is_judged && options.at.is_none() {
+    if is_judged && args.at.is_none() {
         player
             .session
             .wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
@@ -77,10 +77,10 @@ pub(super) fn play(
     let start = player.session.now();
     let page = page(&player.session);
     player.faulty_host = faulty_host(&player.session);
-    let lines = player.play_all(&runbook, options.pause)?;
+    let lines = player.play_all(&runbook, args.pause)?;
 
     let report = Report {
-        is_strict: options.strict,
+        is_strict: args.strict,
         start_seconds: start.as_seconds(),
         page,
         assumed_host: player.faulty_host.filter(|_| player.has_assumed_host),

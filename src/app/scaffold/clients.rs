@@ -3,8 +3,9 @@
 
 use std::path::Path;
 
-use crate::app::options::client_file::{ClientName, NewOptions};
+use crate::app::options::client_file::ClientName;
 use crate::app::rendered;
+use crate::app::scaffold::NewArgs;
 use crate::command::units::show_millionths;
 use crate::compact::{Sort, SortedSet};
 use crate::import::cluster::Cluster;
@@ -50,26 +51,26 @@ impl Producer {
 }
 
 /// One producer for each client in each file; at least one. Paths are relative to `folder`.
-pub(super) fn read(options: &NewOptions, folder: &Path) -> Result<Vec<Producer>, String> {
+pub(super) fn read(args: &NewArgs, folder: &Path) -> Result<Vec<Producer>, String> {
     let mut producers = Vec::new();
     let mut taken = SortedSet::new();
-    for path in &options.properties {
+    for path in &args.properties {
         let open = |section| {
             let selection = Selection {
                 section,
-                ..options.client.selection()
+                ..args.client.selection()
             };
-            open_producer_file(path, &selection, options.client.version.as_deref())
+            open_producer_file(path, &selection, args.client.version.as_deref())
                 .map_err(|problems| rendered(&problems))
         };
-        let sections = match &options.client.section {
+        let sections = match &args.client.section {
             Some(chosen) => vec![Some(chosen.clone())],
             None => match open(None)?.imported.sections {
                 several if several.len() > 1 => several.into_iter().map(Some).collect(),
                 _ => vec![None],
             },
         };
-        let can_refer = !options.inline && path.is_file() && !input::is_inherited(path);
+        let can_refer = !args.inline && path.is_file() && !input::is_inherited(path);
         let referred = reference(folder, path).filter(|_| can_refer);
         for section in sections {
             let file = open(section.clone())?;
@@ -147,12 +148,12 @@ pub(super) fn choose_topics(
     producers: &mut [Producer],
     cluster: &mut Cluster,
     traffic: &Traffic,
-    options: &NewOptions,
+    args: &NewArgs,
 ) -> Result<(), String> {
-    if options.topic.len() > 1 && options.topic.len() != producers.len() {
+    if args.topic.len() > 1 && args.topic.len() != producers.len() {
         return Err(format!(
             "--topic is given {} times for {} producers",
-            options.topic.len(),
+            args.topic.len(),
             producers.len()
         ));
     }
@@ -172,7 +173,7 @@ pub(super) fn choose_topics(
     });
     let exists = |name: &String| known.is_empty() || known.contains(name);
     for (index, producer) in producers.iter_mut().enumerate() {
-        let chosen = options.topic.get(index).or(options.topic.first());
+        let chosen = args.topic.get(index).or(args.topic.first());
         if let Some(unknown) = chosen.filter(|name| !exists(name)) {
             return Err(format!(
                 "unknown topic `{unknown}`; the cluster has {}",
@@ -211,17 +212,17 @@ pub(super) fn write(
     producers: &[Producer],
     cluster: &Cluster,
     traffic: &Traffic,
-    options: &NewOptions,
+    args: &NewArgs,
 ) {
     let loads = Loads {
         producers,
         cluster,
         traffic,
-        options,
+        args,
     };
     let mut ids = SortedSet::new();
     for producer in producers {
-        write_client(out, producer, options);
+        write_client(out, producer, args);
         match &producer.file {
             Some(file) => check_protocol(out, cluster, &producer.name, file),
             None => guess_protocol(out, cluster),
@@ -304,9 +305,9 @@ fn guess_protocol(out: &mut Writer, cluster: &Cluster) {
     }
 }
 
-fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
+fn write_client(out: &mut Writer, producer: &Producer, args: &NewArgs) {
     let file = producer.file.as_ref();
-    let flags = &options.client;
+    let flags = &args.client;
     out.line("\n[[producer]]");
     out.set("name", quoted(&producer.name));
     let is_rdkafka = file.map_or(flags.client == Some(ClientName::Librdkafka), |it| {
@@ -390,7 +391,7 @@ struct Loads<'a> {
     producers: &'a [Producer],
     cluster: &'a Cluster,
     traffic: &'a Traffic,
-    options: &'a NewOptions,
+    args: &'a NewArgs,
 }
 
 impl Loads<'_> {
@@ -406,7 +407,7 @@ impl Loads<'_> {
                 .count()
                 .max(1);
             let rate = records(self.traffic, topic) as f64
-                / self.options.interval.map_or(1.0, SimSpan::as_seconds)
+                / self.args.interval.map_or(1.0, SimSpan::as_seconds)
                 / writers as f64;
             let rate = show_millionths(((rate * 1e6).round() as u64).max(1));
             out.set_or_guess(
@@ -438,8 +439,8 @@ impl Loads<'_> {
             }
             out.set_or_guess(
                 "rate",
-                self.options.rate.unwrap_or(1_000),
-                self.options.rate.is_some(),
+                self.args.rate.unwrap_or(1_000),
+                self.args.rate.is_some(),
                 "records/s; --offsets measures it",
             );
             out.guess(
@@ -457,7 +458,7 @@ impl Loads<'_> {
             .is_some_and(|it| it.client.codec().compression.codec != CompressionType::None);
         let value = format!(
             "{{ bytes = {}{} }}",
-            self.options.value_bytes.unwrap_or(1_024),
+            self.args.value_bytes.unwrap_or(1_024),
             if compresses {
                 ", compresses-to = 0.5"
             } else {
@@ -467,7 +468,7 @@ impl Loads<'_> {
         out.set_or_guess(
             "value",
             value,
-            self.options.value_bytes.is_some() && !compresses,
+            self.args.value_bytes.is_some() && !compresses,
             r#"or { sample = "payloads.json" }"#,
         );
         if producer.and_then(Producer::transactional_id).is_some() {

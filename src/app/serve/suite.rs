@@ -31,7 +31,7 @@ use clap::Args;
 use super::ServerOptions;
 use super::application::Termination;
 use crate::app::batch::pool::Pool;
-use crate::app::{catalog, refuse, unwritten};
+use crate::app::{print, refuse, unwritten};
 use crate::command::units;
 use crate::os::{Exit, open_output, print_error};
 use crate::report::Format;
@@ -172,7 +172,7 @@ impl<'a> Suite<'a> {
             });
             table.insert(1, row?);
         }
-        let printed = catalog::print(&table.render(Format::Text, began.elapsed()));
+        let printed = print(&table.render(Format::Text, began.elapsed()));
         Ok(table.verdict().exit().merge(printed))
     }
 

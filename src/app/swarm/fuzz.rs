@@ -1,16 +1,16 @@
 //! `kdrill swarm`: runs seeds in parallel and reports the results.
 
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::check::DUPLICATES_KEY;
 use super::exemption::Coverage;
-use super::{Broken, Invariant, Shrunk, Verdict, draw, run_plan, shrink};
-use crate::app::batch::pool::Pool;
+use super::{Broken, Invariant, Shrunk, SwarmArgs, Verdict, draw, run_plan, shrink};
+use crate::app::batch::pool::{self, Pool};
 use crate::app::batch::progress::Progress;
-use crate::app::{catalog, refuse, rendered, unwritten};
+use crate::app::{print, refuse, rendered, unwritten};
 use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
@@ -21,29 +21,14 @@ use crate::text::strings::escaped;
 /// The maximum number of failures to minimize. The rest show only their first violation.
 const SHRUNK_MAX: usize = 10;
 
-/// The runs of a swarm.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Request {
-    /// Files, directories or library scenarios to check instead of generated ones.
-    pub scenarios: Vec<PathBuf>,
-    /// The number of runs to generate.
-    pub runs: u64,
-    /// The seed of the first run; each further run adds 1.
-    pub seed: u64,
-    /// The number of parallel runs.
-    pub jobs: usize,
-    /// The folder for failing scenarios; by default they are printed.
-    pub output: Option<PathBuf>,
-}
-
-/// Runs the request and prints the results.
-pub(super) fn run(request: &Request) -> Exit {
+/// Runs the swarm and prints the results.
+pub(super) fn run(args: &SwarmArgs) -> Exit {
     let interrupted = interrupt_flag();
-    if request.scenarios.is_empty() {
-        let found = run_all(request, &interrupted);
-        report(found, request.seed, request.output.as_deref(), &interrupted)
+    if args.scenarios.is_empty() {
+        let found = run_all(args, &interrupted);
+        report(found, args.seed, args.output.as_deref(), &interrupted)
     } else {
-        check_files(request, &interrupted)
+        check_files(args, &interrupted)
     }
 }
 
@@ -108,18 +93,18 @@ pub(super) fn report(
     if interrupted.load(Ordering::Relaxed) {
         exit = exit.merge(Exit::Interrupted);
     }
-    exit.merge(catalog::print(&text))
+    exit.merge(print(&text))
 }
 
 /// Runs all seeds on a pool of worker threads.
-fn run_all(request: &Request, interrupted: &Arc<AtomicBool>) -> Totals {
+fn run_all(args: &SwarmArgs, interrupted: &Arc<AtomicBool>) -> Totals {
     let mut found = Totals::default();
-    let mut progress = Progress::new(request.runs);
+    let mut progress = Progress::new(args.runs);
     let pool = Pool {
-        jobs: request.jobs,
+        jobs: pool::jobs(args.jobs),
         stop: interrupted,
     };
-    let seeds = (0..request.runs).map(|index| request.seed.wrapping_add(index));
+    let seeds = (0..args.runs).map(|index| args.seed.wrapping_add(index));
     let judge = |seed| (seed, run_plan(&draw(seed)));
     pool.run(seeds, judge, |(seed, (verdict, coverage))| {
         if let Some(first) = verdict.broken.first() {
@@ -247,11 +232,11 @@ pub(super) fn report_file(text: &mut String, name: &str, broken: &[Broken]) -> E
 }
 
 /// Checks existing scenarios.
-fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
+fn check_files(args: &SwarmArgs, interrupted: &AtomicBool) -> Exit {
     let mut exit = Exit::Held;
     let mut text = String::new();
     let mut total = Coverage::default();
-    for wanted in select::select(&request.scenarios) {
+    for wanted in select::select(&args.scenarios) {
         if interrupted.load(Ordering::Relaxed) {
             return Exit::Interrupted;
         }
@@ -270,7 +255,7 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
             Err(problem) => exit = exit.merge(refuse(problem)),
         }
     }
-    exit = exit.merge(catalog::print(&text));
+    exit = exit.merge(print(&text));
     if !text.is_empty() {
         // Standard output holds only the results, for scripts.
         print_error(&total.to_string());

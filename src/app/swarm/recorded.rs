@@ -9,13 +9,13 @@ use strum::VariantArray;
 
 use super::exemption::Coverage;
 use super::fuzz::{self, Totals};
-use super::{Broken, Ending, Invariant, Request, Verdict, draw, judge_run, run_plan};
+use super::{Broken, Ending, Invariant, SwarmArgs, Verdict, draw, judge_run, run_plan};
 use crate::app::batch::journal::{self, Header, Journal, Kind};
-use crate::app::batch::pool::Pool;
+use crate::app::batch::pool::{self, Pool};
 use crate::app::batch::progress::Progress;
 use crate::app::batch::shard::Shard;
 use crate::app::batch::shards::Shards;
-use crate::app::{catalog, refuse, rendered};
+use crate::app::{print, refuse, rendered};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, input, print_error};
@@ -111,7 +111,7 @@ impl<'a> Finished<'a> {
             let broken = failures.get(&run).map_or(&[][..], Vec::as_slice);
             exit = exit.merge(fuzz::report_file(&mut text, &escaped(name), broken));
         }
-        exit = exit.merge(catalog::print(&text));
+        exit = exit.merge(print(&text));
         print_error(&self.totals.coverage.to_string());
         exit
     }
@@ -138,14 +138,14 @@ impl<'a> Finished<'a> {
         } else {
             Exit::Failed
         };
-        exit.merge(catalog::print(&text))
+        exit.merge(print(&text))
     }
 }
 
-pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Result<Exit, Exit> {
+pub(super) fn record(args: &SwarmArgs, file: &Path) -> Result<Exit, Exit> {
     let _frozen = input::freeze();
-    let (spec, sources) = specify(request).map_err(refuse)?;
-    let shard = part.unwrap_or(Shard::WHOLE);
+    let (spec, sources) = specify(args).map_err(refuse)?;
+    let shard = args.shards.shard.unwrap_or(Shard::WHOLE);
     let mut finished = Finished::new(&spec);
     let mut journal = Journal::open(file)?;
     let header = Header::new(Kind::Swarm, shard, &spec);
@@ -160,7 +160,7 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
         Some(source) => Record::new(run, judge_source(source)),
     };
     let pool = Pool {
-        jobs: request.jobs,
+        jobs: pool::jobs(args.jobs),
         stop: &stop,
     };
     let mut written = Ok(());
@@ -184,9 +184,9 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
         ));
         return Err(Exit::Interrupted);
     }
-    Ok(match part {
+    Ok(match args.shards.shard {
         Some(shard) => finished.report_shard(shard, file),
-        None => finished.report(request.output.as_deref(), &stop),
+        None => finished.report(args.output.as_deref(), &stop),
     })
 }
 
@@ -197,9 +197,9 @@ fn judge_source(source: &Source) -> (Verdict, Coverage) {
     }
 }
 
-/// The runs of a request, and the scenarios that it names, all of which must be valid.
-fn specify(request: &Request) -> Result<(Spec, Vec<Source>), String> {
-    let sources = select::select(&request.scenarios).into_iter();
+/// The runs of a swarm, and the scenarios that it names, all of which must be valid.
+fn specify(args: &SwarmArgs) -> Result<(Spec, Vec<Source>), String> {
+    let sources = select::select(&args.scenarios).into_iter();
     let sources = sources
         .collect::<Result<Vec<_>, _>>()
         .map_err(|it| it.to_string())?;
@@ -211,7 +211,7 @@ fn specify(request: &Request) -> Result<(Spec, Vec<Source>), String> {
         input::hash(scenario.files(), &mut inputs);
     }
     let (runs, seed) = match sources.len() {
-        0 => (request.runs, request.seed),
+        0 => (args.runs, args.seed),
         files => (files as u64, 0),
     };
     let spec = Spec {

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::SweepOptions;
+use super::SweepArgs;
 use super::plan::{Plan, Point, Run};
 use super::results::Results;
 use super::search::{Search, SearchState};
@@ -81,10 +81,10 @@ impl Runner {
 
     /// Opens the results file and loads its runs. Without `--results` or `--shard`, the file is in
     /// the state folder, if there is one.
-    pub(super) fn resume(&self, options: &SweepOptions) -> Result<Option<Journal>, Exit> {
+    pub(super) fn resume(&self, args: &SweepArgs) -> Result<Option<Journal>, Exit> {
         let plan = &self.subject.plan;
         let header = Header::new(Kind::Sweep, self.shard, &plan.spec);
-        let journal = match options.shards.file(&plan.spec.scenario) {
+        let journal = match args.shards.file(&plan.spec.scenario) {
             Some(file) => Some(Journal::open(&file)?),
             None => default_journal(&header)
                 .inspect_err(|error| {

@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::SweepOptions;
+use super::SweepArgs;
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{MEASURES, Outcome, Record, Verdict};
@@ -46,20 +46,20 @@ pub(super) struct Subject {
 
 impl Subject {
     /// The error is a complete message.
-    pub(super) fn new(options: &SweepOptions) -> Result<Self, String> {
+    pub(super) fn new(args: &SweepArgs) -> Result<Self, String> {
         let plan = Plan::new(Spec {
-            vary: options.vary.clone(),
-            find: options.find.clone(),
-            seeds: options.seeds,
+            vary: args.vary.clone(),
+            find: args.find.clone(),
+            seeds: args.seeds,
             ..Spec::default()
         })?;
         let frozen = input::freeze();
         let overrides = Overrides {
-            seed: options.seed,
-            set: [options.set.clone(), options.cluster.overrides()].concat(),
+            seed: args.seed,
+            set: [args.set.clone(), args.cluster.overrides()].concat(),
             ..Overrides::default()
         };
-        let base = options.cluster.open(&options.scenario, &overrides)?;
+        let base = args.cluster.open(&args.scenario, &overrides)?;
         let mut subject = Self {
             plan,
             base,
@@ -72,8 +72,8 @@ impl Subject {
             print_error(&note.rendered);
         }
         subject.refuse_secrets()?;
-        let is_moved = !options.cluster.is_as_written();
-        let mut metrics = options.metrics.clone();
+        let is_moved = !args.cluster.is_as_written();
+        let mut metrics = args.metrics.clone();
         if is_moved && metrics.is_empty() {
             metrics = HARM.map(str::to_owned).to_vec();
         }
@@ -84,7 +84,7 @@ impl Subject {
                 "note: `held` checks only these expectations: {names}"
             ));
         }
-        if is_moved && options.seeds > 1 {
+        if is_moved && args.seeds > 1 {
             print_error(
                 "note: all seeds have the same targets, whereas `run --seed` can choose others. To \
                  repeat a run, use the scenario that `kdrill show` prints with this sweep's --on, \

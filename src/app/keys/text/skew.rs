@@ -1,7 +1,7 @@
 //! The skew tables in the text output of `kdrill keys`: records per partition, the hottest keys,
 //! and the keys that move when the topic grows.
 
-use crate::app::keys::Request;
+use crate::app::keys::KeysArgs;
 use crate::app::keys::show::{fit, percent, width};
 use crate::app::keys::tally::{Amount, Spread, Tally};
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
@@ -35,7 +35,7 @@ struct Column {
 /// Appends the tables.
 pub(super) fn write(
     text: &mut String,
-    request: &Request,
+    args: &KeysArgs,
     tally: &Tally,
     families: &[Family],
     ink: Ink,
@@ -59,8 +59,8 @@ pub(super) fn write(
     };
     text.push('\n');
     table.heading(text, "records");
-    if request.partitions as usize <= PARTITIONS_LISTED_MAX {
-        for partition in 0..request.partitions {
+    if args.partitions as usize <= PARTITIONS_LISTED_MAX {
+        for partition in 0..args.partitions {
             table.partition(text, partition);
         }
     }

@@ -32,12 +32,12 @@ impl<'a> Recorder<'a> {
 
     /// Stores the run's attempt if its debrief is new.
     pub(super) fn follow(&mut self, run: &Run) {
-        let review = run.model.view().shift.review.as_ref();
-        // A review outlives a restart, so it does not show that this attempt is decided.
+        let debrief = run.model.view().shift.review.as_ref();
+        // A debrief outlives a restart, so it does not show that this attempt is decided.
         let is_decided = run.model.rehearsing == Rehearsing::Decided;
-        if let Some(review) = review.filter(|_| is_decided && !self.was_decided) {
-            let _repeated_on_exit = recording::attempt::save(&run.session, review, self.arguments);
-            self.add_to_history(review);
+        if let Some(debrief) = debrief.filter(|_| is_decided && !self.was_decided) {
+            let _repeated_on_exit = recording::attempt::save(&run.session, debrief, self.arguments);
+            self.add_to_history(debrief);
             self.is_stored = true;
         }
         self.was_decided = is_decided;
@@ -45,21 +45,21 @@ impl<'a> Recorder<'a> {
 
     /// Saves the script again, because later input can show that a value is secret, and prints the
     /// messages.
-    pub(super) fn finish(mut self, run: &Run, review: &Debrief) {
-        let saved = recording::attempt::save(&run.session, review, self.arguments);
+    pub(super) fn finish(mut self, run: &Run, debrief: &Debrief) {
+        let saved = recording::attempt::save(&run.session, debrief, self.arguments);
         if !self.is_stored {
-            self.add_to_history(review);
+            self.add_to_history(debrief);
         }
         for message in saved.iter().chain(&self.messages) {
             print_error(message);
         }
     }
 
-    fn add_to_history(&mut self, review: &Debrief) {
-        let Some(file) = attempts::file().filter(|_| review.is_scored) else {
+    fn add_to_history(&mut self, debrief: &Debrief) {
+        let Some(file) = attempts::file().filter(|_| debrief.is_scored) else {
             return;
         };
-        let attempt = Attempt::of(review, self.twist);
+        let attempt = Attempt::of(debrief, self.twist);
         let mut report = |message: &str| self.messages.push(message.to_owned());
         report(&attempts::compared(&attempt, &attempts::read(&file)));
         if let Err(error) = attempts::remember(&file, &attempt, &mut report) {

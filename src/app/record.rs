@@ -1,19 +1,18 @@
-//! The arguments of `kdrill record`, which renders a run as an asciicast or GIF, and their
-//! conversion to a request.
+//! `kdrill record`: opens a run, and renders it as an asciicast or GIF.
 
 use std::path::PathBuf;
 
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, ValueEnum};
+use clap::Args;
 
-use super::shot::{ScaleOption, size};
-use crate::app::options::monitor::MonitorOptions;
-use crate::app::options::screen::LooksArgs;
-use crate::app::placement::ClusterOptions;
-use crate::app::recording::attempt::Attempt;
-use crate::app::recording::fix::Wanted;
-use crate::app::recording::{self, Asciicast, Options, Request, Script};
-use crate::app::refuse;
+use super::options::image::{ScaleOption, size};
+use super::options::monitor::MonitorOptions;
+use super::options::screen::AppearanceOptions;
+use super::options::{Defaulted, DefaultedParser};
+use super::placement::ClusterOptions;
+use super::recording::attempt::Attempt;
+use super::recording::fix::Wanted;
+use super::recording::{self, Asciicast, Options, Request, Script};
+use super::refuse;
 use crate::command::units::duration;
 use crate::os::output::has_extension;
 use crate::os::{Exit, check_extension, protect_inputs};
@@ -21,8 +20,8 @@ use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pace::Speed;
 
-/// Options of `kdrill record`.
-#[derive(Clone, Debug, Args)]
+/// Render a run as an asciinema recording or a GIF.
+#[derive(Args)]
 #[command(after_help = "A key script has one action per line:\n  \
  at 12s press space          when the simulated clock shows 12 s\n  \
  type \":broker kill 2\"      one character per frame\n  \
@@ -30,53 +29,46 @@ use crate::tui::state::pace::Speed;
  …\n  \
  say \"The pool is full.\"     a caption\n  \
  wait 2s                     seconds of the recording")]
-pub struct RecordArgs {
+pub(crate) struct RecordArgs {
     /// Scenario file or built-in name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
-    pub scenario: PathBuf,
+    scenario: PathBuf,
     /// Terminal size in columns and rows.
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
-    pub size: (u16, u16),
+    size: (u16, u16),
     /// Frames per second. Unless this is given, a GIF may use fewer to limit its size.
-    #[arg(long, value_name = "N", default_value_t = recording::FPS,
-          value_parser = clap::value_parser!(u32).range(5..=60))]
-    pub fps: u32,
+    #[arg(long, value_name = "N", default_value = "15",
+          value_parser = DefaultedParser(clap::value_parser!(u32).range(5..=60)))]
+    fps: Defaulted<u32>,
     /// Simulated seconds per recorded second, rounded to a power of two from 1/16 to 64.
     #[arg(long, value_name = "FACTOR", default_value = "1", value_parser = speed)]
-    pub speed: f64,
+    speed: f64,
     /// Simulated time of the first frame.
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = duration)]
-    pub from: SimSpan,
+    from: SimSpan,
     /// Simulated time of the last frame; the end of the run by default.
     #[arg(long, value_name = "TIME", value_parser = duration)]
-    pub to: Option<SimSpan>,
+    to: Option<SimSpan>,
     /// Play the key script in FILE.
     #[arg(long, value_name = "FILE")]
-    pub keys: Option<PathBuf>,
+    keys: Option<PathBuf>,
     /// Type the commands of a saved run at their original times.
     #[arg(long, value_name = "FILE")]
-    pub follow_journal: Option<PathBuf>,
+    follow_journal: Option<PathBuf>,
     /// Override the random seed.
     #[arg(long, value_name = "N")]
-    pub seed: Option<u64>,
+    seed: Option<u64>,
     /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
-    pub set: Vec<String>,
-    /// Appearance options.
+    set: Vec<String>,
     #[command(flatten)]
-    pub looks: LooksArgs,
+    appearance: AppearanceOptions,
     /// Asciicast format version.
-    #[arg(long, value_name = "VERSION", value_enum, default_value_t)]
-    pub asciicast: AsciicastName,
+    #[arg(long, value_name = "VERSION", default_value = "v2")]
+    asciicast: Defaulted<Asciicast>,
     /// Write the output to FILE atomically; a name ending in .gif selects an animated GIF.
     #[arg(short, long, value_name = "FILE")]
-    pub output: Option<PathBuf>,
-}
-
-#[derive(Args)]
-pub(super) struct Record {
-    #[command(flatten)]
-    args: RecordArgs,
+    output: Option<PathBuf>,
     #[command(flatten)]
     monitor: MonitorOptions,
     #[command(flatten)]
@@ -103,31 +95,29 @@ pub(super) struct Record {
     script: Option<PathBuf>,
 }
 
-impl Record {
-    pub(super) fn run(self, matches: &ArgMatches) -> Result<Exit, Exit> {
-        let args = self.args;
+impl RecordArgs {
+    pub(crate) fn run(self) -> Result<Exit, Exit> {
         protect_inputs(
-            args.output.as_deref(),
-            args.keys
+            self.output.as_deref(),
+            self.keys
                 .iter()
-                .chain(&args.looks.config)
+                .chain(&self.appearance.config)
                 .chain(&self.script)
                 .chain(&self.cluster.on),
         )?;
-        let is_given = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
-        let named = args.output.as_deref().filter(|_| !is_given("asciicast"));
+        let named = self.output.as_deref().filter(|_| !self.asciicast.is_given);
         // An asciicast is a sequence of JSON lines.
         check_extension(named, &["gif", "cast", "json", "jsonl"])?;
-        let script = args
+        let script = self
             .keys
             .as_deref()
             .map_or(Ok(Script::default()), Script::read)
             .map_err(refuse)?;
-        let is_gif = args
+        let is_gif = self
             .output
             .as_ref()
             .is_some_and(|it| has_extension(it, "gif"));
-        let scale = self.scale.check(is_gif, args.size)?;
+        let scale = self.scale.check(is_gif, self.size)?;
         let fix = self
             .fix
             .as_deref()
@@ -135,26 +125,23 @@ impl Record {
             .transpose()
             .map_err(refuse)?;
         let request = Request {
-            settings: args.looks.settings()?,
-            journal: args.follow_journal,
-            scenario: args.scenario,
+            settings: self.appearance.settings()?,
+            journal: self.follow_journal,
+            scenario: self.scenario,
             overrides: Overrides {
-                seed: args.seed,
+                seed: self.seed,
                 until: None,
-                set: [args.set, self.monitor.overrides(), self.cluster.overrides()].concat(),
+                set: [self.set, self.monitor.overrides(), self.cluster.overrides()].concat(),
                 vary: None,
             },
-            size: args.size,
-            fps: args.fps,
-            speed: Speed::nearest(args.speed),
-            from: args.from,
-            to: args.to,
+            size: self.size,
+            fps: self.fps.value,
+            speed: Speed::nearest(self.speed),
+            from: self.from,
+            to: self.to,
             script,
-            format: match args.asciicast {
-                AsciicastName::V2 => Asciicast::V2,
-                AsciicastName::V3 => Asciicast::V3,
-            },
-            output: args.output,
+            format: self.asciicast.value,
+            output: self.output,
         };
         let options = Options {
             is_auto: self.auto || fix.is_some(),
@@ -163,20 +150,10 @@ impl Record {
             shows_keys: self.show_keys,
             attempt: self.script.map(|script| Attempt { script }),
             cluster: self.cluster,
-            keeps_fps: is_given("fps"),
+            keeps_fps: self.fps.is_given,
         };
         recording::execute(&request, &options)
     }
-}
-
-/// A version of asciinema's file format.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum AsciicastName {
-    /// Supported by all players.
-    #[default]
-    V2,
-    /// Requires asciinema 3.0 or later.
-    V3,
 }
 
 /// Parses a recording speed: above 0 and at most 64.
@@ -191,14 +168,24 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+    use crate::app::options::parse;
+
     #[test]
     fn record_rejects_max_speed_and_zero_fps() {
-        let parse = |words: &[&str]| {
-            let words = ["kdrill", "record", "full-buffer"].iter().chain(words);
-            crate::cli::command().try_get_matches_from(words).is_ok()
+        let is_valid = |words: &[&str]| parse::<RecordArgs>(words).is_ok();
+        assert!(is_valid(&["a", "--speed", "4", "--fps", "30"]));
+        assert!(!is_valid(&["a", "--speed", "max"]));
+        assert!(!is_valid(&["a", "--fps", "0"]));
+    }
+
+    #[test]
+    fn the_default_frame_rate_is_that_of_a_saved_session_and_differs_from_a_given_one() {
+        let fps = |words: &[&str]| {
+            let fps = parse::<RecordArgs>(words).unwrap().fps;
+            (fps.value, fps.is_given)
         };
-        assert!(parse(&["--speed", "4", "--fps", "30"]));
-        assert!(!parse(&["--speed", "max"]));
-        assert!(!parse(&["--fps", "0"]));
+        assert_eq!(fps(&["a"]), (recording::FPS, false));
+        assert_eq!(fps(&["a", "--fps", "15"]), (15, true));
     }
 }

@@ -3,11 +3,11 @@
 
 use std::process::ExitCode;
 
-use super::{learn, rehearse};
 use crate::app::attempts::{self, Attempt};
 use crate::app::dashboard::{self, Extras, has_terminal};
 use crate::app::learn::Course;
-use crate::app::options::screen::ScreenArgs;
+use crate::app::options::screen::ScreenOptions;
+use crate::app::{learn, rehearse};
 use crate::os::{Exit, Paint};
 use crate::report::Report;
 use crate::report::serve::Exporter;
@@ -21,7 +21,7 @@ use crate::tui::state::lesson::Progress;
 /// `arguments` select `start`.
 pub(super) fn show(
     mut start: Start,
-    screen: &ScreenArgs,
+    screen: &ScreenOptions,
     exporter: Option<&Exporter>,
     set: Vec<String>,
     arguments: Option<&str>,

@@ -4,13 +4,12 @@
 use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 
-use super::Request;
-use crate::app::headless::options::OutputArgs;
+use super::RunArgs;
 use crate::app::{refuse, unwritten, unwritten_to};
 use crate::insight::observation::events::message::count;
 use crate::logs::export::Export;
 use crate::os::output::Stream;
-use crate::os::{Exit, print_error};
+use crate::os::{Exit, open_output, print_error};
 use crate::report::Format;
 use crate::report::backfill::Backfill;
 use crate::report::serve::Exporter;
@@ -29,10 +28,9 @@ pub(super) struct Outputs<'a> {
 
 impl<'a> Outputs<'a> {
     /// Opens the outputs before the run, so that a bad path or address fails at once.
-    pub(super) fn open(request: &'a Request) -> Result<Self, Exit> {
-        let args = &request.outputs;
+    pub(super) fn open(args: &'a RunArgs) -> Result<Self, Exit> {
         let trace = match args.trace.as_deref() {
-            Some(path) => Some((path, open_trace(path, request)?)),
+            Some(path) => Some((path, open_trace(path, args)?)),
             None => None,
         };
         let exporter = args.serve_metrics.map(Exporter::bind).transpose();
@@ -40,7 +38,7 @@ impl<'a> Outputs<'a> {
         if let Some(exporter) = &exporter {
             print_error(&format!("serving metrics at {}", exporter.url()));
         }
-        let backfill = (request.format == Format::Openmetrics).then(Backfill::default);
+        let backfill = (args.format() == Format::Openmetrics).then(Backfill::default);
         Ok(Self {
             exporter,
             logs: None,
@@ -123,13 +121,7 @@ impl<'a> Outputs<'a> {
     }
 }
 
-/// Whether the trace goes to standard output, where it replaces the report.
-pub(super) fn prints_trace(args: &OutputArgs) -> bool {
-    args.trace.as_deref() == Some(Path::new("-"))
-}
-
-fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>, Exit> {
-    let args = &request.outputs;
+fn open_trace(path: &Path, args: &RunArgs) -> Result<Trace<BufWriter<Stream>>, Exit> {
     let from = args
         .trace_from
         .map_or(SimTime::ZERO, |from| SimTime::ZERO + from);
@@ -144,16 +136,16 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
             .or_else(|_new| std::path::absolute(path))
             .ok()
     };
-    let mut others = request
+    let mut others = args
         .output
         .iter()
-        .chain(request.scenarios.iter().filter(|it| *it != Path::new("-")));
+        .chain(args.scenarios.iter().filter(|it| *it != Path::new("-")));
     if others.any(|other| place(other) == place(path)) {
         return Err(refuse(
             "error: --trace would overwrite the report or a scenario: choose another file",
         ));
     }
-    let destination = super::open_output(Some(path), [])?;
+    let destination = open_output(Some(path), [])?;
     let filter = Filter {
         kinds: args.trace_kind.clone(),
         entities: args.trace_entity.clone(),

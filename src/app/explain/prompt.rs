@@ -1,4 +1,4 @@
-//! Runs `kdrill explain`, and on a terminal opens the scenario that the user then chooses.
+//! After an explanation on a terminal, waits for a key and opens the scenario that it chooses.
 
 use std::io;
 use std::process::ExitCode;
@@ -9,10 +9,10 @@ use std::time::Duration;
 use crossterm::event::{self, Event, KeyCode};
 use crossterm::terminal;
 
+use super::offer::Offer;
 use crate::app::dashboard::{self, Extras, has_terminal};
-use crate::app::explain::ExplainOptions;
-use crate::app::options::screen::ScreenArgs;
-use crate::app::{catalog, refuse};
+use crate::app::options::screen::ScreenOptions;
+use crate::app::{print, refuse};
 use crate::os::Exit;
 use crate::os::progress::loading;
 use crate::tui::frontend::event_loop::Cue;
@@ -20,14 +20,14 @@ use crate::tui::frontend::event_loop::Cue;
 /// How long a key is awaited. It ends the wait on a terminal that nobody watches.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-pub(super) fn run(options: &ExplainOptions) -> Result<ExitCode, Exit> {
-    let (exit, offer) = options.run()?;
-    let screen = ScreenArgs::default();
+/// `exit` is the result if the user opens nothing.
+pub(super) fn choose(offer: Option<Offer>, exit: Exit) -> Result<ExitCode, Exit> {
+    let screen = ScreenOptions::default();
     let is_attended = has_terminal() && std::env::var_os("CI").is_none() && is_typed_command();
     let Some(offer) = offer.filter(|_| is_attended && !screen.is_plain()) else {
         return Ok(exit.into());
     };
-    let _printed = catalog::print(&offer.prompt());
+    let _printed = print(&offer.prompt());
     let key = terminal::enable_raw_mode().and_then(|()| read_key());
     let _restored = terminal::disable_raw_mode();
     let Some(run) = key.ok().flatten().and_then(|it| offer.run_of(it)) else {
@@ -39,7 +39,7 @@ pub(super) fn run(options: &ExplainOptions) -> Result<ExitCode, Exit> {
     })
     .ok_or(Exit::Interrupted)?
     .ok_or_else(|| refuse(format!("error: cannot open `kdrill {run}`")))?;
-    let _printed = catalog::print(&opening.details);
+    let _printed = print(&opening.details);
     let extras = Extras {
         cue: Some(Cue {
             at: opening.at,

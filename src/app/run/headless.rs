@@ -4,21 +4,19 @@
 //! The [`Session`] advances in slices so that Ctrl+C takes effect promptly. The report is written
 //! atomically; errors, notes and progress go to standard error.
 
-mod metrics;
-pub(crate) mod options;
-mod outputs;
-mod pace;
-
 use std::io::Write;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{refuse, rendered, sweep, unwritten};
-use crate::app::headless::options::{OutputArgs, RunOptions};
+use super::outputs::Outputs;
+use super::pace::Pace;
+use super::{RunArgs, metrics};
 use crate::app::placement::{Placed, Skipped};
+use crate::app::{refuse, rendered, sweep, unwritten};
 use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge;
+use crate::os::progress::{ProgressLine, interrupt_flag, loading, supervise, termination_flag};
+use crate::os::{Exit, interrupt, open_output, print_error, protect_inputs};
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
 use crate::report::{Format, Outcome, Presentation, Report, Verbosity, text_so_far};
@@ -27,15 +25,8 @@ use crate::session::replay::Budget;
 use crate::session::replay::findings::Findings;
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
-
-use crate::os::{Exit, interrupt, open_output, print_error, protect_inputs};
-
-use crate::os::progress::{ProgressLine, interrupt_flag, loading, supervise, termination_flag};
-use crate::scenario::select::select;
-use outputs::Outputs;
-use pace::Pace;
 
 /// The approximate number of engine events between two checks for Ctrl+C.
 const EVENTS_PER_SLICE: u64 = 100_000;
@@ -46,52 +37,22 @@ const SLICE: SimSpan = SimSpan::from_seconds(10);
 type Preview<'a> = &'a mut dyn FnMut(&Session, &RunSummary);
 type Selected = Vec<Result<Placed, select::NothingThere>>;
 
-/// The scenarios and options of a headless run.
-#[derive(Clone, Debug, Default)]
-pub struct Request {
-    /// Files, folders, and names of the embedded library.
-    pub scenarios: Vec<PathBuf>,
-    /// A seed that overrides the scenario's (`--seed`).
-    pub seed: Option<u64>,
-    /// The simulated time at which to stop (`--until`).
-    pub until: Option<SimSpan>,
-    /// `path=value` overrides (`--set`).
-    pub set: Vec<String>,
-    /// Metrics to sample in addition to the default ones (`--metric`).
-    pub metrics: Vec<String>,
-    /// The format of the report.
-    pub format: Format,
-    /// The report's file; `None` is standard output.
-    pub output: Option<PathBuf>,
-    /// The trace and the metrics endpoint.
-    pub outputs: OutputArgs,
-    /// Simulated seconds per real second while metrics are served (`--speed`); `None` is 1.
-    pub speed: Option<f64>,
-}
-
-impl Request {
-    /// The time of `--until`.
-    fn stop(&self) -> SimTime {
-        SimTime::limit(self.until)
-    }
-}
-
 /// Runs the requested scenarios and writes the report.
-pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, Exit> {
-    check_outputs(request, options)?;
-    let (scenarios, skipped) = scenarios(request, options).map_err(refuse)?;
-    let interrupted = listen_for_signals(&request.outputs, options);
-    let destination = open_output(request.output.as_deref(), &request.scenarios)?;
-    let mut outputs = Outputs::open(request)?;
+pub(super) fn execute(args: &RunArgs) -> Result<Exit, Exit> {
+    check_outputs(args)?;
+    let (scenarios, skipped) = scenarios(args).map_err(refuse)?;
+    let interrupted = listen_for_signals(args);
+    let destination = open_output(args.output.as_deref(), &args.scenarios)?;
+    let mut outputs = Outputs::open(args)?;
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();
 
-    let verbosity = options.verbosity().unwrap_or(Verbosity::of(&destination));
+    let verbosity = args.verbosity().unwrap_or(Verbosity::of(&destination));
     let presentation = Presentation {
         verbosity,
-        style: options.style,
+        style: args.screen.report_style(args.output.is_none()),
     };
-    let is_watched = destination.is_terminal() && request.format == Format::Text;
+    let is_watched = destination.is_terminal() && args.format() == Format::Text;
     let mut printed = 0;
     for wanted in scenarios {
         let mut preview = |session: &Session, summary: &RunSummary| {
@@ -102,15 +63,8 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
         };
         let preview: Option<Preview<'_>> = is_watched.then_some(&mut preview);
         let outcome = match wanted {
-            Ok(placed) => one(
-                placed,
-                request,
-                options,
-                &mut outputs,
-                &interrupted,
-                preview,
-            )
-            .map_err(|stopped| exit.merge(stopped))?,
+            Ok(placed) => one(placed, args, &mut outputs, &interrupted, preview)
+                .map_err(|stopped| exit.merge(stopped))?,
             Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
         exit = exit.merge(match &outcome {
@@ -121,14 +75,14 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     }
     for Skipped { scenario, reason } in skipped {
         print_error(&format!("skipped: {reason}"));
-        if matches!(request.format, Format::Json | Format::Junit) {
+        if matches!(args.format(), Format::Json | Format::Junit) {
             outcomes.push(Outcome::Skipped { scenario, reason });
         }
     }
     let nothing_ran = !outcomes
         .iter()
         .any(|outcome| matches!(outcome, Outcome::Ran(_)));
-    if nothing_ran && request.format == Format::Text {
+    if nothing_ran && args.format() == Format::Text {
         // The errors have already been printed.
         return Err(exit.merge(Exit::Usage));
     }
@@ -136,14 +90,14 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
     if !nothing_ran && let Err(unwritten) = outputs.commit() {
         exit = exit.merge(unwritten);
     }
-    if request.output.is_none() && outputs::prints_trace(&request.outputs) {
+    if args.output.is_none() && args.prints_trace() {
         return Ok(exit);
     }
-    let render = || crate::report::render(&outcomes, request.format, presentation);
+    let render = || crate::report::render(&outcomes, args.format(), presentation);
     let text = backfill.map_or_else(render, Backfill::text);
     let written = destination.write(&text[printed..]);
     written.map_err(|error| exit.merge(unwritten(error)))?;
-    if let (Some(path), Format::Junit, Exit::Failed) = (&request.output, request.format, exit) {
+    if let (Some(path), Format::Junit, Exit::Failed) = (&args.output, args.format(), exit) {
         // A CI job's log would otherwise show only the exit code.
         let path = escaped(&path.to_string_lossy());
         print_error(&format!("note: the check failed; the report is in {path}"));
@@ -152,12 +106,12 @@ pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, E
 }
 
 /// Refuses the outputs of a single run if there are several.
-fn check_outputs(request: &Request, options: &RunOptions) -> Result<(), Exit> {
-    if options.logs.is_some() && select::is_several(&request.scenarios) {
+fn check_outputs(args: &RunArgs) -> Result<(), Exit> {
+    if args.logs.is_some() && select::is_several(&args.scenarios) {
         return Err(refuse("error: --logs takes one scenario"));
     }
-    let has_files = options.logs.is_some() || request.outputs.trace.is_some();
-    if options.seeds.is_some() && (has_files || request.format.shows_series()) {
+    let has_files = args.logs.is_some() || args.trace.is_some();
+    if args.seeds.is_some() && (has_files || args.format().shows_series()) {
         return Err(refuse(
             "error: a trace, logs and metric samples describe one run, so they cannot be used \
              with --seeds\n\nchoose the run with --seed",
@@ -167,29 +121,21 @@ fn check_outputs(request: &Request, options: &RunOptions) -> Result<(), Exit> {
 }
 
 /// The scenarios that the arguments name, and those that do not apply to the chosen cluster.
-fn scenarios(request: &Request, options: &RunOptions) -> Result<(Selected, Vec<Skipped>), String> {
-    let selected = select(&request.scenarios);
-    if options.cluster.is_as_written() {
+fn scenarios(args: &RunArgs) -> Result<(Selected, Vec<Skipped>), String> {
+    let selected = select::select(&args.scenarios);
+    if args.cluster.is_as_written() {
         let placed = selected.into_iter().map(|it| it.map(Placed::from));
         return Ok((placed.collect(), Vec::new()));
     }
     let sources: Result<_, _> = selected.into_iter().collect();
     let sources = sources.map_err(|nothing| nothing.to_string())?;
-    let (moved, skipped) = options.cluster.apply_all(sources, &overrides(request))?;
+    let (moved, skipped) = args.cluster.apply_all(sources, &args.overrides())?;
     Ok((moved.into_iter().map(Ok).collect(), skipped))
 }
 
-fn overrides(request: &Request) -> Overrides {
-    Overrides {
-        seed: request.seed,
-        set: request.set.clone(),
-        ..Overrides::default()
-    }
-}
-
 /// A flag that Ctrl+C sets, and SIGTERM if there is a server to stop or partial output to remove.
-fn listen_for_signals(outputs: &OutputArgs, options: &RunOptions) -> Arc<AtomicBool> {
-    if outputs.serve_metrics.is_some() || outputs.trace.is_some() || options.logs.is_some() {
+fn listen_for_signals(args: &RunArgs) -> Arc<AtomicBool> {
+    if args.serve_metrics.is_some() || args.trace.is_some() || args.logs.is_some() {
         return termination_flag();
     }
     interrupt_flag()
@@ -204,22 +150,21 @@ fn unloadable(scenario: String, problem: String) -> Outcome {
 /// Runs one scenario. After an error, no further scenario runs and no report is written.
 fn one(
     placed: Placed,
-    request: &Request,
-    options: &RunOptions,
+    args: &RunArgs,
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
     preview: Option<Preview<'_>>,
 ) -> Result<Outcome, Exit> {
     let name = select::shown(&placed.source);
-    let overrides = overrides(request);
+    let overrides = args.overrides();
 
-    let until = request.until;
+    let until = args.until;
     let load = move || placed.open_until(overrides, until);
     let loaded = loading(&name, interrupted, load).ok_or(Exit::Interrupted)?;
     let inputs = loaded
         .as_ref()
         .map_or_else(Problems::files, |it| it.files().to_vec());
-    for output in [&request.output, &request.outputs.trace] {
+    for output in [&args.output, &args.trace] {
         protect_inputs(output.as_deref(), &inputs)?;
     }
     let scenario = match loaded {
@@ -229,20 +174,13 @@ fn one(
     for note in scenario.run_notes() {
         print_error(&note.rendered);
     }
-    let Some(count) = options.seeds else {
-        return report(
-            scenario,
-            &name,
-            (request, options),
-            outputs,
-            interrupted,
-            preview,
-        );
+    let Some(count) = args.seeds else {
+        return report(scenario, &name, args, outputs, interrupted, preview);
     };
 
-    let seeds = sweep::seeds::run(scenario.clone(), count, request.stop(), interrupted)?;
+    let seeds = sweep::seeds::run(scenario.clone(), count, args.stop(), interrupted)?;
     let mut reported = Err(Exit::Usage);
-    for seed in seeds.deciding(options.is_strict) {
+    for seed in seeds.deciding(args.is_strict) {
         let overrides = Overrides {
             seed: Some(seed),
             ..scenario.origin.overrides.clone()
@@ -251,14 +189,7 @@ fn one(
             Ok(scenario) => scenario,
             Err(problems) => return Ok(unloadable(name, rendered(&problems))),
         };
-        let mut outcome = report(
-            scenario,
-            &name,
-            (request, options),
-            outputs,
-            interrupted,
-            None,
-        )?;
+        let mut outcome = report(scenario, &name, args, outputs, interrupted, None)?;
         if let Outcome::Ran(report) = &mut outcome {
             report.add_seeds(seeds.clone());
             // A replay can dispel the caveats of one seed, and leave those of a later one.
@@ -275,32 +206,32 @@ fn one(
 fn report(
     scenario: Scenario,
     name: &str,
-    (request, options): (&Request, &RunOptions),
+    args: &RunArgs,
     outputs: &mut Outputs<'_>,
     interrupted: &Arc<AtomicBool>,
     preview: Option<Preview<'_>>,
 ) -> Result<Outcome, Exit> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
-    if let Err(problem) = prepare(&mut session, request) {
+    if let Err(problem) = prepare(&mut session, args) {
         return Ok(unloadable(name.to_owned(), problem));
     }
-    if let Some(folder) = &options.logs {
+    if let Some(folder) = &args.logs {
         outputs.begin_logs(folder, &session, session.scenario().files())?;
     }
 
     let progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
-    finish(&mut session, request, outputs, interrupted)?;
+    finish(&mut session, args, outputs, interrupted)?;
 
-    if request.format.shows_series() && !options.is_strict {
+    if args.format().shows_series() && !args.is_strict {
         return Ok(Outcome::Ran(Box::new(Report::untested(
             &session,
-            request.format,
+            args.format(),
         ))));
     }
 
-    let is_printed = request.output.is_some() || !outputs::prints_trace(&request.outputs);
-    let budget = if is_printed || options.is_strict {
-        options.replay_budget.unwrap_or_default()
+    let is_printed = args.output.is_some() || !args.prints_trace();
+    let budget = if is_printed || args.is_strict {
+        args.replay_budget.unwrap_or_default()
     } else {
         Budget::NONE
     };
@@ -315,11 +246,11 @@ fn report(
     }
 
     let _progress = supervise(&session.scenario().name, Some(Arc::clone(interrupted)));
-    let mut report = Report::tested(&session, &summary, budget, request.format);
-    if options.is_strict || options.seeds.is_some() {
-        report.begin_check(options.is_strict);
+    let mut report = Report::tested(&session, &summary, budget, args.format());
+    if args.is_strict || args.seeds.is_some() {
+        report.begin_check(args.is_strict);
     }
-    if !is_printed || request.format.shows_series() {
+    if !is_printed || args.format().shows_series() {
         report.strict_failures().for_each(|it| print_error(&it));
     }
     interrupt::check().map_err(|_interrupted| Exit::Interrupted)?;
@@ -327,27 +258,27 @@ fn report(
 }
 
 /// Checks `--trace-entity` and tracks each `--metric`. The error names what this run lacks.
-fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
-    for wanted in &request.outputs.trace_entity {
+fn prepare(session: &mut Session, args: &RunArgs) -> Result<(), String> {
+    for wanted in &args.trace_entity {
         entity::check(wanted, &session.scenario().config)
             .and_then(|()| entity::check_exact(wanted, session.simulation()))
             .map_err(|problem| format!("error: --trace-entity: {problem}"))?;
     }
-    metrics::ask(session, &request.metrics)
+    metrics::ask(session, &args.metrics)
 }
 
 /// Runs `session` to its end, or to `--until`, and settles the pending expectations.
 fn finish(
     session: &mut Session,
-    request: &Request,
+    args: &RunArgs,
     outputs: &mut Outputs<'_>,
     interrupted: &AtomicBool,
 ) -> Result<(), Exit> {
-    let mut pace = Pace::new(match request.outputs.serve_metrics {
-        Some(_) => request.speed.unwrap_or(1.0),
+    let mut pace = Pace::new(match args.serve_metrics {
+        Some(_) => args.screen.speed.unwrap_or(1.0),
         None => f64::INFINITY,
     });
-    let target = request.stop().min(session.end());
+    let target = args.stop().min(session.end());
     let mut progress = ProgressLine::new(&session.scenario().name, target);
     if let Some(backfill) = &mut outputs.backfill {
         backfill.begin(session);
@@ -369,7 +300,7 @@ fn finish(
             }
             return Ok(());
         }
-        if !outputs::prints_trace(&request.outputs) {
+        if !args.prints_trace() {
             progress.show(advance.reached);
         }
         if let Some(advice) = advice.take_if(|_| pace.is_behind(advance.reached)) {

@@ -1,0 +1,259 @@
+//! `kdrill shot`: runs a scenario to a given time, and writes one dashboard frame atomically.
+//!
+//! The frame depends only on the scenario, time, size and appearance options, never on the terminal
+//! or environment.
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::{Args, ValueEnum};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::options::image::{ScaleOption, size};
+use super::options::monitor::MonitorOptions;
+use super::options::screen::AppearanceOptions;
+use super::placement::ClusterOptions;
+use super::screenshot::{self, Background, Format};
+use super::{refuse, unwritten};
+use crate::command::units::{QuantityError, duration};
+use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
+use crate::os::{Exit, check_extension, open_output, protect_inputs};
+use crate::scenario::{Overrides, Scenario};
+use crate::session::{Memory, Session};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::Run;
+use crate::tui::state::model::Origin;
+use crate::tui::state::pace::Speed;
+use crate::tui::state::pane::Pane;
+use crate::tui::state::settings::Settings;
+use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::view::{View, named};
+
+/// Save a dashboard screenshot as SVG, PNG, ANSI or text.
+#[derive(Args)]
+#[command(after_help = "The file extension selects the format: .svg, .png, .ansi or .txt.")]
+pub(crate) struct ShotArgs {
+    /// Scenario file or built-in name; an existing path takes precedence.
+    #[arg(value_name = "SCENARIO")]
+    scenario: PathBuf,
+    /// Terminal size in columns and rows.
+    #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
+    size: (u16, u16),
+    /// Override the random seed.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Override a scenario value, such as producer.trips.config.linger.ms=20.
+    #[arg(long, value_name = "PATH=VALUE")]
+    set: Vec<String>,
+    #[command(flatten)]
+    appearance: AppearanceOptions,
+    /// Image background colour; by default the theme's, or dark.
+    #[arg(long, value_name = "NAME")]
+    background: Option<Background>,
+    /// Write the output to FILE atomically.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    #[command(flatten)]
+    cluster: ClusterOptions,
+    #[command(flatten)]
+    scale: ScaleOption,
+    /// Simulated time, such as 61s, or `key` for the scenario's key moment; the end of the run by
+    /// default.
+    #[arg(long, value_name = "TIME", value_parser = at, display_order = 0)]
+    at: Option<At>,
+    /// Expand one pane to full screen.
+    #[arg(long, value_name = "NAME", value_parser = pane(), display_order = 1)]
+    pane: Option<(Pane, Option<View>)>,
+    /// Output format; by default taken from the file extension, or txt without a file.
+    #[arg(long, value_name = "FORMAT", value_enum, display_order = 11)]
+    format: Option<Format>,
+}
+
+/// The value of `--at`.
+#[derive(Clone, Copy)]
+enum At {
+    Time(SimSpan),
+    KeyMoment,
+}
+
+fn at(text: &str) -> Result<At, QuantityError> {
+    match text {
+        "key" => Ok(At::KeyMoment),
+        time => duration(time).map(At::Time),
+    }
+}
+
+/// Parses the name of a pane, or of one view of a pane.
+fn pane() -> impl TypedValueParser<Value = (Pane, Option<View>)> {
+    let panes = Pane::value_variants()
+        .iter()
+        .filter_map(Pane::to_possible_value);
+    let views = [
+        PossibleValue::new("log").help("Each replica's log on one offset axis"),
+        PossibleValue::new("keys").help("The partitions that each key was written to"),
+        PossibleValue::new("logs").help("Logs of all processes"),
+    ];
+    PossibleValuesParser::new(panes.chain(views))
+        .try_map(|name| named::resolve(&name).ok_or("unknown pane"))
+}
+
+impl ShotArgs {
+    /// Runs the scenario up to the requested time and writes the frame.
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
+        let output = self.output.as_deref();
+        protect_inputs(output, &self.appearance.config)?;
+        check_extension(
+            output.filter(|_| self.format.is_none()),
+            &["svg", "png", "ansi", "txt"],
+        )?;
+        let format = self.format();
+        let scale = self.scale.check(format == Format::Png, self.size)?;
+        let mut settings = self.appearance.settings()?;
+        let background = self
+            .background
+            .or(Background::wanted_by(settings.theme))
+            .unwrap_or_default();
+        settings.is_on_light = background == Background::Light;
+
+        let overrides = Overrides {
+            seed: self.seed,
+            set: [
+                self.set.clone(),
+                self.monitor.overrides(),
+                self.cluster.overrides(),
+            ]
+            .concat(),
+            ..Overrides::default()
+        };
+        let scenario = self
+            .cluster
+            .open(&self.scenario, &overrides)
+            .map_err(refuse)?;
+        let interrupted = interrupt_flag();
+        let destination = open_output(output, scenario.files())?;
+        let mut run = start(scenario, settings);
+        self.lay_out(&mut run);
+        let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
+        self.advance(&mut run, &interrupted)?;
+
+        let mut buffer = Buffer::empty(self.lay_out(&mut run));
+        let _cursor = run.draw(&mut buffer);
+        if interrupted.load(Ordering::Relaxed) {
+            return Err(Exit::Interrupted);
+        }
+        let title = screenshot::title(&run.session.scenario().name, run.session.now());
+        let bytes = format.render(&buffer, &title, background, scale);
+        destination.write_bytes(&bytes).map_err(unwritten)?;
+        Ok(Exit::Held)
+    }
+
+    /// The output format: `--format`, or else the output file's extension, or else text.
+    fn format(&self) -> Format {
+        let named = || Format::from_str(self.output.as_ref()?.extension()?.to_str()?, true).ok();
+        self.format.or_else(named).unwrap_or(Format::Txt)
+    }
+
+    fn advance(&self, run: &mut Run, interrupted: &AtomicBool) -> Result<(), Exit> {
+        match self.at {
+            Some(At::Time(at)) => run.go_showing_progress(SimTime::ZERO + at, interrupted),
+            Some(At::KeyMoment) => {
+                run.session.play_unchanged_lesson()?;
+                go_to_key(run, interrupted)
+                    .map_err(|why| refuse(format!("error: {why}\n\ngive --at a time instead")))?;
+            }
+            None => {
+                run.session.play_unchanged_lesson()?;
+                run.go_showing_progress(run.session.end(), interrupted);
+            }
+        }
+        Ok(())
+    }
+
+    fn lay_out(&self, run: &mut Run) -> Rect {
+        if let Some((pane, view)) = self.pane {
+            let view = view.or((pane == Pane::Warnings).then_some(View::Standard));
+            run.send(PanesMsg::Maximize(pane, view));
+        }
+        let area = Rect::new(0, 0, self.size.0, self.size.1);
+        run.measure(area);
+        area
+    }
+}
+
+fn start(scenario: Scenario, settings: Settings) -> Run {
+    // Only a rehearsal's debrief needs snapshots of the past.
+    let memory = if scenario.is_rehearsal() {
+        Memory::Snapshots
+    } else {
+        Memory::ForwardsOnly
+    };
+    let session = Session::open(scenario, memory);
+    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    run.send(FrontEndMsg::UseDirectControls);
+    run
+}
+
+/// Advances to the key moment or, in a rehearsal without a key caption, to the first page.
+fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str> {
+    let has_key = run.session.narration().iter().any(|it| it.is_key);
+    if !has_key && run.session.rehearsal().is_none() {
+        let mut whole = run.clone();
+        whole.go_showing_progress(SimTime::NEVER, interrupted);
+        if !interrupted.load(Ordering::Relaxed) {
+            let key = whole
+                .session
+                .key_moment()
+                .ok_or("the run has no problem, and no [[narration]] with `key = true`")?;
+            run.send(PanesMsg::Problem(key));
+            run.go_showing_progress(key.at, interrupted);
+        }
+        return Ok(());
+    }
+
+    let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
+    while progress.continues(run.session.now(), interrupted) {
+        let session = &run.session;
+        if session.key_caption_time().is_some() {
+            // Another caption may have fired at the same sample.
+            let key = session.captions().find(|(_, caption)| caption.is_key);
+            if let Some((_, key)) = key
+                && session.caption() != Some(key)
+            {
+                run.send(FrontEndMsg::Caption(key.say.clone()));
+            }
+            return Ok(());
+        }
+        if !has_key && session.rehearsal().is_some_and(|it| !it.pages().is_empty()) {
+            return Ok(());
+        }
+        if session.end() <= session.now() {
+            return Err("the key moment does not occur in this run");
+        }
+        run.go_to(session.now() + session.scenario().config.sample);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::options::parse;
+
+    #[test]
+    fn the_file_extension_selects_the_format_unless_one_is_given() {
+        let format = |words: &[&str]| parse::<ShotArgs>(words).unwrap().format();
+        assert_eq!(format(&["a", "-o", "a.svg"]), Format::Svg);
+        assert_eq!(format(&["a", "-o", "a.PNG"]), Format::Png);
+        assert_eq!(format(&["a", "-o", "a.out"]), Format::Txt);
+        assert_eq!(
+            format(&["a", "-o", "a.svg", "--format", "ansi"]),
+            Format::Ansi
+        );
+        assert_eq!(format(&["a"]), Format::Txt);
+    }
+}
