@@ -1,5 +1,8 @@
 //! Encodes the difference between two dashboard frames as terminal output, for the asciicast files
 //! of `kdrill record`.
+//!
+//! ratatui finds the changed cells. Its `CrosstermBackend` does not write them, because that would
+//! turn the 16 basic colours into 256-colour codes, and drop all colours under `NO_COLOR`.
 
 use std::fmt::Write;
 

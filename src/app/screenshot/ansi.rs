@@ -1,5 +1,10 @@
 //! Renders a dashboard frame as text with ANSI colour sequences (ECMA-48 SGR), for screenshots and
 //! recordings.
+//!
+//! ratatui's `CrosstermBackend` cannot do this. It starts each row at an absolute position, so its
+//! output cannot be printed below a prompt. It writes the 16 basic colours as 256-colour codes,
+//! which defeats `--colors 16`. And it drops all colours if the process has `NO_COLOR`, whereas a
+//! file must not depend on the environment.
 
 use std::fmt::Write;
 
