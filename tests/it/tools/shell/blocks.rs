@@ -126,6 +126,6 @@ fn a_rehearsal_script_ends_at_a_block_that_it_spreads_over_lines() {
     let text = format!("at 40s if false; then\nat 40s {STOP}\nat 40s fi\n");
     let mut shell = Shell::new();
     let lines = script::parse(&text).unwrap();
-    let problem = kdrill::app::rehearse::play(&mut shell.0, &lines).unwrap_err();
+    let problem = shell.0.play(&lines).unwrap_err();
     assert_eq!((problem.line, shell.0.journal().len()), (1, 0));
 }
