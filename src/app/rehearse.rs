@@ -28,11 +28,9 @@ use crate::os::{Exit, open_output, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::debrief::page::Page;
-use crate::rehearsal::script::{ScriptLine, ScriptProblem};
 use crate::report::serve::Exporter;
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::{Overrides, Source, library, select};
-use crate::session::Session;
 use crate::tui::{Checklist, Run, Start};
 
 use recorder::Recorder;
@@ -435,9 +433,4 @@ fn publish(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
         Ok(()) => Exit::Held,
         Err(error) => unwritten(error),
     }
-}
-
-/// Plays a script until the rehearsal is won or lost, or the run is over.
-pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
-    session.play(lines)
 }

@@ -4,6 +4,7 @@ mod basics;
 mod checks;
 mod diff;
 mod first_scenario;
+mod formats;
 mod keys;
 mod plain;
 mod report_api;

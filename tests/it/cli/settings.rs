@@ -154,7 +154,8 @@ fn every_flag_is_in_the_help_the_manual_and_the_completions() {
         let page = fs::read_to_string(home.path().join(format!("kdrill-{name}.1")))
             .unwrap()
             .replace('\\', "");
-        for flag in command.get_arguments().filter_map(clap::Arg::get_long) {
+        let shown = command.get_arguments().filter(|it| !it.is_hide_set());
+        for flag in shown.filter_map(clap::Arg::get_long) {
             let completes = |line: &str| {
                 line.contains(&format!("subcommand {name}\""))
                     && line.contains(&format!("-l {flag} "))
