@@ -8,8 +8,9 @@ use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::Run;
-use kdrill::tui::state::model::{Detail, Origin};
+use kdrill::tui::state::front_end::Origin;
 use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::preset::Preset;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
@@ -87,7 +88,7 @@ fn frames(criterion: &mut Criterion, name: &str, mut run: Run) {
             ("producer", Detail::Dashboard, Preset::Producer),
             ("expanded", Detail::Expanded, Preset::Overview),
         ] {
-            run.model.detail = detail;
+            run.model.panes.detail = detail;
             run.model.settings.preset = preset;
             let id = BenchmarkId::new(name, format!("{width}x{height}"));
             group.bench_function(id, |bencher| {

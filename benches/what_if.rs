@@ -9,7 +9,7 @@ use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::tui::Run;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::model::Origin;
+use kdrill::tui::state::front_end::Origin;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::pace::Speed;
 use kdrill::tui::state::settings::Settings;
@@ -52,7 +52,7 @@ fn what_if() -> (Duration, Duration) {
         buffer.reset();
         run.draw(&mut buffer);
         longest = longest.max(frame.elapsed());
-        if run.model.seek.is_none() {
+        if run.model.playback.seek.is_none() {
             assert!(run.other.is_some() && run.session.is_over());
             return (start.elapsed(), longest);
         }

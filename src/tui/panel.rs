@@ -52,10 +52,10 @@ use ratatui::text::Line;
 
 use crate::tui::render::scene::{Content, Scene};
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::theme::Theme;
 
 /// A pane's content, read from the session and ready to draw.
@@ -171,7 +171,7 @@ pub(crate) fn list(lines: usize, visible: u16) -> Extent {
 impl Scene<'_> {
     /// The rows visible in `height` lines at the pane's scroll position.
     pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
-        let first = usize::from(self.model.scroll_of(pane, list(rows.len(), height)));
+        let first = usize::from(self.model.panes.scroll_of(pane, list(rows.len(), height)));
         &rows[first..rows.len().min(first + usize::from(height))]
     }
 }

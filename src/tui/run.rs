@@ -47,19 +47,17 @@ use crate::tui::keys::keymap::{self, Context};
 use crate::tui::render::scene::{Scene, ask_for_series};
 use crate::tui::render::{cue, draw};
 use crate::tui::state::dialog::Dialog;
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::model::{Layer, Model, Notice, Origin, RunFacts};
-use crate::tui::state::msg::{Advanced, Effect, Life, Msg, Sought, Trouble};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::parts::{CardMsg, FrontEndMsg, LessonMsg, RehearsalMsg, WhatIfMsg};
+use crate::tui::state::msg::{Advanced, Effect, Msg, Sought};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::pacing::Pacing;
+use crate::tui::state::playback::Life;
 use crate::tui::state::seek::{self, Target, Wait};
 use crate::tui::state::settings::{Settings, Switch};
-use crate::tui::state::update::end_card::CardMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::lesson::LessonMsg;
-use crate::tui::state::update::rehearsal::RehearsalMsg;
-use crate::tui::state::update::what_if::WhatIfMsg;
-use crate::tui::state::update::{Message, Task};
+use crate::tui::state::update::Task;
 
 /// The simulated time between checks for new series to sample, when advancing without drawing.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
@@ -97,23 +95,22 @@ pub struct Run {
 
 impl Run {
     /// Creates the initial dashboard state for a session.
-    pub fn new(mut session: Session, settings: Settings, speed: Speed, origin: Origin) -> Self {
-        let facts = RunFacts {
-            length: session.end().since(SimTime::ZERO),
-            producers: session.scenario().config.producers.len(),
-        };
+    pub fn new(session: Session, settings: Settings, speed: Speed, origin: Origin) -> Self {
+        Self::of(Model::new(&session, settings, speed, origin), session)
+    }
+
+    /// Opens a session with a new model.
+    pub(crate) fn of(model: Model, mut session: Session) -> Self {
         ask_for_series(&mut session);
         let mut run = Self {
-            model: Model::new(settings, facts, origin),
+            model,
             session,
             other: None,
             patience: Patience::default(),
             horizon: SimTime::NEVER,
         };
-        run.send(FrontEndMsg::Speed(speed));
         run.send(RehearsalMsg::Begin);
         run.open_view();
-        run.open_checklist();
         run.share_secrets();
         run
     }
@@ -125,9 +122,9 @@ impl Run {
     }
 
     /// Updates the model with a message that leads to no task.
-    pub(crate) fn send(&mut self, message: impl Into<Message>) {
-        let tasks = self.model.update(message.into(), &self.session);
-        assert!(tasks.is_empty(), "this message needs `Run::dispatch`");
+    pub(crate) fn send(&mut self, msg: impl Into<Msg>) {
+        let task = self.model.update(msg.into(), &self.session);
+        assert!(task.is_none(), "this message needs `Run::dispatch`");
     }
 
     /// Shows a notice until the next key.
@@ -152,12 +149,12 @@ impl Run {
 
     /// Whether the rehearsal has been won or lost.
     pub fn is_decided(&self) -> bool {
-        self.model.debrief.is_some() || self.session.verdict() != Verdict::UnderWay
+        self.model.rehearsal.debrief.is_some() || self.session.verdict() != Verdict::UnderWay
     }
 
     /// The rehearsal's review, for use on exit. An undecided rehearsal is given up first.
     pub fn debrief(&mut self) -> Option<Debrief> {
-        self.model.view().shift.review.clone().or_else(|| {
+        self.model.rehearsal.debrief.clone().or_else(|| {
             self.session.give_up();
             // An interruption leaves the comparison out.
             let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
@@ -168,12 +165,12 @@ impl Run {
 
     /// Whether the run is playing or seeking.
     pub fn is_moving(&self) -> bool {
-        self.model.life == Life::Going && self.model.pace.motion != Motion::Paused
+        self.model.playback.life == Life::Going && self.model.playback.pace.motion != Motion::Paused
     }
 
     /// Whether slow work is spread over frames, or was in the session that is being rendered.
     fn is_interactive(&self) -> bool {
-        self.patience == Patience::Frame || self.model.view().is_attended
+        self.patience == Patience::Frame || self.model.front_end.is_attended
     }
 
     /// Whether characters go into the prompt, a filter or a search.
@@ -189,31 +186,34 @@ impl Run {
     }
 
     /// Maps a key to an input in the current state.
-    pub fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
+    pub fn input_of(&self, key: &KeyEvent) -> Option<Msg> {
         // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
         let is_line_feed = self.model.layer == Layer::Prompt
             && *key == KeyEvent::new(KeyCode::Char('j'), KeyModifiers::CONTROL);
         self.model
             .dialog()
-            .and_then(|_| Dialog::meaning(key).map(InputMsg::Msg))
+            .and_then(|_| Dialog::meaning(key))
             .or_else(|| end_card::meaning(self, key))
             .or_else(|| learning::meaning(self, key))
             .or_else(|| keymap::input_of(self.context(), Some(&self.model), key))
-            .or(is_line_feed.then_some(Msg::Accept.into()))
+            .or(is_line_feed.then_some(Msg::Accept))
     }
 
     /// Applies an input and performs its effects on the session. Returns the effects that need the
     /// terminal or the user's files.
-    pub fn handle(&mut self, input: impl Into<InputMsg>, load: &Loader<'_>) -> Vec<Effect> {
+    pub fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
-        let was_going = self.model.life == Life::Going;
+        let was_going = self.model.playback.life == Life::Going;
         let was_replaying = self.model.is_replaying();
-        let mut effects = self.dispatch(Message::Input(input.into()), load);
+        let mut effects = Vec::new();
+        for task in self.model.receive(msg, &self.session) {
+            effects.extend(perform(self, load, task));
+        }
         let has_replayed = was_replaying || self.model.is_replaying();
         what_if::settle(self);
         end_card::settle(self);
         learning::settle(self);
-        if was_going && self.model.life == Life::Over {
+        if was_going && self.model.playback.life == Life::Over {
             effects.extend(self.dispatch(LessonMsg::Ended.into(), load));
             if !has_replayed && self.model.end_card().is_none() {
                 effects.extend(self.dispatch(CardMsg::Ended.into(), load));
@@ -222,47 +222,10 @@ impl Run {
         effects
     }
 
-    /// Updates the model, and performs the tasks that follow.
-    fn dispatch(&mut self, message: Message, load: &Loader<'_>) -> Vec<Effect> {
-        let mut effects = Vec::new();
-        for task in self.model.update(message, &self.session) {
-            let result = match task {
-                Task::Effect(effect) => {
-                    effects.extend(perform(self, load, effect));
-                    None
-                }
-                Task::RecordInspection => {
-                    let pane = self.model.focus.name();
-                    self.session.viewed(&format!("pane: {pane}"));
-                    None
-                }
-                Task::NextView => self.next_view().map(Message::from),
-                Task::OpenEvent(key) => self.event_sheet(key).map(Message::from),
-                Task::TryEdits => controls::try_edits(self, load).map(Message::from),
-                Task::AcceptOffer(index) => Some(what_if::accept(self, index).into()),
-                Task::Undo => Some(undo::last_change(self)),
-                Task::UndoWhatIf => Some(what_if::undo(self).into()),
-                Task::ListDifferences => Some(what_if::list_differences(self)),
-                Task::OpenEndCard => {
-                    end_card::open(self);
-                    None
-                }
-                Task::TrySuggestion => end_card::try_selected(self).map(Message::from),
-                Task::ReplayFromStart => {
-                    end_card::replay(self);
-                    None
-                }
-                Task::SkipToCaption => Some(skip::to_next_caption(self).into()),
-                Task::JudgePrediction => learning::judge(self),
-                Task::AssessGoals => learning::assess(self),
-                Task::ShowLessonHints => learning::hints(self).map(Message::from),
-                Task::NextChallenge => learning::next(self).map(Message::from),
-            };
-            if let Some(result) = result {
-                self.send(result);
-            }
-        }
-        effects
+    /// Updates the model, and performs the task that follows.
+    fn dispatch(&mut self, msg: Msg, load: &Loader<'_>) -> Option<Effect> {
+        let task = self.model.update(msg, &self.session)?;
+        perform(self, load, task)
     }
 
     /// The scene for drawing the current state.
@@ -304,64 +267,96 @@ impl Run {
     }
 }
 
-/// Performs an effect on the session and updates the model. Returns any effect for the front end.
-fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
-    let result = match effect {
-        Effect::Advance(elapsed) => advance(run, elapsed),
-        Effect::Step => {
-            let next = fork::next_at(run);
-            Msg::Advanced(move_session(run, |session| {
-                let _reached = session.advance_to(next, u64::MAX);
-            }))
-        }
-        Effect::StepBack => step_back(run),
-        Effect::Seek(target) => seek_target(run, target),
-        Effect::Save => {
-            let result = save::request(run, None);
-            run.send(result);
-            return None;
-        }
-        Effect::Fork => fork::split(run),
-        Effect::Flip => fork::flip(run),
-        Effect::Command(line) => {
-            run.session.attach_prompt();
-            let commands = run.session.journal().to_vec();
-            if run.model.is_at_console() {
-                run.enter(&line, load);
-            } else {
-                let result = prompt::execute(run, &line);
-                run.dispatch(result, load);
-                run.begin_watch();
-            }
-            if run.session.journal() != commands {
-                what_if::after_command(run);
-            }
-            rehearsing::conclude(run);
+/// Performs a task, and gives its result to the model. Returns any effect for the front end.
+fn perform(run: &mut Run, load: &Loader<'_>, task: Task) -> Option<Effect> {
+    let concludes = matches!(
+        task,
+        Task::Advance(_)
+            | Task::Step
+            | Task::StepBack
+            | Task::Seek(_)
+            | Task::Fork
+            | Task::Flip
+            | Task::Acknowledge
+            | Task::Hint
+            | Task::Complete(_)
+            | Task::Why(_)
+            | Task::Restart
+    );
+    let result = match task {
+        Task::Advance(elapsed) => advance(run, elapsed),
+        Task::Step => step(run),
+        Task::StepBack => step_back(run),
+        Task::Seek(target) => seek_target(run, target),
+        Task::Fork => fork::split(run),
+        Task::Flip => fork::flip(run),
+        Task::Acknowledge => rehearsing::command(&mut run.session, RehearsalCommand::Acknowledge),
+        Task::Hint => rehearsing::command(&mut run.session, RehearsalCommand::Hint),
+        Task::Complete(line) => Msg::Completed(complete::complete(run, &line)),
+        Task::Why(_) if run.model.is_secret(&run.session) => refused("hidden until the debrief"),
+        Task::Why(question) => match run.explain_selection() {
+            Some(sheet) => sheet.into(),
+            None => Msg::Explained(run.explain_pane(question)),
+        },
+        Task::Restart => restart(run, load),
+        Task::Effect(effect) => return Some(effect),
+        Task::Copy => return Some(copy(run)),
+        Task::Command(line) => {
+            run_command(run, &line, load);
             return Some(Effect::Remember(line));
         }
-        Effect::Acknowledge => rehearsing::command(&mut run.session, RehearsalCommand::Acknowledge),
-        Effect::Hint => rehearsing::command(&mut run.session, RehearsalCommand::Hint),
-        Effect::Complete(line) => Msg::Completed(complete::complete(run, &line)),
-        Effect::Why(_) if run.model.is_secret(&run.session) => refused("hidden until the debrief"),
-        Effect::Why(question) => {
-            if run.explain_selection().is_some() {
-                return None;
-            }
-            Msg::Explained(run.explain_pane(question))
+        Task::RecordInspection => {
+            let pane = run.model.panes.focus.name();
+            run.session.viewed(&format!("pane: {pane}"));
+            return None;
         }
-        Effect::Restart => restart(run, load),
-        Effect::Copy => return Some(copy(run)),
-        Effect::Quit
-        | Effect::ToPicker
-        | Effect::Suspend
-        | Effect::Clear
-        | Effect::Clipboard(_)
-        | Effect::Remember(_)
-        | Effect::Keep(_) => return Some(effect),
+        Task::Save => save::request(run, None),
+        Task::NextView => run.next_view()?.into(),
+        Task::OpenEvent(key) => run.event_sheet(key)?.into(),
+        Task::TryEdits => controls::try_edits(run, load)?.into(),
+        Task::AcceptOffer(index) => what_if::accept(run, index),
+        Task::Undo => undo::last_change(run),
+        Task::UndoWhatIf => what_if::undo(run),
+        Task::ListDifferences => what_if::list_differences(run),
+        Task::OpenEndCard => end_card::open(run),
+        Task::TrySuggestion => end_card::try_selected(run)?,
+        Task::ReplayFromStart => end_card::replay(run),
+        Task::SkipToCaption => skip::to_next_caption(run),
+        Task::JudgePrediction => learning::judge(run)?,
+        Task::AssessGoals => learning::assess(run)?,
+        Task::ShowLessonHints => learning::hints(run)?,
+        Task::NextChallenge => learning::next(run)?,
     };
     run.send(result);
-    rehearsing::conclude(run);
+    if concludes {
+        rehearsing::conclude(run);
+    }
     None
+}
+
+/// Runs a line as if it were typed at the prompt or the console.
+fn run_command(run: &mut Run, line: &str, load: &Loader<'_>) {
+    run.session.attach_prompt();
+    let commands = run.session.command_log().schedule().to_vec();
+    if run.model.is_at_console() {
+        run.enter(line, load);
+    } else {
+        let result = prompt::execute(run, line);
+        run.dispatch(result, load);
+        run.begin_watch();
+    }
+    if run.session.command_log().schedule() != commands {
+        what_if::after_command(run);
+    }
+    rehearsing::conclude(run);
+}
+
+/// Goes to the next event of either branch.
+fn step(run: &mut Run) -> Msg {
+    let next = fork::next_at(run);
+    Msg::Advanced(move_session(run, |session| {
+        let _reached = session.advance_to(next, u64::MAX);
+    }))
 }
 
 /// A refusal with this error text.
@@ -408,7 +403,7 @@ fn seek_to(run: &mut Run, to: SimTime) -> Msg {
     };
     let mut result = Ok(());
     // A saved session can have a key that was pressed during the seek.
-    let stop = if run.model.view().is_attended {
+    let stop = if run.model.front_end.is_attended {
         to.min(run.horizon)
     } else {
         to
@@ -431,10 +426,10 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
     let from = run.session.now();
     let pacing = pacing::next(run, elapsed);
     let captions = run.session.captions().count();
-    let target = pacing.map_or(run.model.pace.target(from, elapsed), |it| it.at);
+    let target = pacing.map_or(run.model.playback.pace.target(from, elapsed), |it| it.at);
     let target = target.min(run.horizon.max(from));
-    let presents =
-        run.model.settings.presenter == Switch::On && run.model.pace.motion == Motion::Running;
+    let presents = run.model.settings.presenter == Switch::On
+        && run.model.playback.pace.motion == Motion::Running;
     let began = Instant::now();
     let patience = run.patience;
     let is_late = || patience == Patience::Frame && SLICE_TIME <= began.elapsed();
@@ -548,10 +543,14 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
                 run.session.unscore();
             }
             run.other = None;
-            run.open_checklist();
+            if let Some(checklist) = run.model.checklist.clone() {
+                run.open_checklist(&checklist);
+            }
             ask_for_series(&mut run.session);
             let same = !before.is_edited_in(run.session.scenario());
-            what_if::follow_edit(run, &before);
+            if what_if::follow_edit(run, &before) {
+                run.send(RehearsalMsg::Forget);
+            }
             if has_console {
                 run.open_console();
             }

@@ -43,7 +43,7 @@ fn only_update_changes_the_model() {
         | &mut\ [\w.]*\bmodel\.",
     )
     .unwrap();
-    assert!(change.is_match("run.model.pace.speed = speed;"));
+    assert!(change.is_match("run.model.playback.pace.speed = speed;"));
     assert!(!change.is_match("run.model.layer == Layer::None"));
     let mut problems = Vec::new();
     for path in files(&root().join("src"), "rs") {

@@ -30,11 +30,13 @@ use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::keymap::Context;
 use crate::tui::render::cue::News;
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::model::{Layer, Origin, Sheet};
-use crate::tui::state::msg::{Effect, Life, Msg};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::parts::FrontEndMsg;
+use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::Motion;
-use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::playback::Life;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::{Patience, Run};
 
 /// How long viewers get to read a presenter's pause or a tool's output.
@@ -136,9 +138,9 @@ impl Director {
             Origin::CommandLine,
         );
         run.patience = Patience::Whole;
-        // Keys in a script without a header keep their released meanings.
-        if request.script.actions().next().is_none() {
-            run.send(FrontEndMsg::UseDirectControls);
+        // This script has no header, so it cannot ask for `direct-controls`.
+        if request.script.actions().next().is_some() {
+            run.send(FrontEndMsg::UseIndirectControls);
         }
         let unseen = journal.partition_point(|(at, _)| *at < SimTime::ZERO + request.from);
         for (at, line) in journal.drain(..unseen) {
@@ -287,13 +289,13 @@ impl Director {
         self.tell(Msg::Frame(elapsed));
         if self.style == Style::Auto {
             // The measured speed would flicker in the header at each change of speed.
-            self.run.model.pace.forget();
+            self.run.model.playback.pace.forget();
         }
         // Only a presenter's mark or a debrief pauses a run by itself, and no user is there to
         // resume it.
         if self.style != Style::Attempt
             && !self.run.is_moving()
-            && self.run.model.life == Life::Going
+            && self.run.model.playback.life == Life::Going
         {
             self.aside.actions.push_back(Action::Wait(READING));
             if self.run.model.layer == Layer::Sheet(Sheet::Debrief) {
@@ -320,7 +322,7 @@ impl Director {
         self.journal.pop_front();
     }
 
-    fn tell(&mut self, input: impl Into<InputMsg>) {
+    fn tell(&mut self, msg: Msg) {
         let _supervision = self.interruption.take().map(|at| {
             interrupt::supervise(move |status| (status.now < at).then_some(()).ok_or(Interrupted))
         });
@@ -330,10 +332,10 @@ impl Director {
                 .pop_front()
                 .unwrap_or_else(|| Ok(self.scenario.clone()))
         };
-        let left = self.run.handle(input, &load);
+        let left = self.run.handle(msg, &load);
         self.has_left |= left.iter().any(|effect| match effect {
             Effect::Remember(line) => self.run.parse(line) == Line::Quit,
-            effect => matches!(effect, Effect::Quit | Effect::ToPicker),
+            effect => matches!(effect, Effect::Quit | Effect::ToPicker | Effect::Open(_)),
         });
     }
 

@@ -22,14 +22,14 @@ use crate::tui::frontend::visit::Visit;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::mouse::{self, Grip};
 use crate::tui::run::{Loader, Run};
-use crate::tui::state::input::InputMsg;
+use crate::tui::state::footer::Notice;
+use crate::tui::state::front_end::Origin;
 use crate::tui::state::lesson::Progress;
-use crate::tui::state::model::{Notice, Origin, Rehearsing};
+use crate::tui::state::msg::parts::{CardMsg, FrontEndMsg};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::Motion;
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::settings::{Settings, Switch};
-use crate::tui::state::update::end_card::CardMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::wire::ServeFrame;
 
 /// Real time passes in multiples of this, so that the times of a saved session are short.
@@ -138,7 +138,7 @@ fn open_picker(launch: &Launch<'_>, library: Option<&Library<'_>>) -> Box<Picker
 fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     let mut run = launch.open(session, origin);
     run.open_console();
-    let has_time = run.model.rehearsing == Rehearsing::Not
+    let has_time = run.model.rehearsal.stage == Rehearsing::Not
         && run.model.lesson().is_none()
         && !run.session.is_live()
         && launch.settings.presenter == Switch::Off;
@@ -276,9 +276,9 @@ impl App<'_> {
         }
     }
 
-    fn input_of(&self, key: &KeyEvent) -> Option<InputMsg> {
+    fn input_of(&self, key: &KeyEvent) -> Option<Msg> {
         match &self.stage {
-            Stage::Pick(_) => Picker::meaning(key).map(InputMsg::Msg),
+            Stage::Pick(_) => Picker::meaning(key),
             Stage::Run(run) => run.input_of(key),
         }
     }
@@ -317,19 +317,18 @@ impl App<'_> {
     }
 
     fn apply(&mut self, msg: Msg) -> io::Result<Option<Exit>> {
-        self.apply_from(msg.into(), None)
+        self.apply_from(msg, None)
     }
 
-    fn apply_from(&mut self, input: InputMsg, key: Option<Key>) -> io::Result<Option<Exit>> {
+    fn apply_from(&mut self, msg: Msg, key: Option<Key>) -> io::Result<Option<Exit>> {
         self.mark_stale();
-        match (&mut self.stage, input) {
-            (Stage::Pick(_), InputMsg::Action(_)) => Ok(None),
-            (Stage::Pick(picker), InputMsg::Msg(msg)) => {
+        match &mut self.stage {
+            Stage::Pick(picker) => {
                 let choice = picker::update(picker, msg);
                 self.choose(choice)
             }
-            (Stage::Run(run), input) => {
-                let (effects, meanwhile) = self.visit.handle(run, input, key, &self.launch);
+            Stage::Run(run) => {
+                let (effects, meanwhile) = self.visit.handle(run, msg, key, &self.launch);
                 self.typed_ahead.extend(meanwhile.inputs);
                 run.look_ahead();
                 (self.launch.observer)(run);
@@ -394,7 +393,7 @@ impl App<'_> {
         self.clock = None;
         if let Stage::Run(run) = &mut self.stage {
             run.send(FrontEndMsg::Attend);
-            run.send(FrontEndMsg::UseDirectControls);
+
             if self.library.is_some() {
                 run.send(CardMsg::OpenAtEnd);
             }
@@ -420,10 +419,8 @@ impl App<'_> {
                 (Effect::Suspend, _) => {
                     self.suspend()?;
                 }
-                (Effect::ToPicker, Stage::Run(run)) => {
-                    let next = run.next_scenario().map(str::to_owned);
-                    self.leave_run(next.as_deref());
-                }
+                (Effect::ToPicker, _) => self.leave_run(None),
+                (Effect::Open(name), _) => self.leave_run(Some(&name)),
                 (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
                 (Effect::Remember(line), Stage::Run(run)) => {
                     let parsed = run.parse(&line);
@@ -442,8 +439,7 @@ impl App<'_> {
                     let reply = self.launch.save_setting(run, setting);
                     self.visit.answer(run, reply);
                 }
-                // The run has performed all others.
-                _ => {}
+                (Effect::Remember(_) | Effect::Keep(_), Stage::Pick(_)) => {}
             }
         }
         Ok(None)
@@ -451,7 +447,9 @@ impl App<'_> {
 
     /// Leaves the run for the library scenario `next`, or else for the picker.
     fn leave_run(&mut self, next: Option<&str>) {
-        self.launch.settings = self.settings().clone();
+        if let Stage::Run(run) = &self.stage {
+            self.launch.settings = run.model.preferences();
+        }
         if let Some(library) = &self.library {
             self.launch.load = library.load;
         }

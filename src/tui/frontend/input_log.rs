@@ -11,9 +11,9 @@ use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::BINDINGS;
 use crate::tui::keys::key::Key;
 use crate::tui::run::Run;
-use crate::tui::state::input::InputMsg;
+use crate::tui::state::footer::Trouble;
 use crate::tui::state::model::Layer;
-use crate::tui::state::msg::{Effect, Msg, Trouble};
+use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::seek::Target;
 
@@ -89,34 +89,25 @@ impl InputLog {
 
     /// The entry of an input that `run` is about to handle; `None` if a replay does not need it.
     /// `key` is the key that was pressed, if one was.
-    pub(crate) fn prepare(
-        &mut self,
-        run: &Run,
-        input: &InputMsg,
-        key: Option<Key>,
-    ) -> Option<Entry> {
+    pub(crate) fn prepare(&mut self, run: &Run, msg: &Msg, key: Option<Key>) -> Option<Entry> {
         let model = &run.model;
-        let msg = match input {
-            InputMsg::Msg(msg) => Some(msg),
-            InputMsg::Action(_) => None,
-        };
         let gesture = match (key, msg) {
             (Some(key), _) => Gesture::Key(key),
-            (_, Some(Msg::Frame(_))) => {
-                self.has_played |= model.pace.motion == Motion::Running;
+            (_, Msg::Frame(_)) => {
+                self.has_played |= model.playback.pace.motion == Motion::Running;
                 self.still_since = Instant::now();
                 return None;
             }
-            (_, Some(Msg::Paste(text))) if run.is_typing() => Gesture::Paste(text.clone()),
-            (_, Some(Msg::Seek(Target::Moment(Moment::At(at))))) => Gesture::Seek(*at),
-            _ => Gesture::Key(key_for(input, run)?),
+            (_, Msg::Paste(text)) if run.is_typing() => Gesture::Paste(text.clone()),
+            (_, Msg::Seek(Target::Moment(Moment::At(at)))) => Gesture::Seek(*at),
+            _ => Gesture::Key(key_for(msg, run)?),
         };
         let kind = match msg {
-            Some(Msg::OpenPrompt) => Kind::Prompt,
+            Msg::OpenPrompt => Kind::Prompt,
             _ if model.layer != Layer::Prompt => Kind::Other,
-            Some(Msg::Edit(_) | Msg::Complete | Msg::Accept) => Kind::Edit,
-            Some(Msg::HistoryOlder | Msg::HistoryNewer | Msg::Paste(_)) => Kind::Recall,
-            Some(Msg::Close | Msg::Quit) => Kind::Prompt,
+            Msg::Edit(_) | Msg::Complete | Msg::Accept => Kind::Edit,
+            Msg::HistoryOlder | Msg::HistoryNewer | Msg::Paste(_) => Kind::Recall,
+            Msg::Close | Msg::Quit => Kind::Prompt,
             _ => Kind::Other,
         };
         // The end card seeks twice, and a time in its second seek would stop the first.
@@ -147,7 +138,7 @@ impl InputLog {
             Effect::Remember(line) => Some(line.clone()),
             _ => None,
         });
-        entry.kind = match &run.model.view().save {
+        entry.kind = match &run.model.front_end.save {
             Some(request) if request.demo().is_some() => Kind::Prompt,
             _ if result.command.is_some() => Kind::Other,
             _ if entry.kind == Kind::Edit && !result.is_typing => Kind::Prompt,
@@ -167,11 +158,11 @@ impl InputLog {
 }
 
 /// A key that does what the mouse did.
-fn key_for(input: &InputMsg, run: &Run) -> Option<Key> {
+fn key_for(msg: &Msg, run: &Run) -> Option<Key> {
     BINDINGS
         .iter()
-        .filter(|it| it.input == *input)
+        .filter(|it| it.msg == *msg)
         .flat_map(|it| run.model.settings.keymap.effective_keys(it))
         .copied()
-        .find(|&key| run.input_of(&key.into()).as_ref() == Some(input))
+        .find(|&key| run.input_of(&key.into()).as_ref() == Some(msg))
 }

@@ -15,12 +15,15 @@ use crate::secrets::is_scenario_path;
 use crate::session::Session;
 use crate::tui::frontend::input_log::InputLog;
 use crate::tui::run::{Loader, Run};
-use crate::tui::state::model::{Notice, Origin};
-use crate::tui::state::msg::Trouble;
+use crate::tui::state::checklist::Checklist;
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::lesson::Lesson;
+use crate::tui::state::model::Model;
+use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings, file, word};
-use crate::tui::state::update::front_end::FrontEndMsg;
 
 /// Writes the inputs that led to a run as a demo, and returns the confirmation or the error.
 pub(crate) type SaveDemo<'a> = dyn Fn(&InputLog, &Run, &Path) -> Result<String, String> + 'a;
@@ -31,6 +34,10 @@ pub(crate) type SaveScreenshot = fn(&Run, &Path) -> Result<String, String>;
 /// The options that a front end starts with.
 pub struct Launch<'a> {
     pub(crate) settings: Settings,
+    /// The runbook to show beside each run.
+    pub(crate) checklist: Option<Checklist>,
+    /// Set in `kdrill learn`.
+    pub(crate) lesson: Option<Lesson>,
     /// The initial playback speed.
     pub(crate) speed: Speed,
     /// Whether a lesson may set its own pace instead.
@@ -52,6 +59,8 @@ impl<'a> Launch<'a> {
     pub fn new(settings: Settings, load: &'a Loader<'a>, state: &'a State) -> Self {
         Self {
             settings,
+            checklist: None,
+            lesson: None,
             speed: Speed::REAL,
             paces_lessons: false,
             load,
@@ -142,9 +151,16 @@ impl Launch<'_> {
         let notes = scenario
             .path
             .as_ref()
-            .filter(|_| !scenario.is_blind() && self.settings.lesson.is_none())
+            .filter(|_| !scenario.is_blind() && self.lesson.is_none())
             .map_or(0, |_| session.scenario().run_notes().count());
-        let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
+        let model = Model {
+            lesson: self.lesson.clone(),
+            ..Model::new(&session, self.settings.clone(), self.speed, origin)
+        };
+        let mut run = Run::of(model, session).briefed();
+        if let Some(checklist) = &self.checklist {
+            run.open_checklist(checklist);
+        }
         run.send(FrontEndMsg::Prompt(Box::new(Prompt::after(
             self.state.history(),
         ))));

@@ -13,8 +13,8 @@ use crate::scenario::library::{self, Entry, Match, PATH, Reason};
 use crate::scenario::{Level, Overrides, Scenario, Source, open};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::{LINE_CHARS_MAX, LineEdit};
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::scroll::Scroll;
 use crate::tui::style::theme::Theme;
 
 pub(crate) use activity::{Activity, Completed, Tally};
@@ -176,10 +176,7 @@ impl Picker {
 
     /// Maps a key to a message. `q` does not quit, so that `quota` and `queue` can be searched for.
     pub fn meaning(key: &KeyEvent) -> Option<Msg> {
-        match keymap::input_of(Context::Picker, None, key)? {
-            InputMsg::Msg(msg) => Some(msg),
-            InputMsg::Action(_) => None,
-        }
+        keymap::input_of(Context::Picker, None, key)
     }
 
     /// The scenarios that match what was typed, in display order.

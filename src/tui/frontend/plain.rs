@@ -26,13 +26,16 @@ use crate::tui::frontend::input::FRAME;
 use crate::tui::frontend::launch::{Exit, Launch, Outcome};
 use crate::tui::run::{Patience, Run, next_step};
 use crate::tui::state::checklist::Checklist;
-use crate::tui::state::model::{Layer, Notice, Origin, Rehearsing, Sheet};
-use crate::tui::state::msg::{Effect, Msg, Trouble};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::parts::{DialogMsg, FrontEndMsg};
+use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::pane::Pane;
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::settings::{meant, words};
-use crate::tui::state::update::dialog::DialogMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::{frontend::busy, panel, render::draw, style::text};
 
 use changes::Changes;
@@ -71,7 +74,7 @@ pub fn print(
     // Without a keyboard, sleep by waiting on a channel that never receives.
     let (_never_sends, silent) = std::sync::mpsc::channel();
     while keyboard.is_some() || plain.run.is_moving() {
-        let hurries = plain.run.is_moving() && plain.run.model.pace.speed == Speed::Max;
+        let hurries = plain.run.is_moving() && plain.run.model.playback.pace.speed == Speed::Max;
         let began = Instant::now();
         match keyboard
             .unwrap_or(&silent)
@@ -128,7 +131,7 @@ impl PlainFrontEnd<'_> {
             .run
             .session
             .rehearsal()
-            .filter(|_| self.run.model.rehearsing == Rehearsing::Briefing)
+            .filter(|_| self.run.model.rehearsal.stage == Rehearsing::Briefing)
         {
             let is_new = !self.run.session.attempt().is_briefed;
             for line in rehearsal.playbook().briefing.lines().filter(|_| is_new) {
@@ -147,7 +150,7 @@ impl PlainFrontEnd<'_> {
         if has_keyboard {
             writeln!(self.out, "{USAGE}")?;
             // Pause, so that the user can read the briefing first.
-            if self.run.model.rehearsing == Rehearsing::UnderWay {
+            if self.run.model.rehearsal.stage == Rehearsing::UnderWay {
                 let commands = match self.run.session.maintenance() {
                     Some(_) => "This is planned maintenance: quit gives the verdict.",
                     None => {
@@ -169,7 +172,13 @@ impl PlainFrontEnd<'_> {
     /// speed.
     fn advance(&mut self, elapsed: Duration) -> io::Result<()> {
         let now = self.run.session.now();
-        let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
+        let target = self
+            .run
+            .model
+            .playback
+            .pace
+            .target(now, elapsed)
+            .min(now + STRIDE);
         while self.run.is_moving() && self.run.session.now() < target {
             let report_at = next_step(self.run.session.now());
             self.run.horizon = report_at.min(target);
@@ -391,7 +400,7 @@ impl PlainFrontEnd<'_> {
             self.apply(msg);
         }
         self.watched = match &self.run.model.layer {
-            Layer::Sheet(Sheet::Output(text)) if self.run.model.view().is_watching => {
+            Layer::Sheet(Sheet::Output(text)) if self.run.model.sheet.is_watching => {
                 Some(text.clone())
             }
             _ => None,
@@ -428,7 +437,7 @@ impl PlainFrontEnd<'_> {
     fn pace(&mut self, msg: Msg) -> io::Result<()> {
         self.apply(msg);
         let now = self.run.session.clock().time(self.run.session.now());
-        let speed = self.run.model.pace.speed.name();
+        let speed = self.run.model.playback.pace.speed.name();
         let state = if self.run.is_moving() {
             "running"
         } else {
@@ -440,7 +449,7 @@ impl PlainFrontEnd<'_> {
     /// Prints and closes the notice, overlay or dialog that the dashboard would show.
     fn print_response(&mut self) -> io::Result<()> {
         let error = self.run.model.prompt.trouble.clone().map(Notice::Failed);
-        let notice = error.or(self.run.model.notice.clone());
+        let notice = error.or(self.run.model.footer.notice.clone());
         self.run.send(FrontEndMsg::NoticePrinted);
         match notice {
             Some(Notice::Done(message)) => writeln!(self.out, "{}", text::visible(&message))?,

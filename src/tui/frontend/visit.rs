@@ -13,12 +13,11 @@ use crate::tui::frontend::busy::{self, BusyActivity};
 use crate::tui::frontend::input_log::InputLog;
 use crate::tui::keys::key::Key;
 use crate::tui::run::Run;
-use crate::tui::state::input::InputMsg;
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Files;
 use crate::tui::state::lesson::Progress;
-use crate::tui::state::model::Notice;
-use crate::tui::state::msg::{Effect, Trouble};
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::view::Files;
+use crate::tui::state::msg::parts::FrontEndMsg;
+use crate::tui::state::msg::{Effect, Msg};
 
 const FILE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -60,7 +59,7 @@ impl Visit {
         } else {
             Files::Current
         };
-        let is_news = run.model.view().files != files;
+        let is_news = run.model.front_end.files != files;
         run.send(FrontEndMsg::Files(files));
         is_news
     }
@@ -70,7 +69,7 @@ impl Visit {
     pub(super) fn handle(
         &mut self,
         run: &mut Run,
-        input: InputMsg,
+        input: Msg,
         key: Option<Key>,
         launch: &Launch<'_>,
     ) -> (Vec<Effect>, BusyActivity) {
@@ -90,7 +89,7 @@ impl Visit {
             log.push(entry, run, &effects);
             log.loads.extend(loads.take());
         }
-        if let Some(request) = &run.model.view().save {
+        if let Some(request) = &run.model.front_end.save {
             let reply;
             (reply, meanwhile) =
                 busy::supervised(|| match (request.demo(), &self.inputs, launch.save_demo) {

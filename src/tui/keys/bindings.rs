@@ -1,15 +1,13 @@
 //! The dashboard's key binding types, and the user's rebindings. Key dispatch, the footer and the
-//! help all read one table, so they cannot disagree. The public paths are under `keymap`.
+//! help all read one table, so they cannot disagree.
 
 mod table;
 
 use crate::tui::keys::key::Key;
-use crate::tui::state::input::InputMsg;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::view::action::Action;
 
+pub(crate) use table::ACTIONS;
 pub use table::BINDINGS;
-pub(crate) use table::NAMED_INPUTS;
 
 /// The part of the UI that receives a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,9 +99,18 @@ pub enum When {
     Rehearsal,
 }
 
+/// What a binding does if the configuration file gives one of its default keys to another action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Conflict {
+    /// The file is refused.
+    Refuses,
+    /// The binding has no keys. A new binding yields, because stored files may use its key.
+    Yields,
+}
+
 /// One row of the key table.
 #[derive(Clone, Debug)]
-pub struct KeyBinding {
+pub struct Binding {
     /// The context in which the binding applies.
     pub(crate) context: Context,
     /// The condition under which the binding is active.
@@ -113,47 +120,48 @@ pub struct KeyBinding {
     /// The keys' display label.
     pub(crate) label: &'static str,
     /// The message that the keys send.
-    pub(crate) input: InputMsg,
+    pub(crate) msg: Msg,
     /// The help text; empty if another row covers this one.
     pub help: &'static str,
     /// The footer label; empty if the footer omits the binding.
     pub(crate) footer: &'static str,
     /// The keys shown in the footer, which may include those of a related row.
     pub(crate) footer_keys: &'static str,
+    pub(crate) conflict: Conflict,
 }
 
 /// The key table, with the user's rebindings.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Keymap {
-    rebound: Vec<(InputMsg, Vec<Key>)>,
+    rebound: Vec<(Msg, Vec<Key>)>,
 }
 
 impl Keymap {
     /// Replaces the default keys of an input. An empty list unbinds it.
-    pub(crate) fn rebind(&mut self, input: InputMsg, keys: Vec<Key>) {
-        self.rebound.push((input, keys));
+    pub(crate) fn rebind(&mut self, msg: Msg, keys: Vec<Key>) {
+        self.rebound.push((msg, keys));
     }
 
     /// The user's keys for a binding, or else its default keys.
-    pub(crate) fn effective_keys(&self, binding: &KeyBinding) -> &[Key] {
+    pub(crate) fn effective_keys(&self, binding: &Binding) -> &[Key] {
         self.rebound_keys(binding).unwrap_or(binding.keys)
     }
 
     /// The display label of a binding's first effective key.
-    pub(crate) fn label(&self, binding: &KeyBinding) -> String {
+    pub(crate) fn label(&self, binding: &Binding) -> String {
         match self.rebound_keys(binding) {
             Some(keys) => keys.first().map(Key::to_string).unwrap_or_default(),
             None => binding.label.to_owned(),
         }
     }
 
-    /// The label of the dashboard key that sends `input`, for use in messages.
-    pub(crate) fn label_of(&self, input: impl Into<InputMsg>) -> String {
-        dashboard_binding(&input.into()).map_or_else(String::new, |binding| self.label(binding))
+    /// The label of the dashboard key that sends `msg`, for use in messages.
+    pub(crate) fn label_of(&self, msg: &Msg) -> String {
+        dashboard_binding(msg).map_or_else(String::new, |binding| self.label(binding))
     }
 
     /// The effective keys that the footer shows for a binding, including those of related rows.
-    pub(crate) fn footer_label(&self, binding: &KeyBinding) -> String {
+    pub(crate) fn footer_label(&self, binding: &Binding) -> String {
         let now = |word: &str| {
             BINDINGS
                 .iter()
@@ -164,39 +172,30 @@ impl Keymap {
         words.join(" ")
     }
 
-    /// Whether `binding` would conflict if `input` were bound to `key` on the dashboard.
-    pub(crate) fn conflicts(&self, binding: &KeyBinding, input: &InputMsg, key: Key) -> bool {
+    /// Whether `binding` would conflict if `msg` were bound to `key` on the dashboard.
+    pub(crate) fn conflicts(&self, binding: &Binding, msg: &Msg, key: Key) -> bool {
         // The arrows choose a producer only where they do not seek.
-        let share_arrows = |seek: &InputMsg, other: &InputMsg| {
-            matches!(seek, InputMsg::Action(Action::SeekBack | Action::SeekAhead))
-                && matches!(
-                    other,
-                    InputMsg::Msg(Msg::ProducerNext | Msg::ProducerPrevious)
-                )
+        let share_arrows = |seek: &Msg, other: &Msg| {
+            matches!(seek, Msg::SeekBack | Msg::SeekAhead)
+                && matches!(other, Msg::ProducerNext | Msg::ProducerPrevious)
         };
         matches!(binding.context, Context::Dashboard | Context::Everywhere)
-            && !share_arrows(input, &binding.input)
-            && !share_arrows(&binding.input, input)
+            && !share_arrows(msg, &binding.msg)
+            && !share_arrows(&binding.msg, msg)
             // These hold a key only briefly, or only while text is being edited.
             && !matches!(binding.when, When::Seeking | When::Touring)
-            && !matches!(binding.input, InputMsg::Msg(Msg::Edit(_)))
-            && binding.input != *input
+            && !matches!(binding.msg, Msg::Edit(_))
+            && binding.msg != *msg
             && self.effective_keys(binding).contains(&key)
     }
 
     /// The user's keys for a binding, if rebound. Rebinding affects the dashboard context. Quit
     /// also follows in overlays, so that a user who unbound `q` cannot quit with it from the help.
-    fn rebound_keys(&self, binding: &KeyBinding) -> Option<&[Key]> {
-        let follows = binding.input == Msg::Quit
+    fn rebound_keys(&self, binding: &Binding) -> Option<&[Key]> {
+        let follows = binding.msg == Msg::Quit
             && !matches!(binding.context, Context::Everywhere | Context::Prompt);
-        let Some((_, keys)) = self
-            .rebound
-            .iter()
-            .find(|(input, _)| *input == binding.input)
-        else {
-            // These defaults yield, because existing configuration files may use their keys.
-            let yields = binding.context == Context::Dashboard
-                && matches!(binding.input, InputMsg::Action(_));
+        let Some((_, keys)) = self.rebound.iter().find(|(msg, _)| *msg == binding.msg) else {
+            let yields = binding.conflict == Conflict::Yields;
             let mut taken = self.rebound.iter().flat_map(|(_, keys)| keys);
             return (yields && taken.any(|key| binding.keys.contains(key))).then_some(&[]);
         };
@@ -204,9 +203,9 @@ impl Keymap {
     }
 }
 
-/// The dashboard binding that sends `input`.
-pub(crate) fn dashboard_binding(input: &InputMsg) -> Option<&'static KeyBinding> {
+/// The dashboard binding that sends `msg`.
+pub(crate) fn dashboard_binding(msg: &Msg) -> Option<&'static Binding> {
     BINDINGS
         .iter()
-        .find(|row| row.context == Context::Dashboard && row.input == *input)
+        .find(|row| row.context == Context::Dashboard && row.msg == *msg)
 }

@@ -11,7 +11,8 @@ use crate::tui::render::layout::lanes;
 use crate::tui::render::plan::Plan;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::model::Layer;
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::scroll::Scroll;
 use crate::tui::state::seek::Target;
 use crate::tui::state::zoom::TimeWindow;
 

@@ -17,9 +17,9 @@ use crate::insight::observation::events::message::sentence;
 use crate::sim::fact::Fact;
 use crate::sim::time::SimSpan;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
 /// The events pane has the older ones.
@@ -207,9 +207,9 @@ impl<'a> Activity<'a> {
             .take(EVENTS_MAX)
             .map(|(key, it)| block(key, it));
         let height = usize::from(area.height);
-        let scroll = usize::from(scene.model.scroll[Pane::Warnings.index()]);
+        let scroll = usize::from(scene.model.panes[Pane::Warnings].scroll);
         // Wrapping is costly, and only the focused pane needs to know its length.
-        let needed = if scene.model.is_focused(Pane::Warnings) {
+        let needed = if scene.model.panes.is_focused(Pane::Warnings) {
             usize::MAX
         } else {
             scroll + height
@@ -223,7 +223,7 @@ impl<'a> Activity<'a> {
         let first = scroll.min(length.saturating_sub(height));
         let mut lines = warnings::page(theme, lines, &keys, first, area);
         if let Some(start) =
-            cut_error.filter(|_| first == 0 && scene.model.view().selected.is_none())
+            cut_error.filter(|_| first == 0 && scene.model.panes.selected.is_none())
         {
             lines.truncate(start);
             let more = format!("{} more errors", theme.glyphs.more_below);

@@ -22,8 +22,8 @@ use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, Order};
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -67,7 +67,7 @@ pub(in crate::tui) fn read<'a>(
 ) -> Option<BoardPane<'a>> {
     let (board, table) = scene.table(pane)?;
     let spec = Spec::of(table);
-    let order = scene.model.orders[pane.index()];
+    let order = scene.model.panes[pane].order;
     let count = board.len(table);
     let sorted_by = order.column.and_then(|it| Some(spec.metrics().nth(it)?.1));
     let mut rows: Cow<'_, [usize]> =
@@ -97,8 +97,8 @@ pub(in crate::tui) fn read<'a>(
         spec,
         rows,
         sorted_by,
-        scroll: scene.model.scroll[pane.index()],
-        selected: selected.map(|row| (row, scene.model.is_pinned())),
+        scroll: scene.model.panes[pane].scroll,
+        selected: selected.map(|row| (row, scene.model.panes.is_pinned())),
         theme: scene.theme(),
         window: scene.past_window(),
         clock: scene.session.clock(),

@@ -52,7 +52,7 @@ pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
     let outcome = outcome(model, session);
     let captions = narrated
         .chain(outcome.as_deref())
-        .chain(model.caption.as_deref());
+        .chain(model.captions.script.as_deref());
     captions
         .map(|it| lines_of(it, width).min(ROWS_MAX))
         .fold(lines(model, width), u16::max)
@@ -66,7 +66,7 @@ const fn tour_rows(model: &Model) -> u16 {
 fn reserved_rows(model: &Model, width: u16) -> u16 {
     match model.settings.presenter {
         Switch::On => digits::LINES,
-        Switch::Off if model.caption.is_none() => 0,
+        Switch::Off if model.captions.script.is_none() => 0,
         Switch::Off if width < WIDTH_WIDE => 3,
         Switch::Off => 2,
     }
@@ -74,7 +74,7 @@ fn reserved_rows(model: &Model, width: u16) -> u16 {
 
 /// The closing caption of a changed lesson, unless a what-if's own line compares the runs.
 fn outcome(model: &Model, session: &Session) -> Option<String> {
-    super::what_if::lesson_outcome(session, &model.theme).filter(|_| model.view().what_if.is_none())
+    super::what_if::lesson_outcome(session, &model.theme).filter(|_| model.what_if.is_none())
 }
 
 /// Draws the band.
@@ -213,7 +213,7 @@ enum Text {
 /// Whether the band is there for a narration, a presenter or a script.
 fn has_captions(scene: &Scene<'_>, width: u16) -> bool {
     let model = scene.model;
-    (scene.session.is_narrated() && !model.view().hides_captions) || reserved_rows(model, width) > 0
+    (scene.session.is_narrated() && !model.hides_captions()) || reserved_rows(model, width) > 0
 }
 
 /// The caption that the band shows, or the headline of the end card in its place.
@@ -238,7 +238,8 @@ pub(crate) fn shown(scene: &Scene<'_>, width: u16) -> Option<String> {
 fn current_text(scene: &Scene<'_>) -> Text {
     if let Some(scripted) = scene
         .model
-        .caption
+        .captions
+        .script
         .as_ref()
         .filter(|scripted| !scripted.is_empty())
     {
@@ -252,7 +253,7 @@ fn current_text(scene: &Scene<'_>) -> Text {
     }
     // A paced lesson shows each caption until the next, even if several fire at once.
     if let Some(pacing) = scene.model.pacing(scene.session)
-        && scene.model.pace.motion == Motion::Running
+        && scene.model.playback.pace.motion == Motion::Running
         && pacing.at == scene.now()
         && let Some((_, caption)) = scene.session.captions().take(pacing.captions).last()
     {

@@ -21,9 +21,9 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::render::layout::{LATENCY_LINES, below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use brokers::{SORT_KEYS, broker_order, read_broker, usage};
@@ -106,7 +106,7 @@ impl<'a> Cluster<'a> {
         let read_refusals = |(&index, (_, cells)): (&usize, &(String, Vec<LinkCell>))| {
             refusals(scene, ProducerIndex(index as u16), cells)
         };
-        let first = scene.model.scroll[Pane::Cluster.index()];
+        let first = scene.model.panes[Pane::Cluster].scroll;
         let pane = Self {
             theme: scene.theme(),
             broker_indices,

@@ -20,10 +20,10 @@ use crate::sim::view::{ConsumerView, GroupState, GroupView, LoopState, MemberSta
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::Part;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -83,8 +83,11 @@ impl<'a> Consumers<'a> {
         keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key, u16::MAX).to_string()));
         // A group's notes are further lines of its row.
         // They are costly in a fleet, so groups below the page get theirs when it reaches them.
-        let reach =
-            usize::from(scene.model.scroll[Pane::Markers.index()].saturating_add(area.height));
+        let reach = usize::from(
+            scene.model.panes[Pane::Markers]
+                .scroll
+                .saturating_add(area.height),
+        );
         let with_notes = |(index, &key): (usize, &RowKey)| {
             let notes = (index < reach).then(|| notes_of(scene, key, area.width));
             let notes = notes.into_iter().flatten().map(Some);

@@ -14,7 +14,6 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::view::action::Action;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
@@ -183,18 +182,18 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
         .end_card()
         .map(|card| &card.choices[card.selected].step);
     let is_trial = matches!(step, Some(Step::Try(_)));
-    let bound = |action: Action, label| (model.settings.keymap.label_of(action), label);
+    let bound = |msg: Msg, label| (model.settings.keymap.label_of(&msg), label);
     let mut keys = vec![
         ("Enter".to_owned(), if is_trial { "try" } else { "open" }),
         ("Up Down".to_owned(), "select"),
         ("r".to_owned(), "replay"),
         ("Esc".to_owned(), "look around"),
-        bound(Action::Picker, "scenarios"),
+        bound(Msg::Picker, "scenarios"),
     ];
     if model.end_card().is_some_and(|it| it.comparison.is_some()) {
-        keys.insert(2, bound(Action::Differences, "all"));
+        keys.insert(2, bound(Msg::Differences, "all"));
     }
-    keys.push((model.settings.keymap.label_of(Msg::Quit), "quit"));
+    keys.push((model.settings.keymap.label_of(&Msg::Quit), "quit"));
     keys.retain(|(key, _)| !key.is_empty());
     keys
 }

@@ -21,10 +21,10 @@ use crate::text::number;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 pub(super) use errors::{fitted, latest_errors, latest_exception, truncated};
@@ -58,9 +58,9 @@ impl<'a> Events<'a> {
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let items = items(scene);
         let height = usize::from(area.height);
-        let scroll = usize::from(scene.model.scroll[Pane::Events.index()]);
+        let scroll = usize::from(scene.model.panes[Pane::Events].scroll);
         // Formatting is costly, so it ends one page above the visible one.
-        let pages = if scene.model.is_focused(Pane::Events) {
+        let pages = if scene.model.panes.is_focused(Pane::Events) {
             2
         } else {
             1
@@ -83,7 +83,7 @@ impl<'a> Events<'a> {
             rows.resize(rows.len() + count, key);
         }
         let is_browsing = scroll > 0
-            || (scene.model.is_focused(Pane::Events) && scene.model.view().selected.is_some());
+            || (scene.model.panes.is_focused(Pane::Events) && scene.model.panes.selected.is_some());
         let lines = if is_browsing {
             let first = scroll.min(rows.len().saturating_sub(height));
             let newest_first = blocks.into_iter().flat_map(|block| block.into_iter().rev());

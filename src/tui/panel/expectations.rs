@@ -12,8 +12,8 @@ use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -64,7 +64,7 @@ impl<'a> Expectations<'a> {
             .into_iter()
             .filter(|_| !scene.is_secret() && !judgements.is_empty());
         let caveats = caveats.map(|it| it.text()).collect();
-        let first = scene.model.scroll[Pane::Expectations.index()];
+        let first = scene.model.panes[Pane::Expectations].scroll;
         Self {
             theme: scene.theme(),
             judgements,

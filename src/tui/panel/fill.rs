@@ -21,7 +21,7 @@ use crate::tui::panel::Panel;
 use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::render::layout::below;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

@@ -31,8 +31,8 @@ use crate::text::number;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -258,7 +258,7 @@ impl Panel for FlowPane<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = self.scene.model.scroll[Pane::Fill.index()];
+        let first = self.scene.model.panes[Pane::Fill].scroll;
         metrics::draw(self.metrics.as_ref(), first, area, buffer);
         if let Some(line) = area.rows().next() {
             self.history.draw_gauge(line, buffer);

@@ -8,12 +8,13 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
 use crate::sim::time::SimTime;
-use crate::tui::keys::bindings::{BINDINGS, KeyBinding};
+use crate::tui::keys::bindings::{BINDINGS, Binding};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::right_of;
-use crate::tui::state::model::{Layer, Model, Notice};
-use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::Msg;
 use crate::tui::state::tour;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -46,8 +47,8 @@ impl Footer<'_> {
         let slash = || " /".to_owned();
         match self.model.layer {
             Layer::Prompt => Some((self.sign(prompt.earlier().len()), &prompt.line)),
-            Layer::Filter => Some((slash(), &self.model.filter)),
-            Layer::Search(_) => Some((slash(), &self.model.search)),
+            Layer::Filter => Some((slash(), &self.model.panes.filter)),
+            Layer::Search(_) => Some((slash(), &self.model.sheet.search)),
             _ => {
                 let dialog = self.model.dialog().filter(|it| it.is_searching);
                 dialog.map(|it| (slash(), &it.search))
@@ -154,7 +155,7 @@ impl Footer<'_> {
         let mut lines = Vec::new();
         let mut line = Line::from(" ");
         let mut chosen_row = 0;
-        let notes = &self.model.view().completion_notes;
+        let notes = &self.model.footer.completion_notes;
         let widest = text::widest(offer.words.iter().map(String::as_str));
         for (index, word) in offer.words.iter().enumerate() {
             let chosen = offer.chosen == Some(index);
@@ -249,17 +250,15 @@ pub fn keys_line(
         .filter(|binding| keymap::is_in_footer(binding, context, model))
         .collect();
     // Help and quit end the line, so reserve their space first.
-    let last = bindings
-        .iter()
-        .position(|binding| binding.input == Msg::Help);
+    let last = bindings.iter().position(|binding| binding.msg == Msg::Help);
     let closing = last.map_or(Vec::new(), |index| bindings.split_off(index));
-    let keys = |binding: &KeyBinding| {
+    let keys = |binding: &Binding| {
         model.map_or(binding.footer_keys.to_owned(), |model| {
             model.settings.keymap.footer_label(binding)
         })
     };
     let cells =
-        |binding: &&KeyBinding| text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2;
+        |binding: &&Binding| text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2;
     let mut available = width.saturating_sub(closing.iter().map(cells).sum());
     let mut spans = Vec::new();
     for (index, binding) in bindings.iter().chain(&closing).enumerate() {
@@ -304,7 +303,7 @@ impl Widget for &Footer<'_> {
             self.draw_above(area, buffer);
             return;
         }
-        let line = match (&self.model.layer, &self.model.notice) {
+        let line = match (&self.model.layer, &self.model.footer.notice) {
             (Layer::Leave, _) => {
                 let mut line = Line::from(Span::styled(
                     " return to the scenario picker?  ",
@@ -325,7 +324,7 @@ impl Widget for &Footer<'_> {
                 line
             }
         };
-        if self.model.notice.is_some() {
+        if self.model.footer.notice.is_some() {
             text::put_line_cut(buffer, area, 0, &line, self.model.theme.glyphs.ellipsis);
         } else {
             text::put_line(buffer, area, 0, &line);

@@ -17,9 +17,10 @@ use crate::tui::panel::playbook;
 use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::demo::Demo;
-use crate::tui::state::msg::{Life, Msg};
+use crate::tui::state::front_end::Files;
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Pace, Speed};
-use crate::tui::state::view::Files;
+use crate::tui::state::playback::Life;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -126,8 +127,8 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
         .filter(|_| has_change)
         .unwrap_or(scene.session);
     let styles = scene.theme().styles;
-    if scene.model.view().files == Files::Edited {
-        let key = scene.model.settings.keymap.label_of(Msg::Restart);
+    if scene.model.front_end.files == Files::Edited {
+        let key = scene.model.settings.keymap.label_of(&Msg::Restart);
         return Some(Span::styled(format!("file changed: {key} reloads"), styles.tone.warn).into());
     }
     let focus = session.focus_names().filter(|_| !scene.is_secret());
@@ -142,7 +143,7 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
         .chain(focus)
         .collect();
     if labels.is_empty() {
-        let pace = &scene.model.pace;
+        let pace = &scene.model.playback.pace;
         let is_behind = pace.reached().is_some_and(|it| it < 0.9 && lags(pace, it));
         let advice =
             (is_behind && session.rehearsal().is_none() && scene.model.pacing(session).is_none())
@@ -160,7 +161,7 @@ fn state(scene: &Scene<'_>) -> Line<'static> {
             return Span::styled(demo.second_run, scene.theme().styles.text.subject).into();
         }
         // The viewer did not pause it.
-        Some(_) if scene.model.life == Life::Going => return Line::default(),
+        Some(_) if scene.model.playback.life == Life::Going => return Line::default(),
         _ => {}
     }
 
@@ -182,13 +183,13 @@ fn state(scene: &Scene<'_>) -> Line<'static> {
 fn run_state(scene: &Scene<'_>) -> Line<'static> {
     let styles = scene.theme().styles;
     if let Some(status) = scene.session.settling_status()
-        && scene.model.pace.motion != Motion::Paused
+        && scene.model.playback.pace.motion != Motion::Paused
     {
         let text = format!("settling pending records {:.0}%", status.share() * 100.0);
         return Span::styled(text, styles.tone.warn).into();
     }
-    if scene.model.life == Life::Going {
-        let mut state = match scene.model.pace.motion {
+    if scene.model.playback.life == Life::Going {
+        let mut state = match scene.model.playback.pace.motion {
             Motion::Running => Line::from(Span::styled("running", styles.tone.good)),
             Motion::Paused => Line::from(Span::styled("paused", styles.tone.warn)),
             Motion::Seeking(to) => return seeking(scene, to),
@@ -241,7 +242,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
 /// A seek's destination and estimated remaining time.
 fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     let styles = scene.theme().styles;
-    let seek = scene.model.seek.as_ref();
+    let seek = scene.model.playback.seek.as_ref();
     let left = seek.and_then(|seek| seek.left(scene.now(), to));
     let left = left.map_or(String::new(), |left| {
         format!(", {:.1} s left", left.as_secs_f64())
@@ -260,16 +261,16 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
     if scene.session.is_live() {
         return scene.theme().dim("real time").into();
     }
-    if model.life == Life::Over || model.seek.is_some() {
+    if model.playback.life == Life::Over || model.playback.seek.is_some() {
         return Line::default();
     }
     let times = model.theme.glyphs.times;
-    if scene.demo().is_some() && model.pace.motion == Motion::Paused {
+    if scene.demo().is_some() && model.playback.pace.motion == Motion::Paused {
         return Line::default();
     }
     if let Some(pacing) = model.pacing(scene.session) {
         let state = match pacing.speed() {
-            _ if model.pace.motion != Motion::Running => "auto".to_owned(),
+            _ if model.playback.pace.motion != Motion::Running => "auto".to_owned(),
             Some(speed) => format!("auto: {times}{:<6}", speed.name()),
             None => "auto: reading".to_owned(),
         };
@@ -278,7 +279,7 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
             Span::styled(state, styles.text.accent),
         ]);
     }
-    let requested = match model.pace.speed {
+    let requested = match model.playback.pace.speed {
         Speed::Max => Speed::Max.name(),
         speed @ Speed::Power(_) => format!("{times}{}", speed.name()),
     };
@@ -286,8 +287,8 @@ fn speed(scene: &Scene<'_>) -> Line<'static> {
         Span::styled("speed ", styles.text.dim),
         Span::styled(requested, styles.text.accent),
     ];
-    if let Some(reached) = model.pace.reached() {
-        let style = if lags(&model.pace, reached) {
+    if let Some(reached) = model.playback.pace.reached() {
+        let style = if lags(&model.playback.pace, reached) {
             styles.tone.warn
         } else {
             styles.text.dim

@@ -12,107 +12,82 @@ use crate::kafka::config::Modelling;
 use crate::kafka::config::catalog::Component;
 use crate::tui::keys::bindings::{BINDINGS, Context};
 use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::model::{Model, Rehearsing};
-use crate::tui::state::msg::target::Target;
-use crate::tui::state::msg::{Msg, Scroll};
-use crate::tui::state::view::action::Action;
-use crate::tui::state::view::{Help, TimeSource};
+use crate::tui::state::model::Model;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::playback::TimeSource;
+use crate::tui::state::rehearsal::Rehearsing;
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::seek::Target;
+use crate::tui::state::sheet::Help;
 use crate::tui::style::text;
 
-type MainKeys<const N: usize> = [(&'static [InputMsg], &'static str); N];
+type MainKeys<const N: usize> = [(&'static [Msg], &'static str); N];
 
 static MAIN_KEYS: MainKeys<12> = [
     (
-        &[
-            InputMsg::Msg(Msg::TogglePause),
-            InputMsg::Msg(Msg::Slower),
-            InputMsg::Msg(Msg::Faster),
-        ],
+        &[Msg::TogglePause, Msg::Slower, Msg::Faster],
         "pause, slower, faster",
     ),
+    (&[BACK, Msg::SeekAhead], "go back or forward in time"),
     (
-        &[BACK, InputMsg::Action(Action::SeekAhead)],
-        "go back or forward in time",
-    ),
-    (
-        &[InputMsg::Action(Action::Controls)],
+        &[Msg::Controls],
         "tune the producer now; Tab there compares before and after",
     ),
     (
-        &[InputMsg::Action(Action::Menu)],
+        &[Msg::Menu],
         "disrupt or repair: kill a broker, cut a link, add partitions",
     ),
     (&[UNDO], "undo the last change"),
     (
-        &[InputMsg::Msg(Msg::AskWhy)],
+        &[Msg::AskWhy],
         "why: the causes of what the selected pane shows",
     ),
     (
-        &[InputMsg::Msg(Msg::FocusNext)],
+        &[Msg::FocusNext],
         "select the next pane; 1 to 9 select one by its number",
     ),
     (
-        &[
-            InputMsg::Msg(Msg::Scroll(Scroll::Up)),
-            InputMsg::Msg(Msg::Scroll(Scroll::Down)),
-        ],
+        &[Msg::Scroll(Scroll::Up), Msg::Scroll(Scroll::Down)],
         "select a row; Enter opens it",
     ),
     (
-        &[
-            InputMsg::Msg(Msg::Expand),
-            InputMsg::Action(Action::NextView),
-        ],
+        &[Msg::Expand, Msg::NextView],
         "expand the pane; show its next view",
     ),
     (&[START, END], "rewind to the start; seek to the end"),
     (
-        &[InputMsg::Msg(Msg::OpenPrompt)],
+        &[Msg::OpenPrompt],
         "type a command, such as `save shot.png` or `save demo.gif`",
     ),
-    (&[InputMsg::Msg(Msg::Quit)], "quit"),
+    (&[Msg::Quit], "quit"),
 ];
 static REHEARSAL_KEYS: MainKeys<10> = [
     (
-        &[
-            InputMsg::Msg(Msg::TogglePause),
-            InputMsg::Msg(Msg::Slower),
-            InputMsg::Msg(Msg::Faster),
-        ],
+        &[Msg::TogglePause, Msg::Slower, Msg::Faster],
         "pause, slower, faster",
     ),
     (
-        &[InputMsg::Msg(Msg::OpenPrompt)],
+        &[Msg::OpenPrompt],
         "type a command, or one of Kafka's tools",
     ),
-    (&[InputMsg::Msg(Msg::Acknowledge)], "acknowledge the page"),
-    (&[InputMsg::Msg(Msg::OpenBriefing)], "show the briefing"),
-    (&[InputMsg::Msg(Msg::Hint)], "show a hint (costs points)"),
+    (&[Msg::Acknowledge], "acknowledge the page"),
+    (&[Msg::OpenBriefing], "show the briefing"),
+    (&[Msg::Hint], "show a hint (costs points)"),
     (
-        &[InputMsg::Action(Action::NextLog)],
+        &[Msg::NextLog],
         "show the logs, then those of the next process",
     ),
-    (&[InputMsg::Msg(Msg::FocusNext)], "focus the next pane"),
-    (
-        &[InputMsg::Msg(Msg::Expand)],
-        "expand or restore the selected pane",
-    ),
-    (&[InputMsg::Msg(Msg::OpenFilter)], "filter its rows"),
-    (&[InputMsg::Msg(Msg::Quit)], "quit"),
+    (&[Msg::FocusNext], "focus the next pane"),
+    (&[Msg::Expand], "expand or restore the selected pane"),
+    (&[Msg::OpenFilter], "filter its rows"),
+    (&[Msg::Quit], "quit"),
 ];
-const BACK: InputMsg = InputMsg::Action(Action::SeekBack);
-const UNDO: InputMsg = InputMsg::Action(Action::Undo);
-const START: InputMsg = InputMsg::Msg(Msg::Seek(Target::Moment(Moment::START)));
+const BACK: Msg = Msg::SeekBack;
+const UNDO: Msg = Msg::Undo;
+const START: Msg = Msg::Seek(Target::Moment(Moment::START));
 /// The first keys of the rows that do not apply to real clients.
-static NEEDS_REPLAY: [InputMsg; 5] = [
-    BACK,
-    UNDO,
-    InputMsg::Msg(Msg::TogglePause),
-    InputMsg::Action(Action::Controls),
-    START,
-];
-const END: InputMsg = InputMsg::Msg(Msg::Seek(Target::Moment(Moment::End)));
+static NEEDS_REPLAY: [Msg; 5] = [BACK, UNDO, Msg::TogglePause, Msg::Controls, START];
+const END: Msg = Msg::Seek(Target::Moment(Moment::End));
 /// Two lines of examples. They name no client, so that they work in any scenario.
 const FAULTS: [&str; 2] = [
     "broker kill 1   broker pause 1 --for 20s   broker slow 1 100ms",
@@ -139,10 +114,10 @@ static ON_CALL: LazyLock<Vec<Entry>> = LazyLock::new(command::operator_reference
 
 /// The help's lines: the main keys, or the entries that match the search, under their headings.
 pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
-    if model.view().help == Help::MainKeys && model.search.is_empty() {
+    if model.sheet.help == Help::MainKeys && model.sheet.search.is_empty() {
         return main_keys(model, width);
     }
-    matching(model, &model.search, width)
+    matching(model, &model.sheet.search, width)
 }
 
 /// [`lines`] for another search than the model's.
@@ -169,7 +144,7 @@ pub(crate) fn matching(model: &Model, search: &LineEdit, width: u16) -> Vec<Line
 /// The first page, which fits on one screen even at the minimum size.
 fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
     let styles = model.theme.styles.text;
-    let (keys, heading, commands) = match model.rehearsing {
+    let (keys, heading, commands) = match model.rehearsal.stage {
         Rehearsing::Briefing | Rehearsing::UnderWay => (
             &REHEARSAL_KEYS[..],
             "Commands to start with",
@@ -179,16 +154,18 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
             (&MAIN_KEYS[..], "Faults to try at the prompt", &FAULTS[..])
         }
     };
-    let entry = |(actions, help): &(&[InputMsg], &str)| {
+    let entry = |(actions, help): &(&[Msg], &str)| {
         let keys: Vec<_> = actions
             .iter()
-            .map(|it| model.settings.keymap.label_of(it.clone()))
+            .map(|it| model.settings.keymap.label_of(it))
             .collect();
         (keys.join(" "), (*help).to_owned())
     };
     let mut lines: Vec<_> = keys
         .iter()
-        .filter(|it| model.view().time != TimeSource::WallClock || !NEEDS_REPLAY.contains(&it.0[0]))
+        .filter(|it| {
+            model.playback.time != TimeSource::WallClock || !NEEDS_REPLAY.contains(&it.0[0])
+        })
         .map(entry)
         // The user's configuration may have given a default key to another action.
         .filter(|(keys, _)| !keys.trim().is_empty())

@@ -27,10 +27,10 @@ use crate::tui::render::layout::lanes::split;
 use crate::tui::render::layout::{below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::TimeAxis;
@@ -230,8 +230,8 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<S
     }
     let read = |scene: &Scene<'_>, space| of_pane(scene, pane, space);
     let mut panel = LanePane::read(scene, area, &read, scene.doubled_pane() == Some(pane));
-    if scene.model.is_focused(pane) {
-        panel.selected = scene.model.view().selected;
+    if scene.model.panes.is_focused(pane) {
+        panel.selected = scene.model.panes.selected;
     }
     let keys = panel.content.keys.clone();
     Some((Box::new(panel), keys))

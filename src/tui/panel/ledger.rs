@@ -19,8 +19,8 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::render::layout::{LEDGER_LINES, below};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use by_producer::Application;
@@ -106,7 +106,7 @@ impl<'a> Ledger<'a> {
                 .map(u64::checked_ilog10)
             },
         );
-        let first = scene.model.scroll[Pane::Ledger.index()];
+        let first = scene.model.panes[Pane::Ledger].scroll;
         let total = insight.account(simulation);
         Self {
             theme: scene.theme(),

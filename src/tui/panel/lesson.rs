@@ -15,7 +15,6 @@ use crate::tui::render::scene::Scene;
 use crate::tui::state::lesson::{Lesson, Page, Phase};
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;
-use crate::tui::state::view::action::Action;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -272,16 +271,16 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
         return Line::default();
     };
     let enter = match model.page() {
-        None if model.dialog().is_none() => keymap.label_of(Action::Open),
+        None if model.dialog().is_none() => keymap.label_of(&Msg::Open),
         _ => "Enter".to_owned(),
     };
     let tune = match model.dialog() {
-        Some(_) if model.producers > 1 => (keymap.label_of(Action::Pin), "next producer"),
-        _ => (keymap.label_of(Action::Controls), "controls"),
+        Some(_) if model.panes.producers > 1 => (keymap.label_of(&Msg::Pin), "next producer"),
+        _ => (keymap.label_of(&Msg::Controls), "controls"),
     };
-    let hint = (keymap.label_of(Msg::Hint), "hint");
+    let hint = (keymap.label_of(&Msg::Hint), "hint");
     let back = ("Esc".to_owned(), "back");
-    let restart = (keymap.label_of(Msg::Restart), "start over");
+    let restart = (keymap.label_of(&Msg::Restart), "start over");
     let mut keys = match (model.page(), lesson.phase) {
         (Some(_), Phase::Predicting) => vec![("Type a number".to_owned(), "to predict")],
         (Some(_), Phase::Watching) => vec![(enter, "watch")],
@@ -300,8 +299,8 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
             } else {
                 format!("Esc {enter}")
             };
-            let goals = (keymap.label_of(Msg::OpenBriefing), "briefing");
-            let next = (keymap.label_of(Action::CopyStep), "next exercise");
+            let goals = (keymap.label_of(&Msg::OpenBriefing), "briefing");
+            let next = (keymap.label_of(&Msg::CopyStep), "next exercise");
             match phase {
                 Phase::Predicting | Phase::Watching => vec![(enter, "skip to the result"), goals],
                 Phase::Solving => vec![tune, (enter, "check"), hint, goals, restart],
@@ -310,9 +309,9 @@ pub(crate) fn keys(model: &Model) -> Line<'static> {
         }
     };
     if model.page().is_some() {
-        let scrolls = model.layer_extent.scroll_max() > 0;
+        let scrolls = model.sheet.extent.scroll_max() > 0;
         keys.extend(scrolls.then(|| ("Down".to_owned(), "more")));
-        keys.push((keymap.label_of(Msg::Quit), "quit"));
+        keys.push((keymap.label_of(&Msg::Quit), "quit"));
     }
     let theme = &model.theme;
     let spans = keys.into_iter().flat_map(|(key, action)| {

@@ -11,8 +11,8 @@ use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::{clock, text};
 
 /// A filter searches this many of the newest entries.
@@ -33,13 +33,13 @@ pub(super) struct LogsPane<'a> {
 
 impl<'a> LogsPane<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let view = &scene.model.view().logs;
+        let view = &scene.model.panes.logs;
         let session = scene.session;
         let until = view.held_at.unwrap_or(SimTime::NEVER);
         let entries = session
             .logs()
             .newest_first(source(scene), until, session.simulation());
-        let scrolled = usize::from(scene.model.scroll[Pane::Events.index()]);
+        let scrolled = usize::from(scene.model.panes[Pane::Events].scroll);
         let rows = entries
             .take(SEARCHED_MAX)
             .filter(|lines| {
@@ -65,7 +65,7 @@ impl<'a> LogsPane<'a> {
 /// In a variant, the small pane follows the controller until the player opens or filters it: errors
 /// that repeat would show the cause in the merged log.
 fn source(scene: &Scene<'_>) -> Peer {
-    let view = &scene.model.view().logs;
+    let view = &scene.model.panes.logs;
     let is_untouched =
         view.source.is_none() && !scene.is_expanded() && scene.filter(Pane::Events).is_none();
     if is_untouched && scene.session.playbook().variant > 0 {
@@ -139,7 +139,7 @@ fn shortened(line: &logs::Line) -> String {
 
 impl Panel for LogsPane<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let view = &self.scene.model.view().logs;
+        let view = &self.scene.model.panes.logs;
         let theme = self.scene.theme();
         let name = logs::source_name(self.scene.config(), source(self.scene));
         let grep = if view.greps.is_empty() { "" } else { " | grep" };

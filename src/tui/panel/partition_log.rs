@@ -24,15 +24,13 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::{Panel, Selectable};
-use crate::command::prompt::Mode;
 use crate::compact::{Sort, SortedSet};
 use crate::sim::ids::PartitionIndex;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::LogMove;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::{LogMove, RowKey};
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use log::{Cluster, Interest, Log};
 use picture::{Need, Row};
@@ -136,9 +134,9 @@ impl<'a> LogPane<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         let cluster = Cluster::read(scene);
         let ranked = ranked(scene, &cluster);
-        let view = scene.model.view();
+        let view = &scene.model.panes;
         let selected = view.selected.or(view.partition.map(RowKey::Partition));
-        let selected = selected.filter(|_| scene.model.focus == Pane::Markers);
+        let selected = selected.filter(|_| scene.model.panes.focus == Pane::Markers);
         let is_selected = |ranked: &Ranked| Some(RowKey::Partition(ranked.index)) == selected;
         let selected = ranked.iter().position(is_selected);
         let moves = selected.map(|_| view.log_moves.as_slice());
@@ -313,9 +311,9 @@ impl Panel for LogPane<'_> {
         if self.shown < all as usize {
             parts.push(format!("{} of {all} partitions", self.shown));
         }
-        let has_keys = model.view().front_end != Some(Mode::Plain) && self.scene.demo().is_none();
-        if model.is_focused(Pane::Markers) && has_keys {
-            let key = |msg: Msg| model.settings.keymap.label_of(msg);
+        let has_keys = !model.is_plain_mode() && self.scene.demo().is_none();
+        if model.panes.is_focused(Pane::Markers) && has_keys {
+            let key = |msg: Msg| model.settings.keymap.label_of(&msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));
             let left = key(Msg::ProducerPrevious);
             let right = key(Msg::ProducerNext);

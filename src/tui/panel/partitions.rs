@@ -27,8 +27,8 @@ use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -202,7 +202,7 @@ impl Widget for &Partitions<'_> {
 
 /// The column by which the user has sorted the rows, of a view's `sorted` columns.
 fn sorted_field(scene: &Scene<'_>, sorted: &[Field]) -> Option<Field> {
-    let column = scene.model.orders[Pane::Partitions.index()].column?;
+    let column = scene.model.panes[Pane::Partitions].order.column?;
     sorted.get(column).copied()
 }
 

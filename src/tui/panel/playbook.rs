@@ -11,8 +11,8 @@ use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::tui::panel::{Panel, list};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
 /// With more alerting rules, the inactive ones are only counted.
@@ -50,7 +50,7 @@ impl Playbook {
         Self {
             lines,
             value,
-            first: scene.model.scroll[Pane::Expectations.index()].into(),
+            first: scene.model.panes[Pane::Expectations].scroll.into(),
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::text::number;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;
 
@@ -53,7 +53,7 @@ pub(crate) fn name(config: &Config, from: u16, to: u16) -> &str {
 /// The producer indices of each row.
 pub(crate) fn ranges(scene: &Scene<'_>) -> Vec<(u16, u16)> {
     let producers = &scene.config().producers;
-    if let Some((from, to)) = scene.model.view().service {
+    if let Some((from, to)) = scene.model.panes.service {
         return (from..to.min(producers.len() as u16))
             .map(|it| (it, it + 1))
             .collect();

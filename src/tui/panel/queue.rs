@@ -20,8 +20,8 @@ use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -117,7 +117,7 @@ impl<'a> Queue<'a> {
                 .fold(2.0, f64::max),
             absence: fill::absence(producer.map(|it| scene.view(it)).as_ref()),
             metrics: Metrics::if_shown(scene),
-            first: scene.model.scroll[Pane::Fill.index()],
+            first: scene.model.panes[Pane::Fill].scroll,
         }
     }
 

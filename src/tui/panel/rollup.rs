@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 
 use crate::tui::panel::{Panel, list};
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};

@@ -17,8 +17,8 @@ use crate::tui::panel::wait::{
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -84,7 +84,7 @@ impl<'a> Room<'a> {
             previous: share.map_or_else(Vec::new, |it| scene.previous_samples(it, cells)),
             restart: restart(scene),
             threads: threads::lines(scene),
-            first: scene.model.scroll[Pane::Wait.index()],
+            first: scene.model.panes[Pane::Wait].scroll,
         }
     }
 

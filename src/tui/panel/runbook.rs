@@ -9,7 +9,7 @@ use crate::runbook::{Entry, Kind};
 use crate::tui::panel::playbook::Playbook;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::checklist::{Checklist, PANE};
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 
 /// Deeper lists are not indented further.
@@ -42,8 +42,8 @@ pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
         let left = rehearsal.deadline().since(scene.now()).as_seconds();
         value = format!("{value}, {left:.0} s left");
     }
-    if scene.model.is_focused(PANE) {
-        first = scene.model.scroll[PANE.index()].into();
+    if scene.model.panes.is_focused(PANE) {
+        first = scene.model.panes[PANE].scroll.into();
     }
     let value = Span::styled(value, scene.theme().styles.text.dim).into();
     let pane = Playbook {

@@ -8,10 +8,9 @@ use crate::rehearsal::debrief::page::{Page, Role};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::preset::Preset;
-use crate::tui::state::view::action::Action;
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::style::theme::Theme;
 use crate::tui::style::{clock, text};
 
@@ -45,7 +44,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         Msg::Hint,
         Msg::Preset(Preset::Rehearsal),
     ]
-    .map(|action| scene.model.settings.keymap.label_of(action));
+    .map(|action| scene.model.settings.keymap.label_of(&action));
     if scene.model.is_on_call() {
         let escalate = match scene.session.playbook().variant {
             0 => "escalate TEAM",
@@ -65,7 +64,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
              ends the rehearsal."
         ));
     }
-    if scene.model.rehearsing == Rehearsing::Briefing {
+    if scene.model.rehearsal.stage == Rehearsing::Briefing {
         lines.push(Line::default());
         let begin = Span::styled("Press Esc or Enter to start.", theme.styles.text.accent);
         lines.push(Line::from(begin));
@@ -75,8 +74,8 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 
 fn maintenance_briefing(scene: &Scene<'_>) -> String {
     let keymap = &scene.model.settings.keymap;
-    let [copy, tick] = [Action::CopyStep, Action::TickStep].map(|it| keymap.label_of(it));
-    let quit = keymap.label_of(Msg::Quit);
+    let [copy, tick] = [Msg::CopyStep, Msg::TickStep].map(|it| keymap.label_of(&it));
+    let quit = keymap.label_of(&Msg::Quit);
     format!(
         "This is planned maintenance. Press '{copy}' to copy the runbook's next command to the \
          prompt, and Enter to run it. '{tick}' ticks a step without running it. The time axis \
@@ -96,7 +95,7 @@ pub(crate) fn time_limit(session: &Session, deadline: SimTime) -> String {
 
 /// The debrief's lines; empty until the rehearsal is decided.
 pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
-    let Some(debrief) = &scene.model.debrief else {
+    let Some(debrief) = &scene.model.rehearsal.debrief else {
         return Vec::new();
     };
     let styles = scene.theme().styles;

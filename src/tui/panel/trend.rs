@@ -9,10 +9,11 @@ use ratatui::layout::Rect;
 use super::board;
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{self, Space, mean};
-use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::series::Series;
 use crate::insight::observation::metrics::subject::Subject;
-use crate::insight::observation::metrics::{BrokerMetric, GroupMetric, OwnMetric, TopicMetric};
+use crate::insight::observation::metrics::{
+    BrokerMetric, GroupMetric, Metric, OwnMetric, TopicMetric,
+};
 use crate::insight::observation::names;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;

@@ -26,8 +26,8 @@ use crate::tui::panel::{Panel, fill};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -201,7 +201,7 @@ impl<'a> Wait<'a> {
                 .map_or_else(Vec::new, |it| scene.previous_samples(actual(it), cells)),
             restart: restart(scene),
             threads: threads::lines(scene),
-            first: scene.model.scroll[Pane::Wait.index()],
+            first: scene.model.panes[Pane::Wait].scroll,
         }
     }
 }

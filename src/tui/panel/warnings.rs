@@ -10,9 +10,9 @@ use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
 use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -43,9 +43,9 @@ impl<'a> Warnings<'a> {
         let (active, past): (Vec<_>, Vec<_>) = (0..all.len())
             .filter(|&it| scene.shows(Pane::Warnings, || all[it].text.clone()))
             .partition(|&it| all[it].standing == Standing::Active);
-        let first = scene.model.scroll[Pane::Warnings.index()];
+        let first = scene.model.panes[Pane::Warnings].scroll;
         // Wrapping is costly, and only the focused pane needs to know its length.
-        let needed = if scene.model.is_focused(Pane::Warnings) {
+        let needed = if scene.model.panes.is_focused(Pane::Warnings) {
             usize::MAX
         } else {
             usize::from(first) + usize::from(area.height)

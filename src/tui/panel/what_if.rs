@@ -10,8 +10,8 @@ use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::Session;
 use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::tui::render::scene::Scene;
+use crate::tui::state::msg::Msg;
 use crate::tui::state::steady::{Part, State};
-use crate::tui::state::view::action::Action;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -29,13 +29,7 @@ pub(crate) fn height(screen: Rect) -> u16 {
 
 /// A heading and the table; empty without a what-if.
 pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
-    let Some(what_if) = scene
-        .model
-        .view()
-        .what_if
-        .as_ref()
-        .filter(|_| !area.is_empty())
-    else {
+    let Some(what_if) = scene.model.what_if.as_ref().filter(|_| !area.is_empty()) else {
         return Vec::new();
     };
     let theme = scene.theme();
@@ -58,7 +52,7 @@ pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
     let harm = before_after::other_harm(theme, &effects, rows);
     let mut remarks = Vec::from_iter(harm.map(|it| Span::styled(it, theme.styles.tone.warn)));
     remarks.extend(self::remarks(scene, &effects));
-    let key = scene.model.settings.keymap.label_of(Action::Differences);
+    let key = scene.model.settings.keymap.label_of(&Msg::Differences);
     if !effects.is_empty() && !key.is_empty() && remarks.is_empty() {
         remarks.push(theme.dim(format!("{key} lists all")));
     }
@@ -87,7 +81,7 @@ pub(crate) fn sheet(scene: &Scene<'_>) -> Option<String> {
 }
 
 fn so_far(scene: &Scene<'_>) -> Vec<MeasuredChange> {
-    let what_if = scene.model.view().what_if.as_ref();
+    let what_if = scene.model.what_if.as_ref();
     what_if
         .zip(scene.previous())
         .map_or_else(Vec::new, |(what_if, before)| {

@@ -22,8 +22,9 @@ use crate::tui::panel::{self, caption};
 use crate::tui::render::layout::{self, Slot};
 use crate::tui::render::plan::Plan;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::{Extent, Model};
-use crate::tui::state::update::layout::LayoutMsg;
+use crate::tui::state::model::Model;
+use crate::tui::state::msg::parts::LayoutMsg;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Grid, inside};
 
@@ -56,7 +57,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     } else {
         // A highlighted border would cut through lanes that belong together.
         let has_border = |_: &&Slot| {
-            !scene.shows_lanes(scene.model.focus)
+            !scene.shows_lanes(scene.model.panes.focus)
                 && scene.doubled_pane().is_none()
                 && scene.demo().is_none()
         };
@@ -173,12 +174,12 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     let overlay = Overlay::read(&scene, plan.dashboard.body);
     let focused = plan.focused(model).map(|slot| {
         let content = slot::content_area(&scene, slot);
-        let (panel, rows) = panel::read_rows(&scene, model.focus, content);
+        let (panel, rows) = panel::read_rows(&scene, model.panes.focus, content);
         (panel.extent(content), panel.listing(), rows)
     });
     let measured = LayoutMsg::Content {
         axis_span: scene.axis_end().since(SimTime::ZERO),
-        views: scene.views(model.focus).len(),
+        views: scene.views(model.panes.focus).len(),
         console: (!plan.console.is_empty()).then(|| inside(plan.console).as_size()),
         overlay_left_max: overlay.as_ref().map_or(0, Overlay::left_max),
         overlay: overlay.map_or_else(Extent::default, |overlay| overlay.extent()),

@@ -50,8 +50,7 @@ impl Plan {
 
         // The end card takes the place of the captions and of the what-if's table.
         let card = end_card::height(scene, area);
-        let what_if =
-            u16::from(model.view().what_if.is_some() && card == 0) * what_if::height(area);
+        let what_if = u16::from(model.what_if.is_some() && card == 0) * what_if::height(area);
         let differences = model
             .fork
             .map_or(what_if, |_| difference::lines(area.height));
@@ -111,7 +110,7 @@ impl Plan {
             console,
         };
         match model.fork.filter(|_| scene.is_comparison()) {
-            Some(focus) if scene.is_expanded() && !scene.shows_lanes(model.focus) => {
+            Some(focus) if scene.is_expanded() && !scene.shows_lanes(model.panes.focus) => {
                 plan.with_branches(model, focus)
             }
             _ => plan,
@@ -123,7 +122,7 @@ impl Plan {
         self.dashboard
             .slots
             .iter()
-            .find(|slot| slot.panes.contains(&model.focus))
+            .find(|slot| slot.panes.contains(&model.panes.focus))
     }
 
     fn with_branches(mut self, model: &Model, focus: Branch) -> Self {
@@ -153,7 +152,7 @@ fn band_lines(scene: &Scene<'_>, area: Rect, card: u16, has_free_line: bool) -> 
     let model = scene.model;
     let mut lines = if card > 0 {
         card
-    } else if model.view().hides_captions {
+    } else if model.hides_captions() {
         caption::lines(model, area.width)
     } else {
         caption::height(model, scene.session, area.width)
@@ -207,6 +206,6 @@ fn shown(scene: &Scene<'_>, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<S
 fn expanded(model: &Model, body: Rect) -> Vec<Slot> {
     vec![Slot {
         outline: body,
-        panes: model.focus.alone(),
+        panes: model.panes.focus.alone(),
     }]
 }

@@ -13,9 +13,8 @@ use std::fmt;
 
 use crate::command::screen::Branch;
 use crate::insight::measurement::history::History;
-use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::series::Bucket;
-use crate::insight::observation::metrics::{PartitionMetric, TopicMetric};
+use crate::insight::observation::metrics::{Metric, PartitionMetric, TopicMetric};
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::settings::JavaProducerSettings;
@@ -29,10 +28,12 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::render::layout::{Slot, overview};
 use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::SortKey;
-use crate::tui::state::model::{Detail, Model};
+use crate::tui::state::model::Model;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::Detail;
 use crate::tui::state::seek::{self, Told};
-use crate::tui::state::view::{Relation, View};
+use crate::tui::state::view::View;
+use crate::tui::state::what_if::Relation;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::Sample;
@@ -152,8 +153,8 @@ impl<'a> Scene<'a> {
             beside: None,
             is_other: false,
             shared: steady::Shared::default(),
-            producer: if model.is_pinned() {
-                model.producer
+            producer: if model.panes.is_pinned() {
+                model.panes.producer
             } else {
                 session.producer_under_pressure()
             },
@@ -183,16 +184,16 @@ impl<'a> Scene<'a> {
 
     /// The run before a what-if.
     pub(crate) fn previous(&self) -> Option<&'a Session> {
-        self.beside.filter(|_| self.model.view().what_if.is_some())
+        self.beside.filter(|_| self.model.what_if.is_some())
     }
 
     /// The pane that shows in a slot.
     pub(crate) fn shown(&self, slot: &Slot) -> Pane {
         // On call, a slot returns to the alerts or the logs when it loses the focus.
-        if self.model.is_on_call() && !slot.panes.contains(&self.model.focus) {
+        if self.model.is_on_call() && !slot.panes.contains(&self.model.panes.focus) {
             return slot.panes[0];
         }
-        overview::shown(slot.panes, self.model.focus, self.model.shared)
+        overview::shown(slot.panes, self.model.panes.focus, self.model.panes.shared)
     }
 
     /// Whether lanes are paired with those of another run, now or later in a demo.
@@ -201,7 +202,7 @@ impl<'a> Scene<'a> {
     }
 
     pub(crate) fn demo(&self) -> Option<&'a Demo> {
-        self.model.view().demo.as_ref()
+        self.model.demo.as_ref()
     }
 
     /// The run that shows the state before this one's change, if it is drawn.
@@ -211,7 +212,7 @@ impl<'a> Scene<'a> {
         } else {
             self.session
         };
-        let is_replaced = self.model.fork.is_some() || self.model.view().what_if.is_some();
+        let is_replaced = self.model.fork.is_some() || self.model.what_if.is_some();
         own.before().filter(|_| !is_replaced)
     }
 
@@ -219,7 +220,7 @@ impl<'a> Scene<'a> {
     /// are paired instead.
     pub(crate) fn doubled_pane(&self) -> Option<Pane> {
         self.before()?;
-        let lead = *self.model.settings.scenario_rows()?.first()?.first()?;
+        let lead = *self.model.scenario_rows()?.first()?.first()?;
         let is_whole = lead == Pane::Partitions || !self.shows_lanes(lead);
         (is_whole && !self.is_expanded() && !self.demo().is_some_and(Demo::has_change))
             .then_some(lead)
@@ -243,7 +244,7 @@ impl<'a> Scene<'a> {
     pub(crate) fn rows(&self) -> Option<&'a [Vec<Pane>]> {
         let settings = &self.model.settings;
         let rows = settings.layouts.rows(settings.preset);
-        rows.or_else(|| settings.scenario_rows())
+        rows.or_else(|| self.model.scenario_rows())
     }
 
     /// Whether the layout is the overview, and not a preset's, a scenario's or an expanded pane.
@@ -347,8 +348,8 @@ impl<'a> Scene<'a> {
 
     /// The filter of a pane, where it has one.
     pub fn filter(&self, pane: Pane) -> Option<&'a LineEdit> {
-        let filter = &self.model.filter;
-        (self.model.filtered == pane && !filter.is_empty()).then_some(filter)
+        let filter = &self.model.panes.filter;
+        (self.model.panes.filtered == pane && !filter.is_empty()).then_some(filter)
     }
 
     /// Whether a row passes the pane's filter. `text_of` gives its text, and is called only if
@@ -366,7 +367,7 @@ impl<'a> Scene<'a> {
         keys: &[SortKey<Row>],
         text_of: impl Fn(&Row) -> String,
     ) -> Vec<usize> {
-        let mut indices = self.model.orders[pane.index()].places(rows, keys);
+        let mut indices = self.model.panes[pane].order.places(rows, keys);
         indices.retain(|&index| self.shows(pane, || text_of(&rows[index])));
         indices
     }
@@ -403,7 +404,7 @@ impl<'a> Scene<'a> {
     pub fn window(&self) -> TimeWindow {
         match self.demo() {
             Some(demo) => demo.window,
-            None => self.model.zoom.window(self.latest(), self.axis_end()),
+            None => self.model.panes.zoom.window(self.latest(), self.axis_end()),
         }
     }
 
@@ -434,7 +435,7 @@ impl<'a> Scene<'a> {
 
     /// Whether a pane has the whole screen.
     pub fn is_expanded(&self) -> bool {
-        self.model.detail == Detail::Expanded
+        self.model.panes.detail == Detail::Expanded
     }
 
     /// The producer that the per-producer panes show; `None` if the run has none.
@@ -450,7 +451,7 @@ impl<'a> Scene<'a> {
 
     /// Whether titles say that the producer is pinned. The viewer of a demo cannot change that.
     pub(crate) fn shows_pin(&self) -> bool {
-        self.model.is_pinned() && self.demo().is_none()
+        self.model.panes.is_pinned() && self.demo().is_none()
     }
 
     /// A producer's name, with its position if there are several: `orders (2 of 5)`.

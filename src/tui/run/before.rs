@@ -12,7 +12,7 @@ impl Run {
     pub(crate) fn equip(&self, session: &mut Session) {
         ask_for_series(session);
         if session.scenario().has_hosts_of(self.session.scenario()) {
-            for metric in &self.model.view().charted {
+            for metric in &self.model.panes.charted {
                 // This run samples them within the same limit.
                 let _tracked = session.track(*metric);
             }
@@ -32,12 +32,7 @@ impl Run {
     /// Brings that run to the lesson's time. The first run of a demo stays at its end.
     pub(super) fn follow_before(&mut self) {
         let at = self.session.now();
-        let is_demo = self
-            .model
-            .view()
-            .demo
-            .as_ref()
-            .is_some_and(Demo::has_change);
+        let is_demo = self.model.demo.as_ref().is_some_and(Demo::has_change);
         if let Some(before) = self.session.before_mut().filter(|_| !is_demo) {
             fork::move_to(before, at);
         }

@@ -15,8 +15,8 @@ use crate::sim::Progress;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::pattern::contains;
-use crate::tui::state::msg::Trouble;
-use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::msg::parts::PanesMsg;
 
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
 const REPLAY_TIME: Duration = Duration::from_secs(2);
@@ -123,7 +123,7 @@ fn search(
 /// Replays the run if charted metrics lack their history. Returns whether they now have it.
 pub(super) fn backfill(run: &mut Run, budget: Duration) -> bool {
     let deadline = (run.patience == Patience::Frame).then(|| Instant::now() + budget);
-    let metrics = &run.model.view().charted;
+    let metrics = &run.model.panes.charted;
     std::iter::once(&mut run.session)
         .chain(&mut run.other)
         .all(|session| {

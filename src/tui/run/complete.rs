@@ -12,8 +12,8 @@ use crate::shell;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::dialog::controls;
-use crate::tui::state::msg::Completion;
-use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::msg::parts::FrontEndMsg;
+use crate::tui::state::prompt::Completion;
 
 /// The completions of the last word of `line`.
 pub(super) fn complete(run: &mut Run, line: &str) -> Completion {

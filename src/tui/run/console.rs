@@ -8,19 +8,18 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::help;
 use crate::tui::render::cue::{self, What};
 use crate::tui::state::console::{Console, Kind};
-use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::update::Message;
-use crate::tui::state::update::console::ConsoleMsg;
+use crate::tui::state::msg::parts::ConsoleMsg;
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::style::clock;
 
 const MORE_HELP: &str = "help WORD, help shell             search all commands, keys and settings";
 
 impl Run {
     /// Gives a rehearsal a console. Without one, Enter closes the prompt and output opens a sheet,
-    /// which key scripts and library users rely on.
+    /// which key scripts rely on.
     pub(crate) fn open_console(&mut self) {
-        if self.model.rehearsing != Rehearsing::Not {
+        if self.model.rehearsal.stage != Rehearsing::Not {
             let prompt = self.shell_prompt();
             self.send(ConsoleMsg::Open(prompt));
             self.announce(&[]);
@@ -36,22 +35,22 @@ impl Run {
     pub(super) fn enter(&mut self, line: &str, load: &Loader<'_>) {
         let began = self.session.now();
         let time = clock::wall(&self.session, began);
-        let view = (self.model.focus, self.model.detail);
+        let view = (self.model.panes.focus, self.model.panes.detail);
         self.session.end_watch();
         self.session.attach_console();
         let echoed = self.echoed(line);
         let reply = match prompt::execute(self, line) {
-            Message::Dashboard(Msg::HelpOn(search)) => {
-                ConsoleMsg::Reply(Msg::Answered(Ok(self.help(&search))), None).into()
+            part @ (Msg::Lesson(_) | Msg::Console(_) | Msg::FrontEnd(_)) => part,
+            Msg::HelpOn(search) => {
+                ConsoleMsg::Reply(Box::new(Msg::Answered(Ok(self.help(&search)))), None).into()
             }
-            Message::Dashboard(msg) => ConsoleMsg::Reply(msg, self.watch_status()).into(),
-            other => other,
+            msg => ConsoleMsg::Reply(Box::new(msg), self.watch_status()).into(),
         };
         let echo = ConsoleMsg::Echo {
             time,
             command: self.model.prompt.secrets.mask_command(&echoed),
             prompt: self.shell_prompt(),
-            has_changed_view: view != (self.model.focus, self.model.detail),
+            has_changed_view: view != (self.model.panes.focus, self.model.panes.detail),
         };
         self.send(echo);
         self.dispatch(reply, load);

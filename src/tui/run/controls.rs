@@ -2,24 +2,24 @@
 //! or checks that they can be deployed.
 
 use super::what_if::{self, Base};
-use super::{Loader, Run, move_session, perform};
+use super::{Loader, Run, move_session, run_command};
 use crate::command::{self, CommandProblem};
 use crate::sim::time::SimSpan;
 use crate::tui::state::dialog::{Controls, Edited, Kind, Mode};
-use crate::tui::state::model::Notice;
-use crate::tui::state::msg::{Effect, Trouble};
-use crate::tui::state::update::dialog::{DialogMsg, deploy_obstacle};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::msg::parts::DialogMsg;
+use crate::tui::state::update::dialog::deploy_obstacle;
 
 /// A step of a setting replaces the previous one if it follows this soon, so that stepping through
 /// values restarts a client only once.
 const STEPPING: SimSpan = SimSpan::from_seconds(1);
 
 pub(super) fn try_edits(run: &mut Run, load: &Loader<'_>) -> Option<DialogMsg> {
-    let Kind::Controls(mut controls) = run.model.view().dialog.as_ref()?.kind.clone() else {
+    let Kind::Controls(mut controls) = run.model.dialog.as_ref()?.kind.clone() else {
         return None;
     };
     // The what-if may have been ended from the dashboard meanwhile.
-    controls.has_replayed &= run.model.view().what_if.is_some();
+    controls.has_replayed &= run.model.what_if.is_some();
     let result = if controls.mode == Mode::WhatIf && !controls.edits.is_empty() {
         replay(run, &controls).inspect(|()| controls.has_replayed = true)
     } else {
@@ -78,9 +78,8 @@ fn deploy(run: &mut Run, controls: &Controls, load: &Loader<'_>) -> Result<(), T
 
     let name = run.session.names().producer_name(controls.producer);
     let command = controls.command(name, &controls.changes());
-    // The prompt's history is for what was typed.
-    let _remember = perform(run, load, Effect::Command(command));
-    match &run.model.notice {
+    run_command(run, &command, load);
+    match &run.model.footer.notice {
         Some(Notice::Failed(error)) => Err(error.clone()),
         _ => Ok(()),
     }

@@ -13,24 +13,18 @@ use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::panel::what_if::{command_caveat, lesson_outcome};
 use crate::tui::state::end_card::{CardState, Choice, Comparison, EndCard, Step};
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::msg::{Life, Msg, Scroll};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{CardMsg, FrontEndMsg};
 use crate::tui::state::pace::Motion;
-use crate::tui::state::update::end_card::CardMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::view::Relation;
-use crate::tui::state::view::action::Action;
+use crate::tui::state::playback::Life;
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::what_if::Relation;
 use crate::tui::style::theme::Theme;
 
 /// The most what-ifs that a card offers.
 const WHAT_IFS_MAX: usize = 3;
 
 impl Run {
-    /// The library scenario to open in place of the picker, when the user leaves this run.
-    pub(crate) fn next_scenario(&self) -> Option<&str> {
-        self.model.view().next_scenario.as_deref()
-    }
-
     /// Starts to test the card's fixes, or starts again if the run has changed. A lesson's card
     /// offers its suggestions instead.
     pub(crate) fn look_ahead(&self) {
@@ -58,22 +52,22 @@ impl Run {
 }
 
 /// The message of a key that the open card uses, whatever the focused pane does with it.
-pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
+pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
     if !run.model.is_at_end_card() || !key.modifiers.is_empty() {
         return None;
     }
     Some(match key.code {
-        KeyCode::Up | KeyCode::Char('k') => Msg::Scroll(Scroll::Up).into(),
-        KeyCode::Down | KeyCode::Char('j') => Msg::Scroll(Scroll::Down).into(),
-        KeyCode::Enter => Action::Open.into(),
-        KeyCode::Esc => Msg::Close.into(),
-        KeyCode::Char('r') => Action::Runbook.into(),
+        KeyCode::Up | KeyCode::Char('k') => Msg::Scroll(Scroll::Up),
+        KeyCode::Down | KeyCode::Char('j') => Msg::Scroll(Scroll::Down),
+        KeyCode::Enter => Msg::Open,
+        KeyCode::Esc => Msg::Close,
+        KeyCode::Char('r') => Msg::Runbook,
         _ => return None,
     })
 }
 
 /// Opens the card of a run that is over.
-pub(super) fn open(run: &mut Run) {
+pub(super) fn open(run: &mut Run) -> Msg {
     let baseline = run.baseline();
     let mut card = of_lesson(baseline, &run.model.theme).unwrap_or_else(|| of_diagnosis(baseline));
     card.text.extend(uncertainty(baseline));
@@ -81,7 +75,7 @@ pub(super) fn open(run: &mut Run) {
     card.choices.push(leaving(next));
     let comparison = compare(run, &card.choices);
     run.send(CardMsg::Show(Box::new(card)));
-    run.send(CardMsg::Compared(comparison));
+    CardMsg::Compared(comparison).into()
 }
 
 fn card(headline: String, text: Vec<String>, choices: Vec<Choice>) -> EndCard {
@@ -262,12 +256,15 @@ pub(super) fn try_selected(run: &mut Run) -> Option<Msg> {
 
 /// Once a seek has ended, opens the card that waits for it, or reports the suggestion's effects.
 pub(super) fn settle(run: &mut Run) {
-    if matches!(run.model.pace.motion, Motion::Seeking(_)) {
+    if matches!(run.model.playback.pace.motion, Motion::Seeking(_)) {
         return;
     }
-    let is_over = run.model.life == Life::Over;
-    match &run.model.view().end_card {
-        CardState::Wanted if is_over => open(run),
+    let is_over = run.model.playback.life == Life::Over;
+    match &run.model.end_card {
+        CardState::Wanted if is_over => {
+            let compared = open(run);
+            run.send(compared);
+        }
         CardState::Open(card) if card.is_trying && is_over => {
             let comparison = compare(run, &card.choices);
             run.send(CardMsg::Compared(comparison));
@@ -279,9 +276,9 @@ pub(super) fn settle(run: &mut Run) {
 }
 
 /// Plays the shown run from its start.
-pub(super) fn replay(run: &mut Run) {
+pub(super) fn replay(run: &mut Run) -> Msg {
     let seek = seek_to(run, SimTime::ZERO);
     run.send(seek);
     run.send(FrontEndMsg::NoticePrinted);
-    run.send(FrontEndMsg::Motion(Motion::Running));
+    FrontEndMsg::Motion(Motion::Running).into()
 }

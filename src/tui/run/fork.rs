@@ -10,10 +10,11 @@ use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::render::scene::ask_for_series;
 use crate::tui::run::{Run, life};
-use crate::tui::state::model::Rehearsing;
-use crate::tui::state::msg::{Branched, Msg, Trouble};
-use crate::tui::state::update::what_if::WhatIfMsg;
-use crate::tui::state::view::Relation;
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::msg::parts::WhatIfMsg;
+use crate::tui::state::msg::{Branched, Msg};
+use crate::tui::state::rehearsal::Rehearsing;
+use crate::tui::state::what_if::Relation;
 
 /// Forks the run at the current time. A continues unchanged, and B gets the focus.
 pub fn split(run: &mut Run) -> Msg {
@@ -33,7 +34,7 @@ pub fn split(run: &mut Run) -> Msg {
             "drop one: `drop a` or `drop b`",
         );
     }
-    if run.model.rehearsing == Rehearsing::UnderWay {
+    if run.model.rehearsal.stage == Rehearsing::UnderWay {
         return failed(
             "a rehearsal can only be forked after its debrief",
             "`give-up` ends it",
@@ -73,7 +74,7 @@ pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
 
 /// Turns a what-if into an ordinary fork, and returns whether there was one.
 fn end_what_if(run: &mut Run) -> bool {
-    let was_one = run.model.view().what_if.is_some();
+    let was_one = run.model.what_if.is_some();
     if was_one {
         run.send(WhatIfMsg::Forked(Branch::B));
         follow(run);
@@ -87,7 +88,7 @@ pub fn follow(run: &mut Run) {
     let Some(other) = &mut run.other else {
         return;
     };
-    match &run.model.view().what_if {
+    match &run.model.what_if {
         // The previous run waits for the what-if's replay to catch up.
         Some(what_if) if what_if.replay.is_some() && at < other.now() => return,
         Some(what_if) if what_if.relation != Relation::Restructured => {

@@ -8,33 +8,26 @@ use crate::os::Paint;
 use crate::session::{self, Memory, Session};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::panel;
-use crate::tui::state::input::InputMsg;
+use crate::tui::state::front_end::{Files, FrontEnd, Origin};
 use crate::tui::state::lesson::{Lesson, Page, Phase};
-use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{FrontEndMsg, LessonMsg};
 use crate::tui::state::pace::Speed;
-use crate::tui::state::update::Message;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::lesson::LessonMsg;
-use crate::tui::state::view::action::Action;
+use crate::tui::state::sheet::Sheet;
 
 /// The message of a key that means something else in a lesson.
-pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<InputMsg> {
+pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
     let model = &run.model;
     let lesson = run.model.lesson()?;
     let on_dashboard = || keymap::input_of(Context::Dashboard, Some(model), key);
     match (model.page(), key.code) {
         (Some(Page::Question), KeyCode::Char(digit @ '1'..='9')) => {
-            Some(Msg::Jump(digit as u8 - b'0').into())
+            Some(Msg::Jump(digit as u8 - b'0'))
         }
-        (Some(_), KeyCode::Enter) => Some(Action::Open.into()),
+        (Some(_), KeyCode::Enter) => Some(Msg::Open),
         (Some(_), _) if lesson.phase >= Phase::Solving => {
-            let passed = [
-                Action::Controls.into(),
-                Msg::Hint.into(),
-                Msg::Restart.into(),
-                Msg::OpenPrompt.into(),
-            ];
+            let passed = [Msg::Controls, Msg::Hint, Msg::Restart, Msg::OpenPrompt];
             on_dashboard().filter(|it| passed.contains(it))
         }
         _ if matches!(model.layer, Layer::Sheet(Sheet::Hint(_))) => {
@@ -50,8 +43,8 @@ pub(super) fn settle(run: &mut Run) {
     let is_asked = model
         .lesson()
         .is_some_and(|it| it.phase == Phase::Predicting);
-    if is_asked && model.layer == Layer::None && model.view().front_end.is_none() {
-        let notice = model.notice.clone();
+    if is_asked && model.layer == Layer::None && !model.is_plain_mode() {
+        let notice = model.footer.notice.clone();
         run.send(LessonMsg::Briefing);
         if let Some(notice) = notice {
             run.notify(notice);
@@ -60,27 +53,27 @@ pub(super) fn settle(run: &mut Run) {
 }
 
 /// Plays the unchanged run, to see which of the choices came true.
-pub(super) fn judge(run: &Run) -> Option<Message> {
+pub(super) fn judge(run: &Run) -> Option<Msg> {
     let (scenario, challenge) = match run.model.lesson()?.entry().open(Paint::Plain) {
         Ok(opened) => opened,
-        Err(text) => return Some(Msg::NotRestarted(text).into()),
+        Err(text) => return Some(Msg::NotRestarted(text)),
     };
     Some(match session::challenge::outcome(&scenario, &challenge) {
         Ok((choices, _)) => LessonMsg::Judged(choices).into(),
-        Err(_interrupted) => refused("interrupted").into(),
+        Err(_interrupted) => refused("interrupted"),
     })
 }
 
 /// Checks the goals, and saves the progress if all of them hold.
-pub(super) fn assess(run: &Run) -> Option<Message> {
+pub(super) fn assess(run: &Run) -> Option<Msg> {
     let lesson = run.model.lesson()?;
     let Ok(assessment) = run.session.assess(run.session.challenge()?) else {
-        return Some(refused("interrupted").into());
+        return Some(refused("interrupted"));
     };
     let warning = assessment
         .is_solved()
         .then(|| lesson.progress.record(&lesson.entry().name));
-    Some(LessonMsg::Assessed(assessment, warning.flatten()).into())
+    Some(LessonMsg::Assessed(Box::new(assessment), warning.flatten()).into())
 }
 
 pub(super) fn hints(run: &Run) -> Option<Msg> {
@@ -106,15 +99,23 @@ pub(super) fn next(run: &mut Run) -> Option<Msg> {
         Ok(opened) => opened,
         Err(text) => return Some(Msg::NotRestarted(text)),
     };
-    let mut settings = run.model.settings.clone();
     let entries = lesson.entries.clone();
     let progress = lesson.progress.clone();
-    settings.lesson = Some(Lesson::new(entries, index, progress, lesson.speed));
     let session = Session::open(scenario, Memory::Snapshots);
-    let before = std::mem::replace(
-        run,
-        Run::new(session, settings, Speed::REAL, Origin::CommandLine).briefed(),
-    );
+    let model = Model {
+        lesson: Some(Lesson::new(entries, index, progress, lesson.speed)),
+        front_end: FrontEnd {
+            files: Files::Current,
+            ..run.model.front_end.clone()
+        },
+        ..Model::new(
+            &session,
+            run.model.preferences(),
+            Speed::REAL,
+            Origin::CommandLine,
+        )
+    };
+    let before = std::mem::replace(run, Run::of(model, session).briefed());
     run.session.inherit_from(&before.session);
     run.patience = before.patience;
     let mut prompt = before.model.prompt;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::{Run, move_session, refused};
 use crate::session::live::TIME_IS_REAL;
-use crate::tui::state::model::Notice;
-use crate::tui::state::msg::{Advanced, Msg, Trouble};
-use crate::tui::state::update::front_end::FrontEndMsg;
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::msg::parts::FrontEndMsg;
+use crate::tui::state::msg::{Advanced, Msg};
 use crate::wire::ServeFrame;
 
 impl Run {

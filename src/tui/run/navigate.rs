@@ -11,12 +11,12 @@ use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::partitions::key_map;
 use crate::tui::panel::{events, producers, wait};
-use crate::tui::state::model::Sheet;
+use crate::tui::state::msg::parts::PanesMsg;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
 use crate::tui::state::settings::cycle;
-use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 
 impl Run {
     /// Applies the scenario's `[view]`.
@@ -37,8 +37,9 @@ impl Run {
     pub(super) fn follow(&mut self) {
         self.send(PanesMsg::Follow);
         let config = self.session.simulation().config();
-        if (PRODUCERS_SHOWN_MAX..config.producers.len()).contains(&self.model.producer) {
-            for metric in shown_of_producer(config, ProducerIndex(self.model.producer as u16)) {
+        if (PRODUCERS_SHOWN_MAX..config.producers.len()).contains(&self.model.panes.producer) {
+            for metric in shown_of_producer(config, ProducerIndex(self.model.panes.producer as u16))
+            {
                 // At the limit, the charts say that they have no data.
                 let _requested = self.session.track(metric);
             }
@@ -47,7 +48,7 @@ impl Run {
 
     pub(super) fn next_view(&self) -> Option<PanesMsg> {
         let scene = self.scene();
-        let pane = self.model.focus;
+        let pane = self.model.panes.focus;
         let next = cycle(scene.views(pane), &scene.pane_view(pane), 1)?;
         Some(PanesMsg::Show(pane, *next))
     }
@@ -64,7 +65,7 @@ impl Run {
         let mut chains =
             triage::explain(question, self.session.simulation(), self.session.insight());
         let link = |text| Link { at: None, text };
-        match self.model.focus {
+        match self.model.panes.focus {
             Pane::Partitions if chains.is_empty() => {
                 chains.extend(key_map::finding(&scene).map(|text| vec![link(text)]));
             }
@@ -83,12 +84,12 @@ impl Run {
         chains
     }
 
-    /// Opens the explanation of the selected row; `None` if there is no such row.
-    pub(super) fn explain_selection(&mut self) -> Option<()> {
+    /// The explanation of the selected row; `None` if there is no such row.
+    pub(super) fn explain_selection(&mut self) -> Option<PanesMsg> {
         let scene = self.scene();
         let config = scene.config();
         let insight = self.session.insight();
-        let (name, about) = match self.model.view().selected? {
+        let (name, about) = match self.model.panes.selected? {
             RowKey::Producers(from, to) => {
                 config.producers.get(usize::from(to) - 1)?;
                 (
@@ -128,7 +129,6 @@ impl Run {
             let text = format!("no ongoing fault found for {name}");
             chains.push(vec![Link { at: None, text }]);
         }
-        self.send(PanesMsg::Sheet(format!("Why: {name}"), Sheet::Why(chains)));
-        Some(())
+        Some(PanesMsg::Sheet(format!("Why: {name}"), Sheet::Why(chains)))
     }
 }

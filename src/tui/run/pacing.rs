@@ -7,9 +7,9 @@ use crate::session::Session;
 use crate::session::until::Stride;
 use crate::sim::time::SimSpan;
 use crate::tui::state::model::Layer;
+use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::{FRAME_MAX, Motion, Pace};
 use crate::tui::state::pacing::{self, Pacing};
-use crate::tui::state::update::front_end::FrontEndMsg;
 
 impl Run {
     /// Lets a lesson with captions pace itself, until the user chooses a speed.
@@ -26,7 +26,7 @@ impl Run {
 pub(super) fn next(run: &Run, elapsed: Duration) -> Option<Pacing> {
     let session = &run.session;
     let mut pacing = run.model.pacing(session)?;
-    if run.model.pace.motion != Motion::Running {
+    if run.model.playback.pace.motion != Motion::Running {
         return None;
     }
     let fired = session.captions().count();

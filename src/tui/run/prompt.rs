@@ -16,16 +16,13 @@ use crate::secrets::Syntax;
 use crate::shell::input::is_plain_logs;
 use crate::sim::config::Peer;
 use crate::tui::state::checklist::{Attempt, MOVES_ON};
+use crate::tui::state::footer::Trouble;
 use crate::tui::state::lesson::Phase;
-use crate::tui::state::model::Rehearsing;
-use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{ChecklistMsg, ConsoleMsg, DialogMsg, LessonMsg, PanesMsg};
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::seek::Target;
-use crate::tui::state::update::Message;
-use crate::tui::state::update::checklist::ChecklistMsg;
-use crate::tui::state::update::console::ConsoleMsg;
-use crate::tui::state::update::dialog::{self, DialogMsg};
-use crate::tui::state::update::lesson::LessonMsg;
-use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::update::dialog;
 
 /// Real time that `wait` may take before anything is drawn.
 const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
@@ -34,10 +31,10 @@ impl Run {
     /// The modes that decide which words the prompt has.
     pub(super) fn modes(&self) -> Vec<Mode> {
         let modes = [
-            (self.model.rehearsing != Rehearsing::Not).then_some(Mode::Rehearsal),
+            (self.model.rehearsal.stage != Rehearsing::Not).then_some(Mode::Rehearsal),
             self.model.lesson().map(|_| Mode::Lesson),
             self.model.is_at_console().then_some(Mode::Console),
-            self.model.view().front_end,
+            self.model.is_plain_mode().then_some(Mode::Plain),
         ];
         modes.into_iter().flatten().collect()
     }
@@ -48,7 +45,7 @@ impl Run {
         let is_user_defined = self.session.is_user_defined(input);
         match prompt::parse(input, self.session.names(), &self.modes()) {
             Line::Invalid(_) if is_user_defined => Line::Shell,
-            Line::Quit if is_user_defined && self.model.view().front_end.is_none() => Line::Shell,
+            Line::Quit if is_user_defined && !self.model.is_plain_mode() => Line::Shell,
             Line::Shell if !is_user_defined => {
                 command_line::parse(input, self.session.shown_name()).unwrap_or(Line::Shell)
             }
@@ -58,7 +55,7 @@ impl Run {
 }
 
 /// Runs an input, or the runbook's command that it names, and returns the result for the model.
-pub(super) fn execute(run: &mut Run, input: &str) -> Message {
+pub(super) fn execute(run: &mut Run, input: &str) -> Msg {
     let mut line = run.parse(input);
     let mut input = input.to_owned();
     let mut is_step = false;
@@ -69,8 +66,8 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
                 input = step;
                 is_step = true;
             }
-            Ok(Outcome::Reply(text)) => return Msg::Answered(Ok(text)).into(),
-            Err(text) => return Msg::Answered(Err(Trouble::new(text))).into(),
+            Ok(Outcome::Reply(text)) => return Msg::Answered(Ok(text)),
+            Err(text) => return Msg::Answered(Err(Trouble::new(text))),
         }
     }
     let at = run.session.now();
@@ -78,11 +75,11 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
     run.session.forget_last_input();
     let mut result = match run.session.secrets().learn(&input, Syntax::Command) {
         Ok(()) => run_line(run, line, &input),
-        Err(error) => refused(String::from(error)).into(),
+        Err(error) => refused(String::from(error)),
     };
     run.share_secrets();
     let mut error = run.session.input_caveats().failure.clone();
-    if let Message::Dashboard(Msg::Answered(Err(trouble)) | Msg::Refused(trouble)) = &mut result {
+    if let Msg::Answered(Err(trouble)) | Msg::Refused(trouble) = &mut result {
         // An error may quote the command.
         for text in std::iter::once(&mut trouble.text).chain(&mut trouble.hint) {
             *text = run.model.prompt.secrets.mask_error(text, &input);
@@ -107,31 +104,29 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Message {
         refused: caveats.refused.clone(),
         accepted: caveats.accepted.clone(),
     };
-    run.send(ChecklistMsg::Ran(input, attempt));
+    run.send(ChecklistMsg::Ran(input, Box::new(attempt)));
     result
 }
 
-fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
+fn run_line(run: &mut Run, line: Line, input: &str) -> Msg {
     let phase = run.model.lesson().map(|it| it.phase);
-    let msg = match line {
-        Line::Next => return LessonMsg::NextChallenge.into(),
-        Line::Briefing if phase.is_some() => return LessonMsg::Briefing.into(),
+    match line {
+        Line::Next => LessonMsg::NextChallenge.into(),
+        Line::Briefing if phase.is_some() => LessonMsg::Briefing.into(),
         _ if phase == Some(Phase::Predicting) => {
-            return LessonMsg::Predict(input.trim().parse().unwrap_or(0)).into();
+            LessonMsg::Predict(input.trim().parse().unwrap_or(0)).into()
         }
-        Line::Rehearsal(RehearsalCommand::Hint) if phase.is_some() => {
-            return LessonMsg::Hint.into();
-        }
-        Line::Check => return LessonMsg::Check.into(),
-        Line::Clear => return ConsoleMsg::Clear.into(),
+        Line::Rehearsal(RehearsalCommand::Hint) if phase.is_some() => LessonMsg::Hint.into(),
+        Line::Check => LessonMsg::Check.into(),
+        Line::Clear => ConsoleMsg::Clear.into(),
         Line::Quit => Msg::Answered(Ok("quitting".to_owned())),
         Line::Open(name) => Msg::Answered(Err(not_opened(&name))),
         Line::Restart => Msg::Restart,
         Line::Briefing => Msg::OpenBriefing,
         Line::Help(search) => Msg::HelpOn(search),
         Line::Goto(time) => seek_target(run, Target::Moment(time)),
-        Line::Save(file) => return super::save::request(run, file),
-        Line::Undo => return super::undo::last_change(run),
+        Line::Save(file) => super::save::request(run, file),
+        Line::Undo => super::undo::last_change(run),
         Line::Fork => fork::split(run),
         Line::Drop(branch) => fork::drop_branch(run, branch),
         Line::Config(search) => Msg::Answered(open_controls(run, search)),
@@ -164,8 +159,7 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Message {
             let result = run_in_shell(run, input);
             Msg::Answered(result.map_err(|problem| Trouble::of(explain(problem, run))))
         }
-    };
-    msg.into()
+    }
 }
 
 /// The reply to `kdrill NAME`. It is seen only if the front end does not open that scenario.

@@ -9,9 +9,9 @@ use crate::rehearsal::Verdict;
 use crate::report::summary::summarized;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::state::model::Rehearsing;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::update::rehearsal::RehearsalMsg;
+use crate::tui::state::msg::parts::RehearsalMsg;
+use crate::tui::state::rehearsal::Rehearsing;
 
 /// A debrief compares the attempt with other runs only if one takes less real time than this.
 const COMPARISON_TIME_MAX: Duration = Duration::from_secs(10);
@@ -27,7 +27,7 @@ pub(super) fn command(session: &mut Session, command: RehearsalCommand) -> Msg {
 /// Announces finished actions and new alerts.
 pub(super) fn announce_news(run: &mut Run) {
     let finished: Vec<_> = run.session.completions().collect();
-    let news = finished.iter().skip(run.model.view().shift.announced);
+    let news = finished.iter().skip(run.model.rehearsal.announced);
     let news: Vec<_> = news.map(|(at, text)| (*at, (*text).to_owned())).collect();
     run.send(RehearsalMsg::Finished {
         news: news.iter().map(|(_, text)| text.clone()).collect(),
@@ -40,7 +40,7 @@ pub(super) fn announce_news(run: &mut Run) {
 pub(super) fn conclude(run: &mut Run) {
     announce_news(run);
     run.send(RehearsalMsg::AwaitDiagnosis);
-    if run.model.rehearsing != Rehearsing::UnderWay
+    if run.model.rehearsal.stage != Rehearsing::UnderWay
         || run.session.verdict() == Verdict::UnderWay
         || run.session.awaits_diagnosis()
     {

@@ -5,7 +5,7 @@ use crate::command::prompt::table::{Line, RunbookCommand};
 use crate::command::{self, Problem};
 use crate::runbook::{Command, Entry, Kind, Runbook};
 use crate::tui::state::checklist::{Attempt, Checklist, MOVES_ON, NO_MORE, NO_RUNBOOK, warning};
-use crate::tui::state::update::checklist::ChecklistMsg;
+use crate::tui::state::msg::parts::ChecklistMsg;
 
 /// The result of a `runbook` command.
 pub(super) enum Outcome {
@@ -15,17 +15,15 @@ pub(super) enum Outcome {
 }
 
 impl Run {
-    /// Resets the checklist at the start or restart of a run.
-    pub(super) fn open_checklist(&mut self) {
-        let Some(checklist) = self.model.checklist() else {
-            return;
-        };
+    /// Shows a runbook beside the run, with none of its steps done.
+    pub fn open_checklist(&mut self, checklist: &Checklist) {
         let mut runbook = Runbook::clone(&checklist.runbook);
         if let Some(folder) = runbook.folder() {
             self.session.allow_folder(folder);
         }
         let _shown_at_each_command = runbook.mask(self.session.secrets());
-        self.send(ChecklistMsg::Reset(runbook));
+        self.send(ChecklistMsg::Reset(Box::new(runbook)));
+        self.share_secrets();
     }
 
     /// The input that the console echoes: for `runbook run`, the command that it stands for.
@@ -47,7 +45,7 @@ impl Run {
                 ..Attempt::default()
             };
             self.send(ChecklistMsg::Copied(index));
-            self.send(ChecklistMsg::Ran(command.input, attempt));
+            self.send(ChecklistMsg::Ran(command.input, Box::new(attempt)));
         }
         format!("not run: {warning} (line {line}); type the command yourself, or else {MOVES_ON}")
     }

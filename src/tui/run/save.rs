@@ -5,22 +5,21 @@ use std::path::PathBuf;
 
 use super::Run;
 use crate::os::output::has_extension;
-use crate::tui::state::model::{Layer, Notice};
-use crate::tui::state::msg::{Msg, Trouble};
-use crate::tui::state::update::Message;
-use crate::tui::state::update::console::ConsoleMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::view::SaveRequest;
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::SaveRequest;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{ConsoleMsg, FrontEndMsg};
 
 /// Formats that a user may expect of a demo. A scenario of such a name would mislead.
 const OTHER_MEDIA: [&str; 5] = ["jpg", "jpeg", "mp4", "webm", "webp"];
 
-pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Message {
+pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Msg {
     let request = SaveRequest { file };
-    if run.model.view().is_attended {
+    if run.model.front_end.is_attended {
         return FrontEndMsg::Save(request).into();
     }
-    Msg::Answered(run.save_scenario(&request)).into()
+    Msg::Answered(run.save_scenario(&request))
 }
 
 impl Run {
@@ -60,7 +59,7 @@ impl Run {
     /// Shows the result of a write that the front end has made.
     pub(crate) fn answer(&mut self, result: Result<String, Trouble>) {
         if self.model.is_at_console() {
-            self.send(ConsoleMsg::Reply(Msg::Answered(result), None));
+            self.send(ConsoleMsg::Reply(Box::new(Msg::Answered(result)), None));
         } else if self.model.layer == Layer::Prompt {
             self.send(Msg::Answered(result));
         } else {

@@ -17,7 +17,7 @@ pub(super) fn to_next_caption(run: &mut Run) -> Msg {
     let has_captions = session.is_narrated()
         && !session.are_captions_outdated()
         && run.model.is_plain_run()
-        && !run.model.view().hides_captions;
+        && !run.model.hides_captions();
     if !has_captions {
         return match seek::moment(session, Target::MarkAfter, &run.scene().marks) {
             Ok(mark) => seek_to(run, mark),

@@ -10,10 +10,10 @@ use super::{Patience, Run};
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
-use crate::tui::state::model::Origin;
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
-use crate::tui::state::update::front_end::FrontEndMsg;
 use crate::tui::style::text;
 
 const AREA: Rect = Rect::new(0, 0, 120, 36);
@@ -26,16 +26,16 @@ fn open(source: Source) -> Run {
     run
 }
 
-/// The tour, which has two producers and lasts for 66 s, with the keys of a released script.
-fn released(second: u64) -> Run {
+/// The tour, which has two producers and lasts for 66 s.
+fn direct(second: u64) -> Run {
     let mut run = open(Source::Embedded("tour".to_owned()));
     go(&mut run, second);
     run
 }
 
-fn direct(second: u64) -> Run {
-    let mut run = released(second);
-    run.send(FrontEndMsg::UseDirectControls);
+fn indirect(second: u64) -> Run {
+    let mut run = direct(second);
+    run.send(FrontEndMsg::UseIndirectControls);
     run
 }
 
@@ -65,21 +65,21 @@ fn typed(run: &Run) -> Vec<String> {
 }
 
 #[test]
-fn the_arrows_seek_unless_a_released_script_presses_them() {
+fn the_arrows_seek_unless_the_controls_are_indirect() {
     let mut run = direct(5);
-    let followed = run.model.producer;
+    let followed = run.model.panes.producer;
     // One of about 70 columns is about a second.
     press(&mut run, &[Left, Left, Left, Right]);
     assert_eq!(run.session.now(), SimTime::from_seconds(3));
-    assert_eq!(run.session.digest(), released(3).session.digest());
-    assert_eq!(run.model.producer, followed);
+    assert_eq!(run.session.digest(), direct(3).session.digest());
+    assert_eq!(run.model.panes.producer, followed);
 
-    let mut script = released(5);
+    let mut script = indirect(5);
     press(&mut script, &[Right]);
     assert_eq!(script.session.now(), SimTime::from_seconds(5));
     press(&mut run, &[Char('}')]);
-    assert_ne!(run.model.producer, followed);
-    assert_eq!(run.model.producer, script.model.producer);
+    assert_ne!(run.model.panes.producer, followed);
+    assert_eq!(run.model.panes.producer, script.model.panes.producer);
 }
 
 #[test]
@@ -93,7 +93,6 @@ fn an_expanded_fleet_has_its_victim_in_the_first_lane() {
         name: "fleet".to_owned(),
         text: text.to_owned(),
     });
-    run.send(FrontEndMsg::UseDirectControls);
     go(&mut run, 10);
     press(&mut run, &[Char('1'), Char('e')]);
 
@@ -105,7 +104,10 @@ fn an_expanded_fleet_has_its_victim_in_the_first_lane() {
     assert!(lanes.all(|it| it.contains('✓')), "{screen}");
 
     press(&mut run, &[Down, Enter]);
-    assert_eq!((run.model.producer, run.model.is_pinned()), (36, true));
+    assert_eq!(
+        (run.model.panes.producer, run.model.panes.is_pinned()),
+        (36, true)
+    );
 }
 
 #[test]
@@ -126,13 +128,13 @@ fn undo_removes_one_command_at_a_time_and_keeps_the_time() {
     assert_eq!(run.session.digest(), expected.session.digest());
 
     submit(&mut run, "undo");
-    assert_eq!(run.session.digest(), released(7).session.digest());
+    assert_eq!(run.session.digest(), direct(7).session.digest());
     assert!(typed(&run).is_empty());
 }
 
 #[test]
-fn undo_leaves_the_commands_of_a_released_script_alone() {
-    let mut run = released(2);
+fn an_indirect_undo_leaves_commands_alone() {
+    let mut run = indirect(2);
     submit(&mut run, "broker kill 2");
     press(&mut run, &[Char('u')]);
     assert_eq!(typed(&run), ["broker kill 2"]);
@@ -155,5 +157,5 @@ fn steps_of_one_setting_apply_at_once_and_replace_each_other() {
     assert_eq!(run.session.digest(), expected.session.digest());
 
     press(&mut run, &[Char('u')]);
-    assert_eq!(run.session.digest(), released(6).session.digest());
+    assert_eq!(run.session.digest(), direct(6).session.digest());
 }

@@ -3,9 +3,9 @@
 
 use super::Run;
 use crate::command::units::show_duration;
-use crate::tui::state::model::{Layer, Sheet};
-use crate::tui::state::update::console::ConsoleMsg;
-use crate::tui::state::update::panes::PanesMsg;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::parts::{ConsoleMsg, PanesMsg};
+use crate::tui::state::sheet::Sheet;
 
 /// Stands for empty output, which would not open a sheet.
 pub(super) const NO_OUTPUT: &str = "(no output)\n";
@@ -28,7 +28,7 @@ impl Run {
             let output = self.renewed_output();
             self.send(ConsoleMsg::Renew(output, self.watch_status()));
         } else if is_open
-            && self.model.view().is_watching
+            && self.model.sheet.is_watching
             && let Some(output) = self.renewed_output()
         {
             self.show_watch(Some(output));

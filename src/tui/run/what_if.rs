@@ -15,14 +15,13 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;
 use crate::tui::render::scene::ask_for_series;
-use crate::tui::state::model::{Notice, Sheet};
-use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Files;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg, WhatIfMsg};
 use crate::tui::state::pace::Motion;
-use crate::tui::state::update::Message;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::panes::PanesMsg;
-use crate::tui::state::update::what_if::WhatIfMsg;
-use crate::tui::state::view::{Files, Relation, Replay};
+use crate::tui::state::sheet::Sheet;
+use crate::tui::state::what_if::{Relation, Replay};
 
 /// The run that a what-if changes and is compared with.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,7 +54,7 @@ pub(super) fn offer(run: &mut Run, chains: &[Chain], only: Option<ProducerIndex>
 
 /// Begins the offered what-if with this index.
 pub(super) fn accept(run: &mut Run, index: usize) -> Msg {
-    match run.model.view().offers[index].clone() {
+    match run.model.sheet.offers[index].clone() {
         Offer::Without(fault) => {
             let session = run.session.what_if_without(&fault);
             show(run, session, Base::Shown, None, present(run))
@@ -123,7 +122,7 @@ fn base_of(run: &Run, base: Base) -> Result<&Session, Trouble> {
 
 /// A replay to the present, which is where an unfinished replay was going.
 fn present(run: &Run) -> Replay {
-    let what_if = run.model.view().what_if.as_ref();
+    let what_if = run.model.what_if.as_ref();
     what_if.and_then(|it| it.replay).unwrap_or(Replay {
         to: run.session.now(),
         resumes: run.is_moving(),
@@ -139,7 +138,7 @@ fn show(
     mut replay: Replay,
 ) -> Msg {
     ask_for_series(&mut session);
-    let earlier = run.model.view().what_if.as_ref();
+    let earlier = run.model.what_if.as_ref();
     let unfinished = earlier.and_then(|it| it.replay);
     replay.to = replay.to.min(session.end());
     let shown = std::mem::replace(&mut run.session, session);
@@ -184,7 +183,8 @@ fn show_edited(run: &mut Run, mut session: Session, mut replay: Replay) -> Msg {
 }
 
 /// Fits the view to a session that has replaced `before`, keeping the user's panes if possible.
-pub(super) fn follow_edit(run: &mut Run, before: &Session) {
+/// Returns whether it had to open the view anew.
+pub(super) fn follow_edit(run: &mut Run, before: &Session) -> bool {
     let [old, new] = [before, &run.session].map(Session::scenario);
     let has_partitions = |topic| old.config.partitions_of(topic) == new.config.partitions_of(topic);
     let is_same = old.has_hosts_of(new)
@@ -195,13 +195,14 @@ pub(super) fn follow_edit(run: &mut Run, before: &Session) {
     });
     run.send(FrontEndMsg::Files(Files::Current));
     if is_same {
-        for metric in &run.model.view().charted {
+        for metric in &run.model.panes.charted {
             // The previous session sampled these within the same limit.
             let _tracked = run.session.track(*metric);
         }
     } else {
         run.open_view();
     }
+    !is_same
 }
 
 /// Ends a comparison of runs that cannot both take the command that was just given.
@@ -214,8 +215,9 @@ pub(super) fn after_command(run: &mut Run) {
 
 /// After a what-if's replay has finished or was stopped, restores the earlier play state.
 pub(super) fn settle(run: &mut Run) {
-    let replay = run.model.view().what_if.as_ref().and_then(|it| it.replay);
-    let Some(replay) = replay.filter(|it| run.model.pace.motion != Motion::Seeking(it.to)) else {
+    let replay = run.model.what_if.as_ref().and_then(|it| it.replay);
+    let Some(replay) = replay.filter(|it| run.model.playback.pace.motion != Motion::Seeking(it.to))
+    else {
         return;
     };
     run.send(WhatIfMsg::Settled);
@@ -223,7 +225,7 @@ pub(super) fn settle(run: &mut Run) {
     let problems = run.other.as_ref().map(Session::problems);
     run.send(WhatIfMsg::Problems(problems.unwrap_or_default()));
     if run.session.now() == replay.to {
-        let is_plain = run.model.view().front_end.is_some() && run.model.dialog().is_none();
+        let is_plain = run.model.is_plain_mode() && run.model.dialog().is_none();
         let text = is_plain.then(|| panel::what_if::text(&run.scene()));
         run.send(WhatIfMsg::Compared(text));
         let before = run
@@ -237,17 +239,17 @@ pub(super) fn settle(run: &mut Run) {
 }
 
 /// Opens the table of all differences.
-pub(super) fn list_differences(run: &Run) -> Message {
+pub(super) fn list_differences(run: &Run) -> Msg {
     match panel::what_if::sheet(&run.scene()) {
         Some(text) => PanesMsg::Sheet("All differences".to_owned(), Sheet::Output(text)).into(),
-        None => refused("there is no what-if to compare").into(),
+        None => refused("there is no what-if to compare"),
     }
 }
 
 /// Returns to the previous run.
 pub(super) fn undo(run: &mut Run) -> Msg {
-    if run.model.view().what_if.is_none() {
-        let restart = run.model.settings.keymap.label_of(Msg::Restart);
+    if run.model.what_if.is_none() {
+        let restart = run.model.settings.keymap.label_of(&Msg::Restart);
         return refused(match run.session.what_if_label(None) {
             Some(_) if run.model.fork.is_some() => "`drop b` discards the what-if".to_owned(),
             Some(_) => format!("no previous run is kept; {restart} restarts without what-ifs"),

@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 
 use ratatui::layout::Size;
 
-use crate::tui::state::msg::{Scroll, Trouble};
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::scroll::Scroll;
 use crate::tui::style::output::{self, SIDEWAYS_CELLS};
 use crate::tui::style::text;
 

@@ -16,7 +16,8 @@ use crate::session::undo::TypedChange;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::scroll::Scroll;
 use controls::Control;
 use menu::Menu;
 

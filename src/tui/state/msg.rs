@@ -1,21 +1,29 @@
-//! The dashboard's message and effect types: `Msg` is every input to `update`, and `Effect` is
-//! every action that `update` can request.
+//! `Msg` is every input to the dashboard's `update`, and `Effect` is what it asks of the front end.
 
-pub(crate) mod target;
+pub(crate) mod parts;
 
 use std::time::Duration;
 
-use crate::command::CommandProblem;
 use crate::command::screen::Branch;
-use crate::insight::diagnosis::why::{Chain, Question};
+use crate::insight::diagnosis::why::Chain;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::Edit;
+use crate::tui::state::footer::Trouble;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::playback::Life;
 use crate::tui::state::preset::Preset;
+use crate::tui::state::prompt::Completion;
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::seek::Target;
 use crate::tui::state::setting::Setting;
-use target::Target;
+use parts::{
+    CardMsg, ChecklistMsg, ConsoleMsg, DialogMsg, FrontEndMsg, LayoutMsg, LessonMsg, PanesMsg,
+    RehearsalMsg, WhatIfMsg,
+};
 
-/// An input to `update`: a key's action, a frame tick, or a result from the session.
+/// An input to `update`: a key's action, a frame tick, a result from the session, or a message for
+/// one part of the screen.
+#[expect(private_interfaces, reason = "only this crate addresses a part")]
 #[derive(Clone, Debug, PartialEq)]
 pub enum Msg {
     /// Leave the program.
@@ -42,6 +50,16 @@ pub enum Msg {
     Seek(Target),
     /// Stop seeking, and pause at the time reached.
     StopSeek,
+    /// Go back by about one column of the time axis, unless the arrows are needed otherwise.
+    SeekBack,
+    /// Go forward likewise.
+    SeekAhead,
+    /// Go back in any pane.
+    AlwaysSeekBack,
+    /// Go forward in any pane.
+    AlwaysSeekAhead,
+    /// Skip to the next caption, or else to the next mark or the end.
+    NextCaption,
     /// Focus the next pane.
     FocusNext,
     /// Focus the previous pane.
@@ -50,16 +68,34 @@ pub enum Msg {
     Focus(Pane),
     /// Expand or restore the focused pane.
     Expand,
+    /// Open the selected row, or else expand the pane.
+    Open,
+    /// Show the next view of the focused pane.
+    NextView,
+    /// Show the logs, or those of the next process.
+    NextLog,
+    /// Show the logs of the previous process.
+    PreviousLog,
     /// A shorter time axis.
     ZoomIn,
     /// A longer time axis.
     ZoomOut,
     /// Scroll the open overlay, or else the focused pane.
     Scroll(Scroll),
+    /// Scroll the open sheet to the left.
+    ScrollLeft,
+    /// Scroll it to the right.
+    ScrollRight,
     /// Pin the next producer in the per-producer panes.
     ProducerNext,
     /// Pin the previous producer.
     ProducerPrevious,
+    /// [`Self::ProducerNext`], from a key that never seeks.
+    PinNext,
+    /// [`Self::ProducerPrevious`], likewise.
+    PinPrevious,
+    /// Pin the shown producer, or follow the one under most pressure.
+    Pin,
     /// Open the command prompt.
     OpenPrompt,
     /// Open the filter of a pane, or the search in a sheet.
@@ -80,14 +116,36 @@ pub enum Msg {
     Turn(Setting),
     /// Begin the tour.
     Tour,
+    /// Hide or show the captions.
+    Captions,
     /// Copy the open overlay, or else the focused pane.
     Copy,
     /// Open the fidelity card of the focused pane.
     OpenCard,
     /// Explain the causes behind the selected row or the focused pane.
     AskWhy,
-    /// Seek to this numbered event of the open explanation, from 1. 128 and above are reserved.
+    /// Seek to this numbered event of the open explanation, from 1.
     Jump(u8),
+    /// Begin the what-if with this index among those that the open explanation offers.
+    Offer(usize),
+    /// Open the producer's controls.
+    Controls,
+    /// Open the menu of faults and repairs.
+    Menu,
+    /// Undo the last change.
+    Undo,
+    /// List all differences of the what-if.
+    Differences,
+    /// Show the result of the run.
+    EndCard,
+    /// Go back to the scenario picker.
+    Picker,
+    /// Expand or restore the runbook.
+    Runbook,
+    /// Copy the runbook's selected or next command to the prompt.
+    CopyStep,
+    /// Tick or untick the runbook's selected step.
+    TickStep,
     /// Acknowledge the firing alerts.
     Acknowledge,
     /// Ask for the next hint.
@@ -141,26 +199,56 @@ pub enum Msg {
     Restarted(String),
     /// The restart failed with this error.
     NotRestarted(String),
-    /// The rehearsal is won or lost.
-    Decided,
     /// The text of a requested hint.
     Hinted(String),
     /// A key's action was refused.
     Refused(Trouble),
+
+    /// For the end card.
+    Card(CardMsg),
+    /// For the runbook.
+    Checklist(ChecklistMsg),
+    /// For the console.
+    Console(ConsoleMsg),
+    /// For the controls or the action menu.
+    Dialog(DialogMsg),
+    /// From the front end.
+    FrontEnd(FrontEndMsg),
+    /// The sizes that the renderer has measured.
+    Layout(LayoutMsg),
+    /// For the exercise.
+    Lesson(LessonMsg),
+    /// For the panes.
+    Panes(PanesMsg),
+    /// For the rehearsal.
+    Rehearsal(RehearsalMsg),
+    /// For the what-if.
+    WhatIf(WhatIfMsg),
 }
 
-/// How far a key scrolls.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scroll {
-    /// One line up.
-    Up,
-    /// One line down.
-    Down,
-    /// One page up.
-    PageUp,
-    /// One page down.
-    PageDown,
+/// Implements `From` for the message of each part.
+macro_rules! from_parts {
+    ($($variant:ident($part:ty)),+ $(,)?) => {
+        $(impl From<$part> for Msg {
+            fn from(part: $part) -> Self {
+                Self::$variant(part)
+            }
+        })+
+    };
 }
+
+from_parts!(
+    Card(CardMsg),
+    Checklist(ChecklistMsg),
+    Console(ConsoleMsg),
+    Dialog(DialogMsg),
+    FrontEnd(FrontEndMsg),
+    Layout(LayoutMsg),
+    Lesson(LessonMsg),
+    Panes(PanesMsg),
+    Rehearsal(RehearsalMsg),
+    WhatIf(WhatIfMsg)
+);
 
 /// The result of advancing the simulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -201,89 +289,17 @@ pub struct Branched {
     pub words: String,
 }
 
-/// Whether a run has reached its end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Life {
-    /// The end of the scenario is still ahead.
-    Going,
-    /// The end of the scenario is reached.
-    Over,
-}
-
-/// An error to show for a command or a key.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trouble {
-    /// The one-line error message.
-    pub text: String,
-    /// A suggested fix.
-    pub hint: Option<String>,
-}
-
-impl Trouble {
-    pub(crate) fn new(text: impl Into<String>) -> Self {
-        let text = text.into();
-        Self { text, hint: None }
-    }
-
-    pub(crate) fn of(problem: CommandProblem) -> Self {
-        let text = problem.message;
-        let hint = problem.hint;
-        Self { text, hint }
-    }
-
-    pub(crate) fn with_hint(text: &str, hint: &str) -> Self {
-        let text = text.to_owned();
-        let hint = Some(hint.to_owned());
-        Self { text, hint }
-    }
-}
-
-/// The completions of the word before the cursor.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Completion {
-    /// Where the word starts, in bytes of the text before the cursor.
-    pub start: usize,
-    /// Whole words, in order.
-    pub words: Vec<String>,
-}
-
-/// An action that `update` requests of the session or the front end.
+/// Work that needs the terminal or the user's files, which the front end does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Leave the program.
     Quit,
     /// Leave the run for the scenario picker.
     ToPicker,
-    /// Advance by this much real time at the current pace, within one frame's budget.
-    Advance(Duration),
-    /// Step one event forward.
-    Step,
-    /// Step one event back.
-    StepBack,
-    /// Hand a command line to the session.
-    Command(String),
-    /// Compute the completions of the last word of this text.
-    Complete(String),
-    /// Compute the causal chains that answer this question.
-    Why(Question),
-    /// Seek to a time.
-    Seek(Target),
-    /// Save the run as a scenario.
-    Save,
-    /// Acknowledge the firing alerts.
-    Acknowledge,
-    /// Ask the session for the next hint.
-    Hint,
-    /// Split the run into two branches.
-    Fork,
-    /// Put the other branch into focus.
-    Flip,
-    /// Read the scenario's file again and start over.
-    Restart,
+    /// Leave the run for this scenario of the library.
+    Open(String),
     /// Stop the process as Ctrl+Z does.
     Suspend,
-    /// Copy the text of the open overlay, or else of the focused pane.
-    Copy,
     /// Hand this text to the terminal's clipboard.
     Clipboard(String),
     /// Remember this line for the prompt of later runs.

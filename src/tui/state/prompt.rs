@@ -5,7 +5,7 @@ use crate::os::home::HISTORY_LINES_MAX;
 use crate::secrets::Secrets;
 use crate::shell::input;
 use crate::tui::keys::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
-use crate::tui::state::msg::{Completion, Trouble};
+use crate::tui::state::footer::Trouble;
 
 /// The prompt's state, which is kept while the prompt is closed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -254,6 +254,15 @@ fn shared_beginning(words: &[String]) -> &str {
         );
     }
     &first[..length]
+}
+
+/// The completions of the word before the cursor.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Completion {
+    /// Where the word starts, in bytes of the text before the cursor.
+    pub start: usize,
+    /// Whole words, in order.
+    pub words: Vec<String>,
 }
 
 #[cfg(test)]

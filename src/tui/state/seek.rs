@@ -9,13 +9,23 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::command::screen::Moment;
 use crate::insight::observation::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::state::msg::Trouble;
+use crate::tui::state::footer::Trouble;
 use crate::tui::widget::timeline::{Mark, MarkKind};
 
-pub use crate::tui::state::msg::target::Target;
+/// The destination of a seek.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// An absolute or relative time, as `goto` accepts it.
+    Moment(Moment),
+    /// The last mark before now.
+    MarkBefore,
+    /// The first mark after now.
+    MarkAfter,
+}
 
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);

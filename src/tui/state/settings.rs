@@ -7,12 +7,8 @@ pub mod file;
 use ratatui::style::{Color, Style};
 
 use crate::tui::keys::bindings::Keymap;
-use crate::tui::state::checklist::Checklist;
-use crate::tui::state::lesson::Lesson;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::{Layouts, Preset};
 use crate::tui::state::setting::AUTO;
-use crate::tui::state::view::ViewState;
 use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
 
 pub(crate) use crate::tui::state::setting::cycle;
@@ -48,11 +44,8 @@ pub struct Settings {
     pub(crate) is_on_light: bool,
     /// Scenarios may not change the preset.
     is_preset_forced: bool,
-    pub(crate) view: ViewState,
-    /// The runbook of every run that is shown with these settings.
-    pub(crate) checklist: Option<Checklist>,
-    /// Set in `kdrill learn`.
-    pub(crate) lesson: Option<Lesson>,
+    /// Whether a scenario's captions are shown.
+    pub(crate) captions: Switch,
 }
 
 impl Settings {
@@ -73,9 +66,7 @@ impl Settings {
             terminal: (colors, charset),
             is_on_light: false,
             is_preset_forced: false,
-            view: ViewState::default(),
-            checklist: None,
-            lesson: None,
+            captions: Switch::On,
         }
     }
 
@@ -88,43 +79,6 @@ impl Settings {
     /// Whether a preset other than the default applies.
     pub(crate) fn has_chosen_preset(&self) -> bool {
         self.preset != Preset::Overview || self.is_preset_forced
-    }
-
-    /// Takes a scenario's preset, unless the user has chosen one.
-    pub(crate) fn suggest_preset(&mut self, preset: Preset) {
-        if !self.has_chosen_preset() {
-            self.preset = preset;
-            self.view.scenario_preset = Some(preset);
-        }
-    }
-
-    /// The rows of `[view] panes`, while they are shown.
-    pub(crate) fn scenario_rows(&self) -> Option<&[Vec<Pane>]> {
-        let rows = self.view.scenario_rows.as_slice();
-        let is_shown = self.preset == Preset::Overview && !self.view.hides_scenario_rows;
-        (is_shown && !rows.is_empty()).then_some(rows)
-    }
-
-    /// The panes of the current layout, in Tab order.
-    pub(crate) fn panes(&self) -> Vec<Pane> {
-        let rows = self.scenario_rows();
-        rows.map_or_else(|| self.layouts.panes(self.preset), <[_]>::concat)
-    }
-
-    /// Forgets what belonged to the previous run.
-    pub(crate) fn reset_view(&mut self) {
-        if self.view.scenario_preset == Some(self.preset) {
-            self.preset = Preset::Overview;
-        }
-        self.view = ViewState {
-            followed: Some(0),
-            hides_captions: self.view.hides_captions,
-            front_end: self.view.front_end,
-            opens_end_card: self.view.opens_end_card,
-            is_attended: self.view.is_attended,
-            controls: self.view.controls,
-            ..ViewState::default()
-        };
     }
 
     /// The theme that these settings produce.
@@ -185,12 +139,5 @@ impl Default for Settings {
     /// Ignores the terminal, so that generated files are the same on every machine.
     fn default() -> Self {
         Self::new(Colors::True, Charset::Unicode)
-    }
-}
-
-impl Checklist {
-    /// Attaches the checklist to every run that is shown with these settings.
-    pub fn attach(self, settings: &mut Settings) {
-        settings.checklist = Some(self);
     }
 }

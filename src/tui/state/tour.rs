@@ -1,15 +1,15 @@
 //! The hints of a first launch, and the tour, which focuses each of the four main panes on request.
 
 use crate::sim::time::SimTime;
-use crate::tui::keys::bindings::NAMED_INPUTS;
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::model::{Layer, Model, Notice};
-use crate::tui::state::msg::{Life, Msg};
+use crate::tui::keys::bindings::ACTIONS;
+use crate::tui::state::footer::Notice;
+use crate::tui::state::model::{Layer, Model, Tour};
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Pace};
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::{BeforeTour, TimeSource};
+use crate::tui::state::playback::{Life, TimeSource};
 
-/// A name of [`NAMED_INPUTS`] in braces stands for its key. Each caption fits two lines of 80
+/// A name of [`ACTIONS`] in braces stands for its key. Each caption fits two lines of 80
 /// columns.
 const CAPTIONS: [&str; 5] = [
     "Pane `1` is the accumulator: batches wait in the producer's buffer until a broker \
@@ -34,14 +34,14 @@ const HINTS: [&str; 3] = [
 /// The hint of a first launch at this time of the run, with its progress label.
 pub(crate) fn hint(model: &Model, now: SimTime) -> Option<(String, String)> {
     let is_idle = model.layer == Layer::None
-        && model.notice.is_none()
+        && model.footer.notice.is_none()
         && model.dialog().is_none()
         && model.tour.is_none();
-    if !model.view().shows_hints || !is_idle || model.life == Life::Over {
+    if !model.footer.shows_hints || !is_idle || model.playback.life == Life::Over {
         return None;
     }
 
-    let share = now.as_seconds() / model.run.as_seconds();
+    let share = now.as_seconds() / model.playback.length.as_seconds();
     let index = ((share * HINTS.len() as f64) as usize).min(HINTS.len() - 1);
     let label = format!("Hint {}/{}", index + 1, HINTS.len());
     Some((label, with_keys(model, HINTS[index])))
@@ -49,17 +49,18 @@ pub(crate) fn hint(model: &Model, now: SimTime) -> Option<(String, String)> {
 
 /// Shows the first caption. For a person, time stands still until the tour ends.
 pub(super) fn begin(model: &mut Model) {
-    let before = BeforeTour {
-        focus: model.focus,
-        shared: model.shared,
-        was_running: model.view().is_attended
-            && model.view().time == TimeSource::Pace
-            && model.pace.motion == Motion::Running,
-    };
     if model.tour.is_none() {
-        model.view_mut().before_tour = Some(before);
-        if before.was_running {
-            model.pace.motion = Motion::Paused;
+        let was_running = model.front_end.is_attended
+            && model.playback.time == TimeSource::Pace
+            && model.playback.pace.motion == Motion::Running;
+        model.tour = Some(Tour {
+            index: 0,
+            focus: model.panes.focus,
+            shared: model.panes.shared,
+            was_running,
+        });
+        if was_running {
+            model.playback.pace.motion = Motion::Paused;
         }
     }
     show(model, 0);
@@ -67,30 +68,28 @@ pub(super) fn begin(model: &mut Model) {
 
 /// Shows the next one, if there is a tour.
 pub(super) fn show_next(model: &mut Model) {
-    if let Some(index) = model.tour {
-        show(model, index + 1);
+    if let Some(tour) = model.tour {
+        show(model, tour.index + 1);
     }
 }
 
 /// Ends the tour.
 pub(super) fn end(model: &mut Model) {
     restore_focus(model);
-    model.tour = None;
-    let was_running = model
-        .view_mut()
-        .before_tour
-        .take()
-        .is_some_and(|it| it.was_running);
-    if was_running && model.pace.motion == Motion::Paused && model.life == Life::Going {
-        model.pace = Pace::new(Motion::Running, model.pace.speed);
+    let was_running = model.tour.take().is_some_and(|it| it.was_running);
+    if was_running
+        && model.playback.pace.motion == Motion::Paused
+        && model.playback.life == Life::Going
+    {
+        model.playback.pace = Pace::new(Motion::Running, model.playback.pace.speed);
     }
-    let key = model.settings.keymap.label_of(Msg::Tour);
-    model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
+    let key = model.settings.keymap.label_of(&Msg::Tour);
+    model.footer.notice = Some(Notice::Done(format!("{key} shows the tour again")));
 }
 
 /// The tour's progress label and current caption.
 pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
-    let index = model.tour?;
+    let index = model.tour?.index;
     let text = CAPTIONS.get(index)?;
     let label = format!("Tour {}/{}", index + 1, CAPTIONS.len());
     Some((label, with_keys(model, text)))
@@ -98,11 +97,11 @@ pub(crate) fn caption(model: &Model) -> Option<(String, String)> {
 
 /// Replaces each name in braces by its key, in backticks.
 fn with_keys(model: &Model, text: &str) -> String {
-    let replace = |text: String, (name, action): &(&str, InputMsg)| {
-        let key = model.settings.keymap.label_of(action.clone());
+    let replace = |text: String, (name, action): &(&str, Msg)| {
+        let key = model.settings.keymap.label_of(action);
         text.replace(&format!("{{{name}}}"), &format!("`{key}`"))
     };
-    NAMED_INPUTS.iter().fold(text.to_owned(), replace)
+    ACTIONS.iter().fold(text.to_owned(), replace)
 }
 
 fn show(model: &mut Model, index: usize) {
@@ -113,18 +112,15 @@ fn show(model: &mut Model, index: usize) {
         Some(&pane) => model.focus_on(pane),
         None => restore_focus(model),
     }
-    model.tour = Some(index);
+    model.tour = model.tour.map(|tour| Tour { index, ..tour });
 }
 
 /// Takes the focus off the pane that the tour points at, unless the user has moved it.
 fn restore_focus(model: &mut Model) {
-    let pointed = model.tour.and_then(|index| Pane::MAIN.get(index));
-    if let Some(before) = model
-        .view()
-        .before_tour
-        .filter(|_| pointed == Some(&model.focus))
+    if let Some(tour) = model.tour
+        && Pane::MAIN.get(tour.index) == Some(&model.panes.focus)
     {
-        model.focus_on(before.focus);
-        model.shared = before.shared;
+        model.focus_on(tour.focus);
+        model.panes.shared = tour.shared;
     }
 }

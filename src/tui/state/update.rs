@@ -1,68 +1,58 @@
-//! The one way to change the dashboard's model: `Model::update` takes a `Message`, may read the
-//! session, and returns the `Task`s that need more than that. `tui::run` performs them, and reports
-//! their results as further messages.
+//! The one way to change the dashboard's model: `Model::update` takes a `Msg`, may read the
+//! session, and returns a `Task` for what needs more than that. `tui::run` performs it, and reports
+//! its result as a further message.
 //!
-//! Each part of the screen has its own message type and `update` function in a module below.
+//! Each part of the screen has its own `update` function in a module below.
 
-mod action;
-pub(crate) mod checklist;
-pub(crate) mod console;
+mod checklist;
+mod console;
 mod dashboard;
 pub(crate) mod dialog;
-pub(crate) mod end_card;
-pub(crate) mod front_end;
-pub(crate) mod layout;
-pub(crate) mod lesson;
+mod end_card;
+mod front_end;
+mod layout;
+mod lesson;
 mod logs;
-pub(crate) mod panes;
-pub(crate) mod rehearsal;
+mod panes;
+mod rehearsal;
+mod rows;
 #[cfg(test)]
 mod tests;
-pub(crate) mod what_if;
+mod what_if;
 
+use std::time::Duration;
+
+use crate::insight::diagnosis::why::Question;
 use crate::session::Session;
-use crate::tui::state::input::InputMsg;
 use crate::tui::state::model::Model;
+use crate::tui::state::msg::parts::DialogMsg;
 use crate::tui::state::msg::{Effect, Msg};
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::seek::Target;
 use crate::tui::state::steady::Steady;
-use crate::tui::state::view::action::Action;
-use crate::tui::state::view::selection::RowKey;
-
-/// Defines [`Message`], and its conversion from the message type of each part.
-macro_rules! messages {
-    ($($variant:ident($kind:ty),)+) => {
-        pub(crate) enum Message {
-            /// A key, a frame or a library user's message. It goes to the part that claims it.
-            Input(InputMsg),
-            $($variant($kind),)+
-        }
-
-        $(impl From<$kind> for Message {
-            fn from(message: $kind) -> Self {
-                Self::$variant(message)
-            }
-        })+
-    };
-}
-
-messages! {
-    Dashboard(Msg),
-    Action(Action),
-    Card(end_card::CardMsg),
-    Checklist(checklist::ChecklistMsg),
-    Console(console::ConsoleMsg),
-    Dialog(dialog::DialogMsg),
-    FrontEnd(front_end::FrontEndMsg),
-    Layout(layout::LayoutMsg),
-    Lesson(lesson::LessonMsg),
-    Panes(panes::PanesMsg),
-    Rehearsal(rehearsal::RehearsalMsg),
-    WhatIf(what_if::WhatIfMsg),
-}
 
 /// Work that changes a session, reads what is drawn or uses a file.
+#[derive(Debug, PartialEq)]
 pub(crate) enum Task {
     Effect(Effect),
+    /// Advance by this much real time at the current pace, within one frame's budget.
+    Advance(Duration),
+    Step,
+    StepBack,
+    Seek(Target),
+    /// Run a line of the prompt.
+    Command(String),
+    /// Compute the completions of the last word of this text.
+    Complete(String),
+    Why(Question),
+    Save,
+    /// Copy the text of the open overlay, or else of the focused pane.
+    Copy,
+    Acknowledge,
+    Hint,
+    Fork,
+    Flip,
+    Restart,
     /// Record that the user has inspected the focused pane. The first inspection after a page
     /// counts as detection.
     RecordInspection,
@@ -89,63 +79,60 @@ pub(crate) enum Task {
 }
 
 impl Model {
-    pub(crate) fn update(&mut self, message: Message, session: &Session) -> Vec<Task> {
-        let mut task = None;
-        match message {
-            Message::Input(input) => return self.receive(input, session),
-            Message::Dashboard(msg) => task = forward(self, msg),
-            Message::Action(action) => task = action::update(self, action, session),
-            Message::Card(message) => task = end_card::update(self, message, session),
-            Message::Dialog(message) => task = dialog::update(self, message, session),
-            Message::Lesson(message) => task = lesson::update(self, message, session),
-            Message::Checklist(message) => checklist::update(self, message),
-            Message::Console(message) => console::update(self, message),
-            Message::FrontEnd(message) => front_end::update(self, message),
-            Message::Layout(message) => layout::update(self, message),
-            Message::Panes(message) => panes::update(self, message, session),
-            Message::Rehearsal(message) => rehearsal::update(self, message, session),
-            Message::WhatIf(message) => what_if::update(self, message, session),
+    /// Gives the user's input to the lesson, the console, the dialog or the end card if one of them
+    /// claims it, or else to the dashboard.
+    pub(crate) fn receive(&mut self, msg: Msg, session: &Session) -> Vec<Task> {
+        if dashboard::is_key(&msg) {
+            self.footer.notice = None;
+            self.footer.is_save_unread = false;
+            // A key can put other rows or another run into a pane.
+            if !matches!(msg, Msg::Edit(_) | Msg::TogglePause) {
+                self.panes.steady = Steady::default();
+            }
         }
-        Vec::from_iter(task)
-    }
-
-    /// Gives an input to the lesson, the console, the dialog or the end card, or else to the
-    /// dashboard.
-    fn receive(&mut self, input: InputMsg, session: &Session) -> Vec<Task> {
-        let is_key = match &input {
-            InputMsg::Msg(msg) => dashboard::is_key(msg),
-            InputMsg::Action(_) => true,
-        };
-        if is_key {
-            self.notice = None;
-            self.view_mut().is_save_unread = false;
-        }
-        // A key can put other rows or another run into a pane.
-        if is_key && !matches!(input, InputMsg::Msg(Msg::Edit(_) | Msg::TogglePause)) {
-            self.view_mut().steady = Steady::default();
-        }
-        let message = match input {
-            InputMsg::Msg(msg) => Message::Dashboard(msg),
-            InputMsg::Action(action) => Message::Action(action),
-        };
-        let claimed = lesson::claim(self, &message)
-            .map(Message::from)
-            .or_else(|| console::claim(self, &message).map(Message::from))
-            .or_else(|| dialog::claim(self, &message).map(Message::from))
-            .or_else(|| end_card::claim(self, &message).map(Message::from));
+        let claimed = lesson::claim(self, &msg)
+            .map(Msg::Lesson)
+            .or_else(|| console::claim(self, &msg).map(Msg::Console))
+            .or_else(|| dialog::claim(self, &msg).map(Msg::Dialog))
+            .or_else(|| end_card::claim(self, &msg).map(Msg::Card));
         if let Some(claimed) = claimed {
-            return self.update(claimed, session);
+            return Vec::from_iter(self.update(claimed, session));
         }
-        dialog::dismiss_menu(self, &message);
-        end_card::dismiss(self, &message);
-        let inspection = rehearsal::is_inspection(&message).then_some(Task::RecordInspection);
-        let mut tasks = self.update(message, session);
-        tasks.extend(inspection);
-        tasks
+        dialog::dismiss_menu(self, &msg);
+        end_card::dismiss(self, &msg);
+        let inspection = rehearsal::is_inspection(&msg).then_some(Task::RecordInspection);
+        self.update(msg, session)
+            .into_iter()
+            .chain(inspection)
+            .collect()
     }
-}
 
-/// Passes a message on to the dashboard.
-fn forward(model: &mut Model, msg: Msg) -> Option<Task> {
-    dashboard::update(model, msg).map(Task::Effect)
+    pub(crate) fn update(&mut self, msg: Msg, session: &Session) -> Option<Task> {
+        match msg {
+            Msg::Card(it) => return end_card::update(self, it, session),
+            Msg::EndCard => return end_card::request(self),
+            Msg::Picker => return end_card::leave(self, session),
+            Msg::Dialog(it) => return dialog::update(self, it, session),
+            Msg::Controls => {
+                return dialog::update(self, DialogMsg::OpenControls(String::new()), session);
+            }
+            Msg::Menu => return dialog::update(self, DialogMsg::OpenMenu, session),
+            Msg::Lesson(it) => return lesson::update(self, it, session),
+            Msg::Checklist(it) => checklist::update(self, it),
+            Msg::Runbook => checklist::toggle(self),
+            Msg::CopyStep => checklist::copy_step(self),
+            Msg::TickStep => checklist::tick_step(self),
+            Msg::Console(it) => console::update(self, it),
+            Msg::FrontEnd(it) => front_end::update(self, it),
+            Msg::Layout(it) => layout::update(self, it),
+            Msg::Panes(it) => panes::update(self, it, session),
+            Msg::Open => return rows::open(self, session),
+            Msg::NextLog => logs::cycle_source(self, session, 1),
+            Msg::PreviousLog => logs::cycle_source(self, session, -1),
+            Msg::Rehearsal(it) => rehearsal::update(self, it, session),
+            Msg::WhatIf(it) => what_if::update(self, it, session),
+            _ => return dashboard::update(self, msg),
+        }
+        None
+    }
 }

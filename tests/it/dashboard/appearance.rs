@@ -65,7 +65,7 @@ fn a_function_key_toggles_its_preset_on_and_off() {
 #[test]
 fn tab_cycles_through_a_presets_panes_and_a_digit_opens_another_pane() {
     let stage = Stage::new("zombie", MEDIUM).press(&[F(1), Tab, Tab]);
-    assert_eq!(stage.run.model.focus, Pane::Ledger);
+    assert_eq!(stage.run.model.panes.focus, Pane::Ledger);
     stage
         .lacks("Cluster")
         .type_in("5")

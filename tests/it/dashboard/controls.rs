@@ -148,7 +148,7 @@ fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
     let mut stage = Stage::new("full-buffer", (120, 36)).at(59.0).type_in("t");
     // The second step may come while the first is being replayed.
     stage = stage.press(&[Down, Down, Down, Right, Right]);
-    while stage.run.model.seek.is_some() {
+    while stage.run.model.playback.seek.is_some() {
         stage = stage.shows("replaying to 59.000s");
         stage
             .run
@@ -557,7 +557,7 @@ fn help_opens_on_one_screen_of_main_keys() {
     let stage = Stage::new("tour", (80, 24))
         .type_in("?")
         .shows("tune the producer");
-    assert_eq!(stage.run.model.layer_extent.scroll_max(), 0);
+    assert_eq!(stage.run.model.sheet.extent.scroll_max(), 0);
     stage
         .shows("broker kill 1")
         .press(&[Down])

@@ -44,7 +44,7 @@ fn press(picker: &mut Picker, code: KeyCode) {
 fn the_tour_takes_the_place_of_the_caption() {
     for size in [SMALL, MEDIUM] {
         let mut stage = Stage::narrated("zombie", size).at(1.0);
-        let focus = stage.run.model.focus;
+        let focus = stage.run.model.panes.focus;
         stage = stage.type_in("T");
         while stage.run.model.tour.is_some() {
             let text = words(&stage.text());
@@ -57,7 +57,7 @@ fn the_tour_takes_the_place_of_the_caption() {
                 .model
                 .tour
                 .and_then(|it| kdrill::tui::state::pane::Pane::ALL[..4].get(it));
-            assert_eq!(stage.run.model.focus, *pointed.unwrap_or(&focus));
+            assert_eq!(stage.run.model.panes.focus, *pointed.unwrap_or(&focus));
             stage = stage.press(&[ENTER]);
         }
     }

@@ -109,10 +109,10 @@ fn a_scenario_chooses_the_opening_view_unless_the_user_has() {
     let stage = open(text.clone(), MEDIUM, Settings::default()).at(8.0);
     let model = stage.shows("fill fare-2").run.model;
     assert_eq!(
-        (model.settings.preset, model.focus),
+        (model.settings.preset, model.panes.focus),
         (Preset::Producer, Pane::Wait)
     );
-    let next = open(fleet(CUT), MEDIUM, model.settings);
+    let next = open(fleet(CUT), MEDIUM, model.preferences());
     assert_eq!(next.run.model.settings.preset, Preset::Overview);
     let mut forced = Settings::default();
     forced.force_preset(Preset::Overview);
@@ -126,7 +126,7 @@ fn a_scenario_chooses_the_opening_view_unless_the_user_has() {
 fn a_caption_moves_the_focus_and_can_be_hidden() {
     let text = fleet(CUT) + "[[narration]]\nat = '1s'\nsay = 'Watch the log'\nfocus = 'events'";
     let stage = open(text, SMALL, Settings::default()).at(1.5);
-    assert_eq!(stage.run.model.focus, Pane::Events);
+    assert_eq!(stage.run.model.panes.focus, Pane::Events);
     stage
         .shows("Watch the log")
         .type_in("c")

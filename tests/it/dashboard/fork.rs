@@ -9,7 +9,7 @@ use kdrill::command::screen::Branch;
 use kdrill::scenario::{Overrides, Scenario, Source, open};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::model::Notice;
+use kdrill::tui::state::footer::Notice;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::pace::Speed;
 
@@ -60,7 +60,7 @@ fn both_branches_stay_at_the_same_time_when_seeking_stepping_and_running() {
         stage = stage.press(&[KeyCode::Char(key)]);
         same(&stage);
     }
-    stage.run.model.pace.speed = Speed::Max;
+    stage.run.model.playback.pace.speed = Speed::Max;
     stage = stage.press(&[KeyCode::Char(' ')]);
     let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
     let frame = Msg::Frame(Duration::from_millis(50));
@@ -118,7 +118,7 @@ fn a_saved_branch_replays_to_the_same_digest() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("branch.toml");
     let mut stage = split().submit(&format!("save {}", path.display()));
-    let said = stage.run.model.notice.clone();
+    let said = stage.run.model.footer.notice.clone();
     assert!(matches!(said, Some(Notice::Done(words)) if words.starts_with("saved")));
     stage = stage.submit("goto end");
     let read = open(Source::Path(path), &Overrides::default()).expect("a scenario");

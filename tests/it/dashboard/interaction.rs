@@ -118,7 +118,7 @@ fn a_display_setting_takes_effect_while_the_settings_menu_is_open() {
 #[test]
 fn a_presenter_pauses_at_each_mark_at_any_speed() {
     let mut stage = Stage::new("full-buffer", MEDIUM).type_in("P");
-    stage.run.model.pace.speed = Speed::Max;
+    stage.run.model.playback.pace.speed = Speed::Max;
     for mark in [7.6, 60.0] {
         stage
             .run
@@ -164,7 +164,13 @@ fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> St
 
 #[test]
 fn a_click_focuses_a_pane_unless_shift_selects_text() {
-    let focus = |modifiers| pointed(modifiers, &[(Down(Left), 60, 19)]).run.model.focus;
+    let focus = |modifiers| {
+        pointed(modifiers, &[(Down(Left), 60, 19)])
+            .run
+            .model
+            .panes
+            .focus
+    };
     assert_eq!(focus(KeyModifiers::NONE), Pane::Partitions);
     assert_eq!(focus(KeyModifiers::SHIFT), Pane::Fill);
 }
@@ -238,6 +244,7 @@ fn the_debrief_is_the_same_however_far_a_seek_goes_past_the_verdict() {
             .press(&[ENTER])
             .run
             .model
+            .rehearsal
             .debrief
             .expect("decided")
             .markdown()

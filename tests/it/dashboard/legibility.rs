@@ -7,8 +7,8 @@ use kdrill::scenario::library;
 use kdrill::sim::fact::{Exception, Fact};
 use kdrill::sim::time::SimSpan;
 use kdrill::tui::panel;
-use kdrill::tui::state::model::Detail;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;
 use kdrill::tui::style::theme::{Charset, Colors};
@@ -126,7 +126,7 @@ fn assert_key_frames_are_legible(tier: Tier) {
         assert_latest_error_is_whole(&name, &stage);
         if stage.run.session.simulation().config().is_transactional() {
             // Only the expanded pane always has the timeline instead of lanes.
-            stage.run.model.detail = Detail::Expanded;
+            stage.run.model.panes.detail = Detail::Expanded;
             assert_timeline_is_in_words(&name, &stage);
         }
     }
@@ -220,7 +220,7 @@ fn the_repeats_of_an_error_are_one_entry() {
 #[test]
 fn selecting_scrolls_through_wrapped_events_to_the_oldest() {
     let mut stage = Stage::new("zombie", SMALL).at(44.0).type_in("7");
-    stage.run.model.detail = Detail::Expanded;
+    stage.run.model.panes.detail = Detail::Expanded;
     stage.press(&[Up; 40]).shows("client started: producer `a`");
 }
 

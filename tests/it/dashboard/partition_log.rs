@@ -217,7 +217,7 @@ fn the_log_view_zooms_and_pans_by_key_and_escape_resets_it() {
     let ruler = |stage: &Stage| row(stage, "events-0", "offset  ");
     let stage = opened("acks-1-loss", 5.0);
     let whole = ruler(&stage);
-    let time = stage.run.model.zoom;
+    let time = stage.run.model.panes.zoom;
     let end = stage.run.session.simulation().partition_views()[0].log_end_offset;
     let stage = stage.type_in("++++++++++++");
     let last = count(end - 1);
@@ -234,8 +234,8 @@ fn the_log_view_zooms_and_pans_by_key_and_escape_resets_it() {
     let stage = stage.type_in("-");
     assert_ne!(ruler(&stage), records);
     let stage = stage.press(&[KeyCode::Esc]);
-    assert_eq!((ruler(&stage), stage.run.model.zoom), (whole, time));
-    assert_ne!(stage.type_in("1+").run.model.zoom, time);
+    assert_eq!((ruler(&stage), stage.run.model.panes.zoom), (whole, time));
+    assert_ne!(stage.type_in("1+").run.model.panes.zoom, time);
 }
 
 #[test]

@@ -8,10 +8,12 @@ use crossterm::event::KeyCode;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use kdrill::tui::Run;
-use kdrill::tui::state::model::{Detail, Layer, Origin};
+use kdrill::tui::state::front_end::Origin;
+use kdrill::tui::state::model::Layer;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::pace::Speed;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
@@ -153,7 +155,7 @@ fn an_expanded_pane_fills_the_screen_until_escape() {
     assert!(stage.text().contains("record-queue-time-avg"));
     assert!(!stage.text().contains("6 Activity"));
     let stage = stage.press(&[ESC]);
-    assert_eq!(stage.run.model.detail, Detail::Dashboard);
+    assert_eq!(stage.run.model.panes.detail, Detail::Dashboard);
     assert!(stage.text().contains("6 Activity"));
 }
 

@@ -6,9 +6,10 @@ use kdrill::scenario::{self, Overrides, Paint, Source};
 use kdrill::session::{Memory, SNAPSHOT_BYTES_MAX, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::Patience;
-use kdrill::tui::state::model::Notice;
-use kdrill::tui::state::msg::{Life, Msg};
+use kdrill::tui::state::footer::Notice;
+use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::pace::Motion;
+use kdrill::tui::state::playback::Life;
 use proptest::prelude::*;
 
 use crate::support::stage::Stage;
@@ -150,7 +151,7 @@ fn later_marks_survive_a_rewind_until_a_new_command_is_entered() {
 fn goto_seeks_to_absolute_and_relative_times_and_is_not_journaled() {
     let mut stage = Stage::monochrome(written(EVENTFUL)).submit("goto 5.5s");
     assert_eq!(stage.now(), seconds(5.5));
-    assert_eq!(stage.run.model.pace.motion, Motion::Paused);
+    assert_eq!(stage.run.model.playback.pace.motion, Motion::Paused);
     stage = stage.submit("goto -2.25s");
     assert_eq!(stage.now(), seconds(3.25));
     let text = stage.text();
@@ -159,7 +160,7 @@ fn goto_seeks_to_absolute_and_relative_times_and_is_not_journaled() {
     assert_eq!(stage.now(), seconds(4.25));
     stage = stage.submit("goto end");
     assert_eq!(
-        (stage.now(), stage.run.model.life),
+        (stage.now(), stage.run.model.playback.life),
         (seconds(12.0), Life::Over)
     );
     assert!(stage.run.session.journal().is_empty());
@@ -172,7 +173,10 @@ fn seeking_back_shows_how_many_later_commands_will_be_replayed() {
         .submit("rate fares 30")
         .submit("goto 2s");
     let words = "at 2.000s; 1 later command will be replayed unless you enter a new one";
-    assert_eq!(stage.run.model.notice, Some(Notice::Done(words.to_owned())));
+    assert_eq!(
+        stage.run.model.footer.notice,
+        Some(Notice::Done(words.to_owned()))
+    );
 }
 
 #[test]
@@ -226,7 +230,7 @@ fn home_and_end_seek_to_the_start_and_end_of_the_run() {
         (stage.now(), stage.run.session.furthest()),
         (SimTime::ZERO, seconds(12.0))
     );
-    assert_eq!(stage.run.model.life, Life::Going);
+    assert_eq!(stage.run.model.playback.life, Life::Going);
 }
 
 #[test]
@@ -236,7 +240,7 @@ fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     stage.run.patience = Patience::Frame;
     stage = stage.press(&[KeyCode::End]);
     let to = SimTime::ZERO + SimSpan::from_seconds(86_400);
-    assert_eq!(stage.run.model.pace.motion, Motion::Seeking(to));
+    assert_eq!(stage.run.model.playback.pace.motion, Motion::Seeking(to));
     let frame = Msg::Frame(std::time::Duration::from_millis(50));
     let first = stage.now();
     let _left = stage.run.handle(frame, &stage.load);
@@ -245,7 +249,7 @@ fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     assert!(text.contains("seeking to 86400.000s"), "{text}");
     assert!(text.contains("Esc stop here"), "{text}");
     stage = stage.press(&[KeyCode::Esc]);
-    assert_eq!(stage.run.model.pace.motion, Motion::Paused);
+    assert_eq!(stage.run.model.playback.pace.motion, Motion::Paused);
     assert!(stage.now() < to);
 }
 

@@ -8,9 +8,13 @@ use crate::rehearsal::Verdict;
 use crate::rehearsal::result_note::ResultNote;
 use crate::secrets::Syntax;
 use crate::session::Session;
-use crate::tui::state::model::{Layer, Origin, Sheet};
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::{Motion, Speed};
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::{Patience, Run};
 
 /// Simulated seconds per second of the recording between two commands.
@@ -39,6 +43,7 @@ impl Director {
         )
         .briefed();
         run.open_console();
+        run.send(FrontEndMsg::UseIndirectControls);
         run.patience = Patience::Whole;
         let mut director = Self::of(run, journal, request);
         director.style = Style::Attempt;
@@ -51,7 +56,7 @@ impl Director {
 
     /// The result in the debrief, once that is shown.
     pub(in crate::app::recording) fn result(&self) -> Option<ResultNote> {
-        let review = self.run.model.view().shift.review.as_ref();
+        let review = self.run.model.rehearsal.debrief.as_ref();
         review.map(ResultNote::of)
     }
 
@@ -60,9 +65,9 @@ impl Director {
         let model = &self.run.model;
         let session = &self.run.session;
         let actions = &mut self.aside.actions;
-        if model.debrief.is_some() {
+        if model.rehearsal.debrief.is_some() {
             let is_shown = model.layer == Layer::Sheet(Sheet::Debrief);
-            if is_shown && model.sheet_scroll < model.layer_extent.scroll_max() {
+            if is_shown && model.sheet.scroll < model.sheet.extent.scroll_max() {
                 actions.extend([
                     Action::Wait(READING),
                     Action::Tell(Msg::Scroll(Scroll::PageDown)),
@@ -80,7 +85,7 @@ impl Director {
             Some((at, line)) if at <= session.now() || session.is_over() => line,
             Some(later) => {
                 // The question for the diagnosis pauses the run.
-                if is_decided && model.pace.motion == Motion::Paused {
+                if is_decided && model.playback.pace.motion == Motion::Paused {
                     actions.push_back(Action::Resume(Speed::nearest(IDLE_SPEED)));
                 }
                 return self.journal.push_front(later);
@@ -107,7 +112,7 @@ impl Director {
 
     /// Closes whatever a command has opened and lets time pass, unless the debrief is shown.
     pub(super) fn resume(&mut self, speed: Speed) {
-        if self.run.model.debrief.is_none() {
+        if self.run.model.rehearsal.debrief.is_none() {
             if self.run.model.layer != Layer::None {
                 self.tell(Msg::Close);
             }

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use super::{Director, Style};
+use crate::app::recording::header::Header;
 use crate::app::recording::journal::Journal;
 use crate::app::recording::request::{FPS, Request};
 use crate::app::recording::script::Action;
@@ -12,6 +13,7 @@ use crate::scenario::Scenario;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::{Patience, Run};
 use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::{Motion, Speed};
 
 /// The seconds of the recording after a key or caption that play at the session's speed. The speed
@@ -29,6 +31,14 @@ impl Director {
         request: &Request,
     ) -> Self {
         run.patience = Patience::Whole;
+        if !request
+            .script
+            .header
+            .as_ref()
+            .is_some_and(Header::has_direct_controls)
+        {
+            run.send(FrontEndMsg::UseIndirectControls);
+        }
         Self {
             style: Style::Session,
             to: SimTime::limit(request.to),
@@ -78,7 +88,7 @@ impl Director {
             }
             return;
         }
-        let pace = &self.run.model.pace;
+        let pace = &self.run.model.playback.pace;
         if pace.speed == Speed::Max && pace.motion == Motion::Running {
             horizon = horizon.min(
                 now + SimSpan::from_nanos(
@@ -105,7 +115,7 @@ impl Director {
             self.tell(Msg::Frame(elapsed));
         }
         // The measured speed would show the pace of the recording, and not that of the session.
-        self.run.model.pace.forget();
+        self.run.model.playback.pace.forget();
         if doublings > 0 {
             self.badge.hurry(self.before_micros);
         }

@@ -11,9 +11,8 @@ use crate::tui::panel;
 use crate::tui::render::draw;
 use crate::tui::state::lesson::{Page, Phase};
 use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{FrontEndMsg, LessonMsg};
 use crate::tui::state::pace::Speed;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::lesson::LessonMsg;
 
 pub(super) const USAGE: &str = "Type config to list the controls, what-if [PRODUCER] KEY=VALUE \
     to change one, and check to be judged.\n\

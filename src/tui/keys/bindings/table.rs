@@ -3,16 +3,16 @@
 
 use crossterm::event::{KeyCode, KeyModifiers};
 
-use super::{Context, KeyBinding, When};
+use super::{Binding, Conflict, Context, When};
 use crate::command::screen::Moment;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::Edit;
-use crate::tui::state::input::InputMsg;
-use crate::tui::state::msg::{Msg, Scroll, target::Target};
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::seek::Target;
 use crate::tui::state::setting::Setting;
-use crate::tui::state::view::action::Action;
 
 const fn key(code: KeyCode) -> Key {
     Key {
@@ -46,43 +46,24 @@ const fn alt(code: KeyCode) -> Key {
     }
 }
 
-/// Defines `default_bindings` from a compact syntax. A row sends a `Msg::…` or an `Action::…`.
+/// Defines [`BINDINGS`] from a compact syntax.
 macro_rules! bindings {
-    ($($context:ident $when:ident [$($key:expr),+] $label:literal
-        $kind:ident::$variant:ident $(($value:expr))?,
-        $help:literal, $footer:literal $(as $keys:literal)?;)+) => {
-        #[expect(clippy::large_stack_arrays, reason = "it is evaluated only for statics")]
-        pub(crate) const fn default_bindings() -> [KeyBinding; [$($label),+].len()] {
-            const {
-                [$(KeyBinding {
-                    context: Context::$context,
-                    when: When::$when,
-                    keys: &[$($key),+],
-                    label: $label,
-                    input: InputMsg::$kind($kind::$variant $(($value))?),
-                    help: $help,
-                    footer: $footer,
-                    footer_keys: [$($keys,)? $label][0],
-                }),+]
-            }
-        }
+    ($($context:ident $when:ident [$($key:expr),+] $label:literal $msg:expr,
+        $help:literal, $footer:literal $(as $keys:literal)? $(, $conflict:ident)?;)+) => {
+        /// The default bindings. The footer lists them in this order until it is full.
+        pub static BINDINGS: &[Binding] = &[$(Binding {
+            context: Context::$context,
+            when: When::$when,
+            keys: &[$($key),+],
+            label: $label,
+            msg: $msg,
+            help: $help,
+            footer: $footer,
+            footer_keys: [$($keys,)? $label][0],
+            conflict: [$(Conflict::$conflict,)? Conflict::Refuses][0],
+        }),+];
     };
 }
-
-/// Defines `named_inputs` in the same way.
-macro_rules! names {
-    ($($name:literal $kind:ident::$variant:ident $(($value:expr))?;)+) => {
-        pub(crate) const fn named_inputs() -> [(&'static str, InputMsg); [$($name),+].len()] {
-            [$(($name, InputMsg::$kind($kind::$variant $(($value))?))),+]
-        }
-    };
-}
-
-/// The default bindings. The footer lists them in this order until it is full.
-pub static BINDINGS: &[KeyBinding] = &default_bindings();
-
-/// The actions that `[keys]` in the configuration file can rebind.
-pub(crate) static NAMED_INPUTS: &[(&str, InputMsg)] = &named_inputs();
 
 bindings! {
     Dashboard Touring  [key(KeyCode::Enter)] "Enter" Msg::Accept, "", "next";
@@ -93,35 +74,35 @@ bindings! {
         "stop seeking", "";
     Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
     Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
-    Dashboard Always   [key(KeyCode::Left)] "Left" Action::SeekBack, "go back in time",
-        "seek" as "Left Right";
-    Dashboard Always   [key(KeyCode::Right)] "Right" Action::SeekAhead, "go forward in time", "";
-    Dashboard Always   [shift(KeyCode::Left)] "Shift+Left" Action::AlwaysSeekBack,
-        "go back in time, also in the log view and while tuning", "";
-    Dashboard Always   [shift(KeyCode::Right)] "Shift+Right" Action::AlwaysSeekAhead,
-        "go forward in time, likewise", "";
-    Dashboard Going    [char('N')] "N" Action::NextCaption,
-        "skip to the next caption, or else to the next mark or the end", "skip";
-    Dashboard Always   [char('E')] "E" Action::EndCard,
-        "show the result, and fixes to try", "result";
-    Dashboard Always   [char('r')] "r" Action::Runbook, "expand or restore the runbook",
-        "runbook";
-    Dashboard Always   [char('n')] "n" Action::CopyStep,
-        "copy the runbook's selected or next command to the prompt", "to prompt";
-    Dashboard Always   [char('x')] "x" Action::TickStep,
-        "tick or untick the runbook's selected step", "tick";
+    Dashboard Always   [key(KeyCode::Left)] "Left" Msg::SeekBack, "go back in time",
+        "seek" as "Left Right", Yields;
+    Dashboard Always   [key(KeyCode::Right)] "Right" Msg::SeekAhead, "go forward in time", "", Yields;
+    Dashboard Always   [shift(KeyCode::Left)] "Shift+Left" Msg::AlwaysSeekBack,
+        "go back in time, also in the log view and while tuning", "", Yields;
+    Dashboard Always   [shift(KeyCode::Right)] "Shift+Right" Msg::AlwaysSeekAhead,
+        "go forward in time, likewise", "", Yields;
+    Dashboard Going    [char('N')] "N" Msg::NextCaption,
+        "skip to the next caption, or else to the next mark or the end", "skip", Yields;
+    Dashboard Always   [char('E')] "E" Msg::EndCard,
+        "show the result, and fixes to try", "result", Yields;
+    Dashboard Always   [char('r')] "r" Msg::Runbook, "expand or restore the runbook",
+        "runbook", Yields;
+    Dashboard Always   [char('n')] "n" Msg::CopyStep,
+        "copy the runbook's selected or next command to the prompt", "to prompt", Yields;
+    Dashboard Always   [char('x')] "x" Msg::TickStep,
+        "tick or untick the runbook's selected step", "tick", Yields;
     Dashboard Rehearsing [char('a')] "a" Msg::Acknowledge, "acknowledge the page",
         "acknowledge";
     Dashboard Rehearsing [char('h')] "h" Msg::Hint, "show a hint (costs points)", "hint";
     Dashboard Rehearsal [char('b')] "b" Msg::OpenBriefing,
         "show the rehearsal briefing or debrief", "briefing";
-    Dashboard Always   [char('t')] "t" Action::Controls,
-        "tune the producer: change a setting now, or try it as a what-if", "tune";
-    Dashboard Always   [char('d')] "d" Action::Menu,
-        "disrupt or repair the selected row, or choose a target", "faults";
-    Dashboard Always   [char('u')] "u" Action::Undo, "undo the last fault, command or what-if", "undo";
-    Dashboard Always   [char('D')] "D" Action::Differences,
-        "list all differences of the what-if", "";
+    Dashboard Always   [char('t')] "t" Msg::Controls,
+        "tune the producer: change a setting now, or try it as a what-if", "tune", Yields;
+    Dashboard Always   [char('d')] "d" Msg::Menu,
+        "disrupt or repair the selected row, or choose a target", "faults", Yields;
+    Dashboard Always   [char('u')] "u" Msg::Undo, "undo the last fault, command or what-if", "undo", Yields;
+    Dashboard Always   [char('D')] "D" Msg::Differences,
+        "list all differences of the what-if", "", Yields;
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
         "why: explain the selected row or pane", "why";
     Dashboard Paused   [char('.')] "." Msg::Step, "pause and step one event forward", "event" as ", .";
@@ -133,16 +114,16 @@ bindings! {
     Dashboard Forked   [char('f')] "f" Msg::Flip, "switch to the other branch of a fork",
         "other branch";
     Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "open the command prompt", "command";
-    Dashboard Always   [char('l')] "l" Action::NextLog,
-        "show the logs, then those of the next process", "process" as "l L";
-    Dashboard Always   [char('L')] "L" Action::PreviousLog,
-        "show the logs of the previous process", "";
-    Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open,
-        "open the selected row, or else expand the pane", "open";
-    Dashboard Always   [char('v')] "v" Action::NextView,
-        "next view of the pane, such as the key map, heat map or log", "view";
-    Dashboard Always   [char('p')] "p" Action::Pin,
-        "pin the producer, or follow the one under most pressure", "unpin";
+    Dashboard Always   [char('l')] "l" Msg::NextLog,
+        "show the logs, then those of the next process", "process" as "l L", Yields;
+    Dashboard Always   [char('L')] "L" Msg::PreviousLog,
+        "show the logs of the previous process", "", Yields;
+    Dashboard Always   [key(KeyCode::Enter)] "Enter" Msg::Open,
+        "open the selected row, or else expand the pane", "open", Yields;
+    Dashboard Always   [char('v')] "v" Msg::NextView,
+        "next view of the pane, such as the key map, heat map or log", "view", Yields;
+    Dashboard Always   [char('p')] "p" Msg::Pin,
+        "pin the producer, or follow the one under most pressure", "unpin", Yields;
     Dashboard Small    [char('e')] "e" Msg::Expand,
         "expand or restore the selected pane", "expand";
     Dashboard Expanded [char('e')] "e" Msg::Expand,
@@ -162,16 +143,16 @@ bindings! {
         "preset: rehearsal", "";
     Dashboard Closable [key(KeyCode::Esc)] "Esc" Msg::Close,
         "leave the drill-down, selection, expanded pane or filter", "close";
-    Dashboard Always   [char('B')] "B" Action::Picker, "go back to the scenario picker",
-        "scenarios";
+    Dashboard Always   [char('B')] "B" Msg::Picker, "go back to the scenario picker",
+        "scenarios", Yields;
     Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker", "";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
         "pan the log; in a rehearsal, pin the next producer", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
         "pan the log; in a rehearsal, pin the previous producer", "";
-    Dashboard Always   [char('{')] "{" Action::PreviousProducer, "pin the previous producer",
-        "producer" as "{ }";
-    Dashboard Always   [char('}')] "}" Action::NextProducer, "pin the next producer", "";
+    Dashboard Always   [char('{')] "{" Msg::PinPrevious, "pin the previous producer",
+        "producer" as "{ }", Yields;
+    Dashboard Always   [char('}')] "}" Msg::PinNext, "pin the next producer", "", Yields;
     Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "select the next pane", "pane";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
         "select the previous pane", "";
@@ -218,7 +199,7 @@ bindings! {
         "presenter mode: captions, large clock, pause at each mark", "";
     Dashboard Always   [char('m')] "m" Msg::Turn(Setting::Mouse),
         "toggle the mouse; Shift+drag selects text", "";
-    Dashboard Always   [char('c')] "c" Action::Captions, "hide or show captions", "captions";
+    Dashboard Always   [char('c')] "c" Msg::Captions, "hide or show captions", "captions", Yields;
     Dashboard Always   [char('T')] "T" Msg::Tour, "start the dashboard tour", "";
     Settings Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "previous setting", "";
     Settings Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
@@ -249,8 +230,8 @@ bindings! {
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";
     Text Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down), "scroll down",
         "scroll" as "Up Down";
-    Text Always [key(KeyCode::Left), char('h')] "Left" Action::Left, "scroll left", "";
-    Text Always [key(KeyCode::Right), char('l')] "Right" Action::Right,
+    Text Always [key(KeyCode::Left), char('h')] "Left" Msg::ScrollLeft, "scroll left", "";
+    Text Always [key(KeyCode::Right), char('l')] "Right" Msg::ScrollRight,
         "scroll right", "sideways" as "Left Right";
     Text Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Text Always [key(KeyCode::PageDown), char(' ')] "PgDn" Msg::Scroll(Scroll::PageDown),
@@ -265,12 +246,12 @@ bindings! {
     Text Explained [char('7')] "7" Msg::Jump(7), "", "";
     Text Explained [char('8')] "8" Msg::Jump(8), "", "";
     Text Explained [char('9')] "9" Msg::Jump(9), "", "";
-    Text Explained [char('a')] "a to e" Action::OfferA,
+    Text Explained [char('a')] "a to e" Msg::Offer(0),
         "in a why explanation: replay without a fault, or try a fix", "what if" as "a to e";
-    Text Explained [char('b')] "b" Action::OfferB, "", "";
-    Text Explained [char('c')] "c" Action::OfferC, "", "";
-    Text Explained [char('d')] "d" Action::OfferD, "", "";
-    Text Explained [char('e')] "e" Action::OfferE, "", "";
+    Text Explained [char('b')] "b" Msg::Offer(1), "", "";
+    Text Explained [char('c')] "c" Msg::Offer(2), "", "";
+    Text Explained [char('d')] "d" Msg::Offer(3), "", "";
+    Text Explained [char('e')] "e" Msg::Offer(4), "", "";
     Text Always [char('/')] "/" Msg::OpenFilter, "search: show only matching lines", "search";
     Text Always [char('y')] "y" Msg::Copy, "copy the text to the clipboard", "copy";
     Text Always [char(':')] ":" Msg::OpenPrompt, "close, and open the command prompt", "command";
@@ -316,70 +297,71 @@ bindings! {
     Everywhere Always [ctrl('z')] "Ctrl+Z" Msg::Suspend, "suspend to the shell", "";
 }
 
-names! {
-    "pause" Msg::TogglePause;
-    "step" Msg::Step;
-    "step-back" Msg::StepBack;
-    "slower" Msg::Slower;
-    "faster" Msg::Faster;
-    "real-time" Msg::RealTime;
-    "start" Msg::Seek(Target::Moment(Moment::START));
-    "end" Msg::Seek(Target::Moment(Moment::End));
-    "mark-before" Msg::Seek(Target::MarkBefore);
-    "mark-after" Msg::Seek(Target::MarkAfter);
-    "seek-back" Action::SeekBack;
-    "seek-ahead" Action::SeekAhead;
-    "command" Msg::OpenPrompt;
-    "expand" Msg::Expand;
-    "open" Action::Open;
-    "controls" Action::Controls;
-    "actions" Action::Menu;
-    "undo" Action::Undo;
-    "differences" Action::Differences;
-    "next-caption" Action::NextCaption;
-    "end-card" Action::EndCard;
-    "picker" Action::Picker;
-    "view" Action::NextView;
-    "pin" Action::Pin;
-    "captions" Action::Captions;
-    "logs-next" Action::NextLog;
-    "logs-previous" Action::PreviousLog;
-    "runbook" Action::Runbook;
-    "runbook-copy" Action::CopyStep;
-    "runbook-tick" Action::TickStep;
-    "focus-next" Msg::FocusNext;
-    "focus-previous" Msg::FocusPrevious;
-    "producer-next" Msg::ProducerNext;
-    "producer-previous" Msg::ProducerPrevious;
-    "up" Msg::Scroll(Scroll::Up);
-    "down" Msg::Scroll(Scroll::Down);
-    "page-up" Msg::Scroll(Scroll::PageUp);
-    "page-down" Msg::Scroll(Scroll::PageDown);
-    "zoom-in" Msg::ZoomIn;
-    "zoom-out" Msg::ZoomOut;
-    "filter" Msg::OpenFilter;
-    "sort" Msg::Sort;
-    "reverse" Msg::Reverse;
-    "why" Msg::AskWhy;
-    "fidelity" Msg::OpenCard;
-    "fork" Msg::Fork;
-    "flip" Msg::Flip;
-    "save" Msg::Save;
-    "copy" Msg::Copy;
-    "restart" Msg::Restart;
-    "acknowledge" Msg::Acknowledge;
-    "hint" Msg::Hint;
-    "briefing" Msg::OpenBriefing;
-    "preset-overview" Msg::Preset(Preset::Overview);
-    "preset-producer" Msg::Preset(Preset::Producer);
-    "preset-partitions" Msg::Preset(Preset::Partitions);
-    "preset-transactions" Msg::Preset(Preset::Transactions);
-    "preset-cluster" Msg::Preset(Preset::Cluster);
-    "preset-rehearsal" Msg::Preset(Preset::Rehearsal);
-    "settings" Msg::OpenSettings;
-    "presenter" Msg::Turn(Setting::Presenter);
-    "mouse" Msg::Turn(Setting::Mouse);
-    "tour" Msg::Tour;
-    "help" Msg::Help;
-    "quit" Msg::Quit;
-}
+/// The actions that `[keys]` in the configuration file can rebind.
+pub(crate) static ACTIONS: &[(&str, Msg)] = &[
+    ("pause", Msg::TogglePause),
+    ("step", Msg::Step),
+    ("step-back", Msg::StepBack),
+    ("slower", Msg::Slower),
+    ("faster", Msg::Faster),
+    ("real-time", Msg::RealTime),
+    ("start", Msg::Seek(Target::Moment(Moment::START))),
+    ("end", Msg::Seek(Target::Moment(Moment::End))),
+    ("mark-before", Msg::Seek(Target::MarkBefore)),
+    ("mark-after", Msg::Seek(Target::MarkAfter)),
+    ("seek-back", Msg::SeekBack),
+    ("seek-ahead", Msg::SeekAhead),
+    ("command", Msg::OpenPrompt),
+    ("expand", Msg::Expand),
+    ("open", Msg::Open),
+    ("controls", Msg::Controls),
+    ("actions", Msg::Menu),
+    ("undo", Msg::Undo),
+    ("differences", Msg::Differences),
+    ("next-caption", Msg::NextCaption),
+    ("end-card", Msg::EndCard),
+    ("picker", Msg::Picker),
+    ("view", Msg::NextView),
+    ("pin", Msg::Pin),
+    ("captions", Msg::Captions),
+    ("logs-next", Msg::NextLog),
+    ("logs-previous", Msg::PreviousLog),
+    ("runbook", Msg::Runbook),
+    ("runbook-copy", Msg::CopyStep),
+    ("runbook-tick", Msg::TickStep),
+    ("focus-next", Msg::FocusNext),
+    ("focus-previous", Msg::FocusPrevious),
+    ("producer-next", Msg::ProducerNext),
+    ("producer-previous", Msg::ProducerPrevious),
+    ("up", Msg::Scroll(Scroll::Up)),
+    ("down", Msg::Scroll(Scroll::Down)),
+    ("page-up", Msg::Scroll(Scroll::PageUp)),
+    ("page-down", Msg::Scroll(Scroll::PageDown)),
+    ("zoom-in", Msg::ZoomIn),
+    ("zoom-out", Msg::ZoomOut),
+    ("filter", Msg::OpenFilter),
+    ("sort", Msg::Sort),
+    ("reverse", Msg::Reverse),
+    ("why", Msg::AskWhy),
+    ("fidelity", Msg::OpenCard),
+    ("fork", Msg::Fork),
+    ("flip", Msg::Flip),
+    ("save", Msg::Save),
+    ("copy", Msg::Copy),
+    ("restart", Msg::Restart),
+    ("acknowledge", Msg::Acknowledge),
+    ("hint", Msg::Hint),
+    ("briefing", Msg::OpenBriefing),
+    ("preset-overview", Msg::Preset(Preset::Overview)),
+    ("preset-producer", Msg::Preset(Preset::Producer)),
+    ("preset-partitions", Msg::Preset(Preset::Partitions)),
+    ("preset-transactions", Msg::Preset(Preset::Transactions)),
+    ("preset-cluster", Msg::Preset(Preset::Cluster)),
+    ("preset-rehearsal", Msg::Preset(Preset::Rehearsal)),
+    ("settings", Msg::OpenSettings),
+    ("presenter", Msg::Turn(Setting::Presenter)),
+    ("mouse", Msg::Turn(Setting::Mouse)),
+    ("tour", Msg::Tour),
+    ("help", Msg::Help),
+    ("quit", Msg::Quit),
+];

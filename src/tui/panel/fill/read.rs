@@ -75,7 +75,7 @@ impl<'a> Fill<'a> {
             states,
             previous: previous(scene, cells),
             metrics: Metrics::if_shown(scene),
-            first: scene.model.scroll[Pane::Fill.index()],
+            first: scene.model.panes[Pane::Fill].scroll,
         }
     }
 }

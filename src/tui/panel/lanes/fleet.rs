@@ -14,7 +14,7 @@ use crate::tui::panel::{list, producers};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::lane::{Bars, Scale, appearance};
 
@@ -55,7 +55,7 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         units.stable_sort_by_cached_key(|it| Reverse(worst(it)));
     }
     let extent = list(units.len(), page as u16);
-    let first = usize::from(scene.model.scroll_of(Pane::Fill, extent));
+    let first = usize::from(scene.model.panes.scroll_of(Pane::Fill, extent));
     let shown = &units[first..first + page];
 
     let cells = text::widest(shown.iter().map(|it| it.name));

@@ -16,7 +16,7 @@ use crate::insight::observation::names;
 use crate::tui::panel::flow::{self, status};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::view::selection::RowKey;
+use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::lane::appearance;
 
@@ -97,7 +97,7 @@ fn row(
 
     let is_outage = obstacle.is_some_and(Obstacle::is_outage);
     let (glyph, mut style) = appearance(theme, Impact::of(is_outage, obstacle.is_some()));
-    if scene.model.is_focused(Pane::Fill) && scene.model.view().selected == Some(key) {
+    if scene.model.panes.is_focused(Pane::Fill) && scene.model.panes.selected == Some(key) {
         style = theme.styles.text.selected;
     }
     // A broker's id is never cut.

@@ -31,8 +31,8 @@ use crate::tui::panel::partition_log::LogPane;
 use crate::tui::panel::{Panel, events, list};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
@@ -341,7 +341,7 @@ impl Panel for Timeline<'_> {
         let all = self.rows.iter().map(|row| row.name.as_str());
         let shortener = Shortener::of(all, names.width, ellipsis);
         let hidden = self.extent(area).scroll_max();
-        let first = scene.model.scroll[Pane::Markers.index()].min(hidden);
+        let first = scene.model.panes[Pane::Markers].scroll.min(hidden);
         let mut symbols = SortedSet::new();
         let visible = self.rows[first.into()..].iter().take(self.page.into());
         let strips: Vec<_> = visible.clone().map(|row| self.strip(row, bins)).collect();

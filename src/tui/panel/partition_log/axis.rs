@@ -11,7 +11,7 @@ use crate::insight::observation::names;
 use crate::sim::log::transactions::lane::RunKind;
 use crate::sim::view::log::ReplicaView;
 use crate::text::number;
-use crate::tui::state::view::LogMove;
+use crate::tui::state::panes::LogMove;
 use crate::tui::style::text;
 
 /// The fewest offsets on an axis to scale, unless the log is shorter.

@@ -21,7 +21,7 @@ use crate::kafka::settings::IsolationLevel;
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::view::log::ReplicaView;
 use crate::text::number::{self, count};
-use crate::tui::state::view::LogMove;
+use crate::tui::state::panes::LogMove;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use transactions::outcome;

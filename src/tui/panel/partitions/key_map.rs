@@ -22,8 +22,8 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, Selectable, list, without_rows};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
 use crate::tui::style::text;
 

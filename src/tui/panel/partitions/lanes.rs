@@ -28,8 +28,8 @@ use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::chart::nice_top;
@@ -117,7 +117,12 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         units[..page].stable_sort_by_key(|it| it[0].name());
     }
     let keys: Vec<_> = units.iter().map(|it| reader.key(it)).collect();
-    let first = usize::from(scene.model.scroll_of(PANE, list(units.len(), page as u16)));
+    let first = usize::from(
+        scene
+            .model
+            .panes
+            .scroll_of(PANE, list(units.len(), page as u16)),
+    );
     let shown: Vec<_> = units.drain(first..first + page).collect();
 
     reader.prepare(&shown, &all);

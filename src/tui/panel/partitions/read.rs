@@ -22,8 +22,8 @@ use crate::tui::panel::list;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
 use crate::tui::state::steady::{Part, State};
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 
 const PANE: Pane = Pane::Partitions;
@@ -69,11 +69,12 @@ impl<'a> Partitions<'a> {
             let first = match role {
                 Role::Main => scene
                     .model
+                    .panes
                     .scroll_of(PANE, list(order.len(), height))
                     .into(),
                 Role::Secondary => 0,
             };
-            if role == Role::Secondary || scene.model.orders[PANE.index()] == Order::default() {
+            if role == Role::Secondary || scene.model.panes[PANE].order == Order::default() {
                 let worst = order.len().min(height.into());
                 group_by_topic(&mut order[..worst], views);
             }

@@ -16,7 +16,7 @@ use crate::tui::render::scene::Scene;
 /// If not all metrics fit, those with the highest peaks are shown.
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let sampler = scene.session.insight().sampler();
-    let mut metrics = scene.model.view().charted.clone();
+    let mut metrics = scene.model.panes.charted.clone();
     metrics.retain(|it| sampler.series_of(*it).is_some());
     let hidden = metrics.len().saturating_sub(space.rows.into());
     if hidden > 0 {

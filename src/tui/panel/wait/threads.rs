@@ -15,8 +15,8 @@ use crate::tui::panel::{list, whole};
 use crate::tui::render::layout::below;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
 /// One line for each thread of the shown producer. Only the expanded pane has them.

@@ -44,7 +44,7 @@ fn title<'a>(model: &'a Model, console: &Console) -> Title<'a> {
         hints.extend((console.left_max() > 0).then(|| "Left Right".to_owned()));
         frame.title_focused
     } else {
-        let key = model.settings.keymap.label_of(Msg::OpenPrompt);
+        let key = model.settings.keymap.label_of(&Msg::OpenPrompt);
         hints.push(format!("press {key} to type or scroll"));
         frame.title
     };

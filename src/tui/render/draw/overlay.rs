@@ -9,7 +9,9 @@ use ratatui::widgets::Widget;
 use crate::tui::panel::{self, board, card, help, lesson, settings, sheet, why};
 use crate::tui::render::layout::centered;
 use crate::tui::render::scene::Scene;
-use crate::tui::state::model::{Extent, Layer, Sheet};
+use crate::tui::state::model::Layer;
+use crate::tui::state::scroll::Extent;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::style::theme::Theme;
 use crate::tui::style::{output, text};
 use crate::tui::widget::frame::{Grid, Title, inside};
@@ -48,8 +50,8 @@ impl Overlay {
         Some(Self {
             title,
             lines,
-            first: model.sheet_scroll,
-            left: model.view().sheet_left,
+            first: model.sheet.scroll,
+            left: model.sheet.left,
             outline: centered(body, width, height),
         })
     }
@@ -106,9 +108,9 @@ fn matching_lines(
     width_max: u16,
 ) -> (String, Vec<Line<'static>>) {
     let (title, mut lines) = sheet_lines(scene, sheet, width_max);
-    let custom_title = scene.model.view().sheet_title.as_deref();
+    let custom_title = scene.model.sheet.title.as_deref();
     let title = custom_title.map_or(title, |it| text::visible(it).into_owned());
-    let search = &scene.model.search;
+    let search = &scene.model.sheet.search;
     if search.is_empty() {
         return (title, lines);
     }
@@ -125,11 +127,11 @@ fn matching_lines(
 fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec<Line<'static>>) {
     let theme = scene.theme();
     let width = width_max.min(LINE_CELLS);
-    let content = scene.content(scene.model.focus);
+    let content = scene.content(scene.model.panes.focus);
     if *sheet == Sheet::Card
-        && let Some(pane) = board::read(scene, scene.model.focus, Rect::ZERO)
+        && let Some(pane) = board::read(scene, scene.model.panes.focus, Rect::ZERO)
     {
-        let title = format!("Sources: {}", scene.pane_name(scene.model.focus));
+        let title = format!("Sources: {}", scene.pane_name(scene.model.panes.focus));
         return (title, sheet::paragraphs(theme, &pane.sources(), width));
     }
     match sheet {
@@ -138,12 +140,12 @@ fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec
             help::lines(scene.model, width),
         ),
         Sheet::Card => (
-            format!("Fidelity: {}", scene.pane_name(scene.model.focus)),
+            format!("Fidelity: {}", scene.pane_name(scene.model.panes.focus)),
             card::lines(theme, &content, width),
         ),
         Sheet::Why(chains) => (
-            format!("Why: {}", scene.pane_name(scene.model.focus)),
-            why::with_offers(theme, chains, &scene.model.view().offers, width),
+            format!("Why: {}", scene.pane_name(scene.model.panes.focus)),
+            why::with_offers(theme, chains, &scene.model.sheet.offers, width),
         ),
         Sheet::Problems(text) => (
             "Could not reload the scenario".to_owned(),

@@ -13,10 +13,10 @@ use crate::tui::panel::{self, Panel, difference, trend};
 use crate::tui::render::layout::{Slot, below, right_of};
 use crate::tui::render::scene::Scene;
 use crate::tui::state::listing::Direction;
-use crate::tui::state::model::Extent;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Title, inside};
 
@@ -36,7 +36,7 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     } else {
         panel.draw(Rect { height, ..area }, buffer);
     }
-    if scene.model.is_focused(pane) {
+    if scene.model.panes.is_focused(pane) {
         draw_selection(buffer, scene, &rows, panel.extent(area), area);
     }
     if let Some(row) = difference::row(scene, pane, area.width) {
@@ -98,10 +98,10 @@ fn draw_selection(
     extent: Extent,
     area: Rect,
 ) {
-    let Some(selected) = scene.model.view().selected else {
+    let Some(selected) = scene.model.panes.selected else {
         return;
     };
-    let pane = scene.model.focus;
+    let pane = scene.model.panes.focus;
     let theme = scene.theme();
     let top = selected.heading_lines();
     let height = extent.visible.min(area.height.saturating_sub(top));
@@ -198,7 +198,7 @@ fn row_count(
 
 /// ` /orders by lag↓`: how the rows are filtered and sorted.
 fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
-    let order = scene.model.orders[pane.index()];
+    let order = scene.model.panes[pane].order;
     let glyphs = scene.theme().glyphs;
     let arrow = match order.direction {
         Direction::Falling => glyphs.more_below,
@@ -228,7 +228,7 @@ fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
         Span::styled(format!("{} ", pane.digit()), styles.text.accent),
         Span::styled(scene.pane_name(pane), style),
     ];
-    if scene.model.is_focused(pane) && extent.scroll_max() > 0 && scene.demo().is_none() {
+    if scene.model.panes.is_focused(pane) && extent.scroll_max() > 0 && scene.demo().is_none() {
         spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
     }
     Line::from(spans)
@@ -236,7 +236,7 @@ fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
 
 fn title_style(scene: &Scene<'_>, pane: Pane) -> Style {
     let styles = scene.theme().styles.frame;
-    if scene.model.is_focused(pane) {
+    if scene.model.panes.is_focused(pane) {
         styles.title_focused
     } else {
         styles.title
@@ -275,7 +275,7 @@ fn producer_labels(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
 /// Arrows for the directions in which the focused pane can scroll.
 fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
     let glyphs = scene.theme().glyphs;
-    let offset = scene.model.scroll_of(pane, extent);
+    let offset = scene.model.panes.scroll_of(pane, extent);
     let back = offset > 0;
     let on = offset < extent.scroll_max();
     let (above, below) = if pane == Pane::Events {

@@ -9,7 +9,7 @@ use crate::tui::render::layout::right_of;
 use crate::tui::render::scene::Scene;
 use crate::tui::state::dialog::controls::{self, Control};
 use crate::tui::state::dialog::{Controls, Dialog, Mode};
-use crate::tui::state::view::action::Action;
+use crate::tui::state::msg::Msg;
 use crate::tui::style::text;
 
 /// The least cells of a value, so that its arrows stay in place while it changes.
@@ -106,7 +106,7 @@ fn following(scene: &Scene<'_>, all: &[Control], selected: usize) -> Span<'stati
 fn remark(scene: &Scene<'_>, controls: &Controls) -> Option<Span<'static>> {
     let theme = scene.theme();
     if let Some(error) = &controls.error {
-        let undo = scene.model.settings.keymap.label_of(Action::Undo);
+        let undo = scene.model.settings.keymap.label_of(&Msg::Undo);
         let text = format!(
             "{} {}; {undo} resets",
             theme.glyphs.failed,
@@ -134,7 +134,7 @@ fn remark(scene: &Scene<'_>, controls: &Controls) -> Option<Span<'static>> {
 
 /// A setting of the what-if that the run's own commands have changed again.
 fn overridden(scene: &Scene<'_>, controls: &Controls) -> Option<String> {
-    let what_if = scene.model.view().what_if.as_ref()?;
+    let what_if = scene.model.what_if.as_ref()?;
     if !controls.has_replayed || what_if.replay.is_some() {
         return None;
     }

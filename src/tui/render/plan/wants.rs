@@ -48,8 +48,8 @@ impl Scene<'_> {
         let config = self.initial_config();
         let content = self.overview_content();
         Usage {
-            focus: self.model.focus,
-            shared: self.model.shared,
+            focus: self.model.panes.focus,
+            shared: self.model.panes.shared,
             doubled: self.doubled_pane(),
             needs_summary: self.demo().is_some_and(Demo::has_change)
                 || (self.is_comparison()
@@ -76,7 +76,7 @@ impl Scene<'_> {
         let runs = 1 + u16::from(self.is_comparison());
         let (least, factor_max) = match (pane, self.pane_view(pane)) {
             _ if !self.shows_lanes(pane) => return None,
-            (_, View::Chart) => (runs * cells(self.model.view().charted.len()), 6),
+            (_, View::Chart) => (runs * cells(self.model.panes.charted.len()), 6),
             (_, View::Producers) => (runs * cells(self.initial_config().producers.len()), 4),
             (_, View::Latency) => (3, 2),
             (Pane::Fill, _) => (4, 1),
@@ -93,7 +93,7 @@ impl Scene<'_> {
         }
 
         let has_markers = self.config().is_transactional()
-            || self.model.focus == Pane::Markers
+            || self.model.panes.focus == Pane::Markers
             || self.is_log_asked_for();
         let (clients, partitions) = self.transaction_lanes();
         let content = Content {

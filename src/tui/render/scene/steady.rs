@@ -35,8 +35,8 @@ impl Scene<'_> {
         part: Part,
         update: impl FnOnce(&mut M, Duration) -> R,
     ) -> R {
-        let steady = &self.model.view().steady;
-        if self.model.pace.motion == Motion::Running && steady.has_played_to(self.now()) {
+        let steady = &self.model.panes.steady;
+        if self.model.playback.pace.motion == Motion::Running && steady.has_played_to(self.now()) {
             steady.with(part, self.branch, update)
         } else {
             update(&mut M::default(), Duration::ZERO)
@@ -92,8 +92,7 @@ impl Scene<'_> {
         height: u16,
         severity: impl Fn(usize) -> S,
     ) {
-        if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
-        {
+        if order.len() > usize::from(height) && self.model.panes[pane].order == Order::default() {
             let rows = order.iter().max().map_or(0, |last| last + 1);
             let severities = self.per_sample(Part::Severities(pane, rows), || {
                 (0..rows).map(severity).collect::<Vec<_>>()
@@ -141,7 +140,7 @@ impl Scene<'_> {
     /// Whether no other pane has made this statement. If so, it belongs to `pane`. Nothing is left
     /// out while the user selects rows.
     pub(crate) fn is_first_to_say(&self, pane: Pane, statement: Option<Statement>) -> bool {
-        if self.is_expanded() || self.model.view().selected.is_some() {
+        if self.is_expanded() || self.model.panes.selected.is_some() {
             return true;
         }
         let mut speakers = self

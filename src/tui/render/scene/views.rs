@@ -2,7 +2,6 @@
 //! a run, and which one it shows.
 
 use super::Scene;
-use crate::command::prompt::Mode;
 use crate::sim::ids::TopicIndex;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
@@ -23,7 +22,7 @@ impl Scene<'_> {
         let is_on_call = self.model.is_on_call();
         match pane {
             Pane::Events if is_on_call => &[View::Logs],
-            Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => {
+            Pane::Wait if is_on_call && !self.model.panes.charted.is_empty() => {
                 &[View::Metrics, Chart]
             }
             Pane::Expectations if is_on_call && self.model.checklist().is_some() => {
@@ -31,7 +30,7 @@ impl Scene<'_> {
             }
             Pane::Expectations if is_on_call => &[Standard],
             _ if is_on_call => &[View::Metrics],
-            Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart, Latency],
+            Pane::Wait if !self.model.panes.charted.is_empty() => &[Standard, Chart, Latency],
             Pane::Wait if !self.is_real_producer() => &[Standard, Latency],
             Pane::Fill if self.has_fleet_lanes() => &[Producers, View::Flow, Standard],
             Pane::Fill if self.lists_buffers() => &[View::Flow, Standard, Producers],
@@ -56,14 +55,14 @@ impl Scene<'_> {
     /// The current view of a pane.
     pub(crate) fn pane_view(&self, pane: Pane) -> View {
         let views = self.views(pane);
-        let chosen = self.model.view().chosen[pane.index()];
+        let chosen = self.model.panes[pane].view;
         chosen.filter(|it| views.contains(it)).unwrap_or(views[0])
     }
 
     /// Whether a pane is drawn as lanes. An expanded main pane and plain mode have the full view,
     /// sorting needs a table, and scripted transactions have an axis by event.
     pub(crate) fn shows_lanes(&self, pane: Pane) -> bool {
-        let is_unsorted = self.model.orders[pane.index()] == Order::default();
+        let is_unsorted = self.model.panes[pane].order == Order::default();
         match (pane, self.pane_view(pane)) {
             (Pane::Fill, View::Producers)
             | (Pane::Cluster, View::Metrics)
@@ -71,21 +70,16 @@ impl Scene<'_> {
             (Pane::Fill | Pane::Wait, View::Flow | View::Standard) if self.is_real_producer() => {
                 true
             }
-            _ if self.is_expanded() || self.is_plain() => false,
+            _ if self.is_expanded() || self.model.is_plain_mode() => false,
             (Pane::Fill, View::Flow) | (Pane::Wait, View::Standard) => true,
             // A lesson that compares topics needs their bytes, and how their producers differ.
             (Pane::Partitions, View::Standard | View::Topics) => {
-                let is_chosen = self.model.settings.scenario_rows().is_some();
+                let is_chosen = self.model.scenario_rows().is_some();
                 is_unsorted && !(is_chosen && self.compares_topics())
             }
             (Pane::Markers, View::Standard) => self.has_routine_transactions(),
             _ => is_unsorted && self.table(pane).is_some(),
         }
-    }
-
-    /// Whether panes are printed as text, without their history.
-    fn is_plain(&self) -> bool {
-        self.model.view().front_end == Some(Mode::Plain)
     }
 
     /// Whether pane 3 shows a few topics side by side.
@@ -94,7 +88,7 @@ impl Scene<'_> {
         self.topic().is_none() && (2..=COMPARED_TOPICS_MAX).contains(&topics)
     }
 
-    /// Whether pane 1 is expanded in a fleet. A released key script expects the flow's rows there.
+    /// Whether pane 1 is expanded in a fleet. A script with indirect controls expects the flow's rows there.
     fn has_fleet_lanes(&self) -> bool {
         self.is_expanded()
             && self.model.has_direct_controls()
@@ -117,9 +111,9 @@ impl Scene<'_> {
 
     /// Whether a key, a caption or a demo has opened the log view.
     pub(crate) fn is_log_asked_for(&self) -> bool {
-        let is_chosen = self.model.view().chosen[Pane::Markers.index()].is_some();
+        let is_chosen = self.model.panes[Pane::Markers].view.is_some();
         self.pane_view(Pane::Markers) == View::Log
-            && (is_chosen || self.model.focus == Pane::Markers)
+            && (is_chosen || self.model.panes.focus == Pane::Markers)
     }
 
     /// The title of a pane in its current view.
@@ -150,14 +144,14 @@ impl Scene<'_> {
 
     /// The topic that the load pane is limited to, if it exists at this time.
     pub(crate) fn topic(&self) -> Option<TopicIndex> {
-        let topic = self.model.view().topic;
+        let topic = self.model.panes.topic;
         topic.filter(|it| it.index() < self.config().topics.len())
     }
 
     /// Other presets list the events in a pane of their own.
     fn is_overview(&self) -> bool {
         let settings = &self.model.settings;
-        match settings.scenario_rows() {
+        match self.model.scenario_rows() {
             Some(rows) => !rows.iter().flatten().any(|it| *it == Pane::Events),
             None => settings.layouts.rows(settings.preset).is_none(),
         }

@@ -9,9 +9,11 @@ use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
 use crate::tui::run::{Patience, Run};
 use crate::tui::state::console::{Console, Kind};
-use crate::tui::state::model::{Layer, Origin, Sheet};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::{style::output, style::text};
 
 const AREA: Rect = Rect::new(0, 0, 80, 24);
@@ -78,11 +80,11 @@ fn the_console_prints_help_inline_and_shows_an_escalation_reply_once() {
     run.open_console();
     assert!(press(&mut run, ":help\n").contains("diagnose CAUSE"));
     assert!(press(&mut run, "help linger\n").contains("linger.ms"));
-    assert!(run.model.layer == Layer::Prompt && run.model.search.is_empty());
+    assert!(run.model.layer == Layer::Prompt && run.model.sheet.search.is_empty());
 
     press(&mut run, "clear\nescalate security; wait 61s\n");
     let reply = run.session.completions().next().unwrap().1;
-    let console = run.model.settings.view.console.as_mut().unwrap();
+    let console = run.model.console.as_mut().unwrap();
     console.measure(Size::new(200, 50));
     let rows: Vec<_> = console.visible().map(|it| it.1).collect();
     assert!(rows[0].contains("$ escalate"), "{rows:?}");
@@ -154,7 +156,7 @@ fn the_note_on_quiet_alerts_follows_the_alerts_of_a_wait() {
     let mut run = on_call_in(Source::Text { name, text });
     run.open_console();
     press(&mut run, ":wait 40s\n");
-    let console = run.model.settings.view.console.as_mut().unwrap();
+    let console = run.model.console.as_mut().unwrap();
     console.measure(Size::new(200, 50));
     let rows: Vec<_> = console.visible().map(|it| it.1).collect();
     let rows = rows.join("\n");

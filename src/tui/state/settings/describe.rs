@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::{Setting, Settings, Switch, word, words};
-use crate::tui::keys::bindings::{NAMED_INPUTS, dashboard_binding};
+use crate::tui::keys::bindings::{ACTIONS, dashboard_binding};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
 
@@ -42,7 +42,7 @@ pub fn template() -> String {
         lines.push(format!("# {} = {rows}", word(preset)));
     }
     lines.push(format!("\n# Key bindings; {KEY}.\n[keys]"));
-    for (name, action) in NAMED_INPUTS {
+    for (name, action) in ACTIONS {
         let Some(binding) = dashboard_binding(action) else {
             continue;
         };
@@ -68,7 +68,7 @@ pub fn schema() -> String {
     root["$schema"] = json!("http://json-schema.org/draft-07/schema#");
     root["title"] = json!("kdrill configuration");
 
-    let keys = NAMED_INPUTS.iter().filter_map(|(name, action)| {
+    let keys = ACTIONS.iter().filter_map(|(name, action)| {
         Some(((*name).to_owned(), texts(dashboard_binding(action)?.help)))
     });
     root["properties"]["keys"] = table(keys.collect());

@@ -16,7 +16,7 @@ use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
-use crate::tui::keys::bindings::{BINDINGS, NAMED_INPUTS};
+use crate::tui::keys::bindings::{ACTIONS, BINDINGS};
 use crate::tui::keys::key::Key;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::preset::Preset;
@@ -210,8 +210,8 @@ impl Reader {
     }
 
     fn keys(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
-        let Some((_, action)) = NAMED_INPUTS.iter().find(|(known, _)| *known == name) else {
-            let known: Vec<_> = NAMED_INPUTS.iter().map(|(name, _)| name).collect();
+        let Some((_, action)) = ACTIONS.iter().find(|(known, _)| *known == name) else {
+            let known: Vec<_> = ACTIONS.iter().map(|(name, _)| name).collect();
             return Err(entry.unknown("action", name, &known));
         };
         self.settings.keymap.rebind(action.clone(), keys_of(entry)?);
@@ -220,7 +220,7 @@ impl Reader {
 
     fn taken_key(&self, entry: &Entry<'_>) -> Option<Problem> {
         let name = entry.name.strip_prefix("keys.")?;
-        let (_, action) = NAMED_INPUTS.iter().find(|(known, _)| *known == name)?;
+        let (_, action) = ACTIONS.iter().find(|(known, _)| *known == name)?;
         let keymap = &self.settings.keymap;
         let mut keys = keys_of(entry).ok()?.into_iter();
         let conflict = |key| {
@@ -229,7 +229,7 @@ impl Reader {
                 .find(|row| keymap.conflicts(row, action, key))
         };
         let (key, other) = keys.find_map(|key| Some((key, conflict(key)?)))?;
-        let hint = match NAMED_INPUTS.iter().find(|(_, input)| *input == other.input) {
+        let hint = match ACTIONS.iter().find(|(_, input)| *input == other.msg) {
             Some((other, _)) => format!("bound to `{other}`: rebind one of the two actions"),
             None => "this key is reserved: choose another".to_owned(),
         };

@@ -1,42 +1,22 @@
 //! Updates the runbook checklist of a rehearsal: showing it, copying a step to the prompt, and
 //! ticking steps off.
 
-use std::sync::Arc;
-
-use crate::runbook::Runbook;
-use crate::tui::state::checklist::{Attempt, Checklist, NO_MORE, NO_RUNBOOK, PANE, warning};
-use crate::tui::state::model::{Detail, Layer, Model, Notice};
-use crate::tui::state::msg::Trouble;
+use crate::tui::state::checklist::{Checklist, NO_MORE, NO_RUNBOOK, PANE, warning};
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::parts::ChecklistMsg;
+use crate::tui::state::panes::{Detail, RowKey};
 use crate::tui::state::view::View;
-use crate::tui::state::view::selection::RowKey;
-
-/// Numbers are indices of the runbook's entries.
-pub(crate) enum ChecklistMsg {
-    /// A run begins with this runbook, whose secrets are masked.
-    Reset(Runbook),
-    Show,
-    Toggle(usize),
-    /// The next line that runs comes from this command.
-    Copied(usize),
-    /// This line of the prompt has been run.
-    Ran(String, Attempt),
-}
 
 pub(super) fn update(model: &mut Model, message: ChecklistMsg) {
-    let Some(checklist) = &mut model.settings.checklist else {
-        return;
-    };
-    match message {
-        ChecklistMsg::Reset(runbook) => {
-            checklist.ticked.clear();
-            checklist.attempts.clear();
-            checklist.runbook = Arc::new(runbook);
-        }
-        ChecklistMsg::Show => show(model),
-        ChecklistMsg::Toggle(index) => checklist.toggle(index),
-        ChecklistMsg::Copied(index) => checklist.copied = Some(index),
-        ChecklistMsg::Ran(line, attempt) => {
-            if checklist.note(&line, attempt) {
+    match (message, &mut model.checklist) {
+        (ChecklistMsg::Reset(runbook), checklist) => *checklist = Some(Checklist::new(*runbook)),
+        (_, None) => {}
+        (ChecklistMsg::Show, _) => show(model),
+        (ChecklistMsg::Toggle(index), Some(checklist)) => checklist.toggle(index),
+        (ChecklistMsg::Copied(index), Some(checklist)) => checklist.copied = Some(index),
+        (ChecklistMsg::Ran(line, attempt), Some(checklist)) => {
+            if checklist.note(&line, *attempt) {
                 select_next_step(model);
             }
         }
@@ -47,8 +27,8 @@ pub(super) fn update(model: &mut Model, message: ChecklistMsg) {
 pub(super) fn toggle(model: &mut Model) {
     if model.checklist().is_none() {
         refuse(model, NO_RUNBOOK);
-    } else if model.is_reading_checklist() && model.detail == Detail::Expanded {
-        model.detail = Detail::Dashboard;
+    } else if model.is_reading_checklist() && model.panes.detail == Detail::Expanded {
+        model.panes.detail = Detail::Dashboard;
     } else {
         show(model);
     }
@@ -56,7 +36,7 @@ pub(super) fn toggle(model: &mut Model) {
 
 pub(super) fn copy_step(model: &mut Model) {
     let index = current_step(model);
-    let Some(checklist) = &mut model.settings.checklist else {
+    let Some(checklist) = &mut model.checklist else {
         return refuse(model, NO_RUNBOOK);
     };
     checklist.copied = index.and_then(|it| checklist.command_at(it));
@@ -75,7 +55,7 @@ pub(super) fn copy_step(model: &mut Model) {
 }
 
 pub(super) fn tick_step(model: &mut Model) {
-    match (current_step(model), &mut model.settings.checklist) {
+    match (current_step(model), &mut model.checklist) {
         (Some(index), Some(checklist)) => checklist.toggle(index),
         (None, Some(_)) => refuse(model, NO_MORE),
         (_, None) => refuse(model, NO_RUNBOOK),
@@ -84,7 +64,7 @@ pub(super) fn tick_step(model: &mut Model) {
 
 /// The selected entry, or else the next command.
 fn current_step(model: &Model) -> Option<usize> {
-    match model.view().selected {
+    match model.panes.selected {
         Some(RowKey::Step(index)) => Some(index),
         _ => model.checklist()?.next(),
     }
@@ -93,16 +73,16 @@ fn current_step(model: &Model) -> Option<usize> {
 fn select_next_step(model: &mut Model) {
     if model.is_reading_checklist() {
         let next = model.checklist().and_then(Checklist::next);
-        model.view_mut().selected = next.map(RowKey::Step);
+        model.panes.selected = next.map(RowKey::Step);
     }
 }
 
 fn show(model: &mut Model) {
     model.show(PANE, View::Runbook);
-    model.detail = Detail::Expanded;
+    model.panes.detail = Detail::Expanded;
     select_next_step(model);
 }
 
 fn refuse(model: &mut Model, text: &str) {
-    model.notice = Some(Notice::Failed(Trouble::new(text)));
+    model.footer.notice = Some(Notice::Failed(Trouble::new(text)));
 }

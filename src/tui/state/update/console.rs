@@ -1,11 +1,13 @@
 //! Updates the command console of a rehearsal: its keys, and the commands, output and alerts in its
 //! scrollback.
 
-use super::{Message, checklist, dashboard};
+use super::{checklist, dashboard};
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::console::{Console, Kind};
-use crate::tui::state::model::{Layer, Model, Notice};
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::footer::Notice;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::ConsoleMsg;
 
 const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
     undo, wait, escalate and diagnose. `help` says more.";
@@ -13,48 +15,11 @@ const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, 
 const RUNBOOK_INTRODUCTION: &str = "Enter on an empty line copies the next command of the \
     runbook. Any other command works too, and `help` says more.";
 
-pub(crate) enum ConsoleMsg {
-    /// Create the console, with this shell prompt.
-    Open(String),
-    Scroll(Scroll),
-    ScrollLeft,
-    ScrollRight,
-    ToggleSize,
-    /// Discard the typed line, end a watch and scroll to the end.
-    Cancel,
-    /// Copy the runbook's next command to the prompt.
-    CopyStep,
-    Leave,
-    /// Return to the prompt from the sheet that a command opened.
-    Resume,
-    /// A key that does nothing here.
-    Ignore,
-    Clear,
-    /// A command has run. `prompt` is for the next one.
-    Echo {
-        time: String,
-        command: String,
-        prompt: String,
-        has_changed_view: bool,
-    },
-    /// The result of that command, and the status of the watch that it began.
-    Reply(Msg, Option<String>),
-    /// The new output of a watch, if it was due, and its status.
-    Renew(Option<String>, Option<String>),
-    /// Replies and alerts. The notice follows them if the open prompt would hide it.
-    News {
-        blocks: Vec<(Kind, String)>,
-        alerts_seen: usize,
-    },
-}
-
 /// The console's meaning of an input, if it differs from the dashboard's.
-pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
+pub(super) fn claim(model: &Model, msg: &Msg) -> Option<ConsoleMsg> {
     let console = model.console()?;
     let prompt = &model.prompt;
-    let Message::Dashboard(msg) = message else {
-        return None;
-    };
+
     let is_empty = prompt.line.is_empty() && prompt.earlier().is_empty();
     let is_blank = prompt.line.text().trim().is_empty() && prompt.earlier().is_empty();
     Some(match *msg {
@@ -81,9 +46,9 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<ConsoleMsg> {
 
 pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
     let is_at_console = model.is_at_console();
-    let has_dialog = model.view().dialog.is_some();
+
     let introduction = introduction(model);
-    let console = model.settings.view.console.get_or_insert_default();
+    let console = model.console.get_or_insert_default();
     match message {
         ConsoleMsg::Open(prompt) => {
             *console = Console::default();
@@ -116,20 +81,7 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             console.is_enlarged &= !has_changed_view;
             model.prompt.clear();
         }
-        ConsoleMsg::Reply(Msg::Answered(Err(error)) | Msg::Refused(error), _) => {
-            console.push_error(error);
-        }
-        ConsoleMsg::Reply(Msg::Answered(Ok(text)) | Msg::Hinted(text), watch) if !has_dialog => {
-            console.push(Kind::Output, text);
-            console.watch = watch;
-        }
-        ConsoleMsg::Reply(other, _) => {
-            console.resumes_prompt = other == Msg::OpenBriefing;
-            dashboard::update(model, other);
-            if model.layer == Layer::None && !has_dialog {
-                model.layer = Layer::Prompt;
-            }
-        }
+        ConsoleMsg::Reply(reply, watch) => show_reply(model, *reply, watch),
         ConsoleMsg::Renew(output, watch) => {
             console.watch = watch;
             if let Some(output) = output {
@@ -144,8 +96,26 @@ pub(super) fn update(model: &mut Model, message: ConsoleMsg) {
             for (kind, text) in blocks {
                 console.push(kind, text);
             }
-            if let Some(notice) = model.notice.take_if(|_| is_at_console) {
+            if let Some(notice) = model.footer.notice.take_if(|_| is_at_console) {
                 push_notice(console, notice);
+            }
+        }
+    }
+}
+
+fn show_reply(model: &mut Model, reply: Msg, watch: Option<String>) {
+    let console = model.console.get_or_insert_default();
+    match reply {
+        Msg::Answered(Err(error)) | Msg::Refused(error) => console.push_error(error),
+        Msg::Answered(Ok(text)) | Msg::Hinted(text) if model.dialog.is_none() => {
+            console.push(Kind::Output, text);
+            console.watch = watch;
+        }
+        other => {
+            console.resumes_prompt = other == Msg::OpenBriefing;
+            dashboard::update(model, other);
+            if model.layer == Layer::None && model.dialog.is_none() {
+                model.layer = Layer::Prompt;
             }
         }
     }

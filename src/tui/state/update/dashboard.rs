@@ -1,27 +1,34 @@
-//! Applies the released [`Msg`] to the dashboard itself: playback, layers, and the replies of the
-//! session.
+//! Applies the messages that no other part takes: playback, layers, and the replies of the session.
 
 mod typing;
 mod view;
 
 use std::time::Duration;
 
+use super::Task;
 use crate::command::screen::Moment;
 use crate::insight::diagnosis::why::{self, Question};
 use crate::sim::ids::ProducerIndex;
-use crate::tui::state::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek, Sheet};
-use crate::tui::state::msg::{Advanced, Branched, Effect, Life, Msg, Sought};
+use crate::sim::time::SimSpan;
+use crate::tui::state::footer::Notice;
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::{Advanced, Branched, Effect, Msg, Sought};
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::Detail;
+use crate::tui::state::playback::{Life, Seek};
+use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::seek::Target;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::state::steady::Steady;
 use crate::tui::state::tour;
 
 use typing::type_in;
 
-pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Effect> {
+pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Task> {
     if is_key(&msg) {
-        model.notice = None;
+        model.footer.notice = None;
     }
     match msg {
         Msg::Quit => cancel_or_quit(model),
@@ -38,23 +45,34 @@ pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Effect> {
         | Msg::RealTime => set_pace(model, &msg),
         Msg::Seek(target) => {
             pause(model);
-            Some(Effect::Seek(target))
+            Some(Task::Seek(target))
         }
         Msg::StopSeek => {
             pause(model);
             None
         }
-        Msg::AskWhy => Some(Effect::Why(question(model))),
+        Msg::SeekBack | Msg::AlwaysSeekBack => Some(seek_by_step(model, Moment::Earlier)),
+        Msg::SeekAhead | Msg::AlwaysSeekAhead => Some(seek_by_step(model, Moment::Later)),
+        Msg::NextCaption => Some(Task::SkipToCaption),
+        Msg::NextView => (model.panes.views != 1).then_some(Task::NextView),
+        Msg::Differences => Some(Task::ListDifferences),
+        Msg::Undo if model.has_direct_controls() => Some(Task::Undo),
+        Msg::Undo => Some(Task::UndoWhatIf),
+        Msg::Offer(index) => (index < model.sheet.offers.len()).then(|| {
+            model.layer = Layer::None;
+            Task::AcceptOffer(index)
+        }),
+        Msg::AskWhy => Some(Task::Why(question(model))),
         Msg::Jump(number) => jump(model, number),
-        Msg::Restart => Some(Effect::Restart),
-        Msg::Save => Some(Effect::Save),
-        Msg::Copy => Some(Effect::Copy),
-        Msg::Acknowledge => Some(Effect::Acknowledge),
-        Msg::Hint => Some(Effect::Hint),
-        Msg::Fork => Some(Effect::Fork),
-        Msg::Flip => Some(Effect::Flip),
-        Msg::Redraw | Msg::Resized => Some(Effect::Clear),
-        Msg::Suspend => Some(Effect::Suspend),
+        Msg::Restart => Some(Task::Restart),
+        Msg::Save => Some(Task::Save),
+        Msg::Copy => Some(Task::Copy),
+        Msg::Acknowledge => Some(Task::Acknowledge),
+        Msg::Hint => Some(Task::Hint),
+        Msg::Fork => Some(Task::Fork),
+        Msg::Flip => Some(Task::Flip),
+        Msg::Redraw | Msg::Resized => Some(Task::Effect(Effect::Clear)),
+        Msg::Suspend => Some(Task::Effect(Effect::Suspend)),
         Msg::Edit(_)
         | Msg::Paste(_)
         | Msg::Accept
@@ -88,14 +106,13 @@ pub(super) fn is_key(msg: &Msg) -> bool {
             | Msg::Restarted(_)
             | Msg::NotRestarted(_)
             | Msg::Cued(_)
-            | Msg::Decided
             | Msg::Hinted(_)
             | Msg::Refused(_)
     )
 }
 
 /// Ctrl+C discards what is being typed, or closes an empty input. Elsewhere it quits.
-fn cancel_or_quit(model: &mut Model) -> Option<Effect> {
+fn cancel_or_quit(model: &mut Model) -> Option<Task> {
     let prompt = &mut model.prompt;
     match model.layer {
         Layer::Prompt if !prompt.line.is_empty() || !prompt.earlier().is_empty() => {
@@ -103,77 +120,85 @@ fn cancel_or_quit(model: &mut Model) -> Option<Effect> {
             None
         }
         Layer::Prompt | Layer::Filter | Layer::Search(_) => close(model),
-        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => Some(Effect::Quit),
+        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => {
+            Some(Task::Effect(Effect::Quit))
+        }
     }
 }
 
 /// Handles `Esc`: closes the top layer or, with nothing open, offers to return to the picker.
-fn close(model: &mut Model) -> Option<Effect> {
+fn close(model: &mut Model) -> Option<Task> {
     match std::mem::replace(&mut model.layer, Layer::None) {
         Layer::Prompt => model.prompt.clear(),
         Layer::Filter => {
-            model.filter.take();
+            model.panes.filter.take();
         }
         Layer::Search(sheet) => {
-            let title = model.view_mut().sheet_title.take();
-            let is_watching = model.view().is_watching;
-            model.open(sheet);
-            model.view_mut().sheet_title = title;
-            model.view_mut().is_watching = is_watching;
+            model.sheet.rewind();
+            model.layer = Layer::Sheet(sheet);
         }
         Layer::None if model.tour.is_some() => tour::end(model),
-        Layer::None if model.can_go_up() => model.go_up(),
-        Layer::None if model.detail == Detail::Expanded => model.detail = Detail::Dashboard,
-        Layer::None if !model.filter.is_empty() => {
-            model.filter.take();
+        Layer::None if model.panes.can_go_up() => model.go_up(),
+        Layer::None if model.panes.detail == Detail::Expanded => {
+            model.panes.detail = Detail::Dashboard;
         }
-        Layer::None if model.origin == Origin::Picker => model.layer = Layer::Leave,
-        Layer::Sheet(Sheet::Briefing) if model.rehearsing == Rehearsing::Briefing => {
-            model.rehearsing = Rehearsing::UnderWay;
-            model.pace.motion = Motion::Running;
-            model.pace.forget();
+        Layer::None if !model.panes.filter.is_empty() => {
+            model.panes.filter.take();
+        }
+        Layer::None if model.front_end.origin == Origin::Picker => model.layer = Layer::Leave,
+        Layer::Sheet(Sheet::Briefing) if model.rehearsal.stage == Rehearsing::Briefing => {
+            model.rehearsal.stage = Rehearsing::UnderWay;
+            model.playback.pace.motion = Motion::Running;
+            model.playback.pace.forget();
         }
         Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => {}
     }
     None
 }
 
-fn set_pace(model: &mut Model, msg: &Msg) -> Option<Effect> {
+fn set_pace(model: &mut Model, msg: &Msg) -> Option<Task> {
     match msg {
         Msg::TogglePause => {
-            if let Some(before) = &mut model.view_mut().before_tour {
-                before.was_running = false;
+            if let Some(tour) = &mut model.tour {
+                tour.was_running = false;
             }
-            model.pace.motion = match model.pace.motion {
+            model.playback.pace.motion = match model.playback.pace.motion {
                 Motion::Running | Motion::Seeking(_) => Motion::Paused,
                 Motion::Paused => Motion::Running,
             };
-            model.seek = None;
-            model.pace.forget();
+            model.playback.seek = None;
+            model.playback.pace.forget();
         }
         Msg::Step => {
             pause(model);
-            return Some(Effect::Step);
+            return Some(Task::Step);
         }
         Msg::StepBack => {
             pause(model);
-            return Some(Effect::StepBack);
+            return Some(Task::StepBack);
         }
-        Msg::Slower => set_speed(model, model.pace.speed.slower()),
-        Msg::Faster => set_speed(model, model.pace.speed.faster()),
+        Msg::Slower => set_speed(model, model.playback.pace.speed.slower()),
+        Msg::Faster => set_speed(model, model.playback.pace.speed.faster()),
         _ => set_speed(model, Speed::REAL),
     }
     None
 }
 
 fn set_speed(model: &mut Model, speed: Speed) {
-    model.view_mut().pacing = None;
-    model.pace.speed = speed;
-    model.pace.forget();
+    model.playback.pacing = None;
+    model.playback.pace.speed = speed;
+    model.playback.pace.forget();
+}
+
+/// Moves by a round step of about one column of the time axis.
+fn seek_by_step(model: &mut Model, moment: fn(SimSpan) -> Moment) -> Task {
+    let whole = model.panes.axis_span.unwrap_or(model.playback.length);
+    pause(model);
+    Task::Seek(Target::Moment(moment(model.panes.zoom.step(whole))))
 }
 
 /// Seeks to a numbered event of the open why explanation. Does nothing in other sheets.
-fn jump(model: &mut Model, number: u8) -> Option<Effect> {
+fn jump(model: &mut Model, number: u8) -> Option<Task> {
     let Layer::Sheet(Sheet::Why(chains)) = &model.layer else {
         return None;
     };
@@ -182,16 +207,16 @@ fn jump(model: &mut Model, number: u8) -> Option<Effect> {
     named.map(|at| {
         model.layer = Layer::None;
         pause(model);
-        Effect::Seek(Target::Moment(Moment::At(at)))
+        Task::Seek(Target::Moment(Moment::At(at)))
     })
 }
 
 /// The why question for the focused pane.
 fn question(model: &Model) -> Question {
-    match model.focus {
+    match model.panes.focus {
         Pane::Fill | Pane::Wait => {
-            let last = model.producers.saturating_sub(1);
-            Question::Producer(ProducerIndex(model.producer.min(last) as u16))
+            let last = model.panes.producers.saturating_sub(1);
+            Question::Producer(ProducerIndex(model.panes.producer.min(last) as u16))
         }
         Pane::Partitions | Pane::Ledger => Question::Partitions,
         Pane::Markers => Question::Transactions,
@@ -201,31 +226,33 @@ fn question(model: &Model) -> Question {
     }
 }
 
-fn frame(model: &mut Model, elapsed: Duration) -> Option<Effect> {
-    if model.life == Life::Over || model.pace.motion == Motion::Paused {
+fn frame(model: &mut Model, elapsed: Duration) -> Option<Task> {
+    if model.playback.life == Life::Over || model.playback.pace.motion == Motion::Paused {
         return None;
     }
-    Some(Effect::Advance(elapsed))
+    Some(Task::Advance(elapsed))
 }
 
 fn advance(model: &mut Model, advanced: Advanced) {
-    model.life = advanced.life;
-    if model.pace.motion == Motion::Running && !advanced.elapsed.is_zero() {
-        model.view_mut().steady.play(advanced.elapsed, advanced.to);
+    model.playback.life = advanced.life;
+    if model.playback.pace.motion == Motion::Running && !advanced.elapsed.is_zero() {
+        model.panes.steady.play(advanced.elapsed, advanced.to);
     } else if advanced.from != advanced.to {
-        model.view_mut().steady = Steady::default();
+        model.panes.steady = Steady::default();
     }
     if !advanced.elapsed.is_zero() {
         model
+            .playback
             .pace
             .record(advanced.elapsed, advanced.to.since(advanced.from));
     }
-    if let Some(seek) = &mut model.seek {
+    if let Some(seek) = &mut model.playback.seek {
         seek.spent += advanced.elapsed;
     }
-    let has_arrived = matches!(model.pace.motion, Motion::Seeking(to) if to <= advanced.to);
-    if has_arrived && let Some(seek) = model.seek.take() {
-        model.notice = Some(Notice::Done(seek.words));
+    let has_arrived =
+        matches!(model.playback.pace.motion, Motion::Seeking(to) if to <= advanced.to);
+    if has_arrived && let Some(seek) = model.playback.seek.take() {
+        model.footer.notice = Some(Notice::Done(seek.words));
     }
     if has_arrived || advanced.life == Life::Over {
         pause(model);
@@ -234,9 +261,9 @@ fn advance(model: &mut Model, advanced: Advanced) {
 
 /// Pauses the run, and cancels any seek.
 pub(super) fn pause(model: &mut Model) {
-    model.pace.motion = Motion::Paused;
-    model.pace.forget();
-    model.seek = None;
+    model.playback.pace.motion = Motion::Paused;
+    model.playback.pace.forget();
+    model.playback.seek = None;
 }
 
 /// The prompt replaces whatever is open. After a briefing, the rehearsal begins.
@@ -244,10 +271,12 @@ fn open_prompt(model: &mut Model) {
     if matches!(model.layer, Layer::Sheet(_)) {
         close(model);
     }
-    if let Some(console) = model.console_mut() {
+    if let Some(console) = &mut model.console {
         console.resumes_prompt = false;
     }
-    model.forget_copied_step();
+    if let Some(checklist) = &mut model.checklist {
+        checklist.copied = None;
+    }
     model.layer = Layer::Prompt;
 }
 
@@ -262,10 +291,10 @@ fn close_prompt(model: &mut Model) {
 fn branch(model: &mut Model, branched: Branched) {
     close_prompt(model);
     model.fork = branched.focus;
-    model.life = branched.life;
-    model.run = branched.length;
-    model.producers = branched.producers;
-    model.notice = Some(Notice::Done(branched.words));
+    model.playback.life = branched.life;
+    model.playback.length = branched.length;
+    model.panes.producers = branched.producers;
+    model.footer.notice = Some(Notice::Done(branched.words));
     if branched.life == Life::Over {
         pause(model);
     }
@@ -274,8 +303,8 @@ fn branch(model: &mut Model, branched: Branched) {
 /// Records the start of a seek. If it has not arrived, later frames continue it.
 fn seek(model: &mut Model, sought: Sought) {
     close_prompt(model);
-    model.pace.motion = Motion::Seeking(sought.to);
-    model.seek = Some(Seek {
+    model.playback.pace.motion = Motion::Seeking(sought.to);
+    model.playback.seek = Some(Seek {
         from: sought.way.to,
         spent: Duration::ZERO,
         words: sought.words,
@@ -297,33 +326,28 @@ fn handle_response(model: &mut Model, msg: Msg) {
                 message.push_str("done");
             }
             model.layer = Layer::None;
-            model.notice = Some(Notice::Done(message));
+            model.footer.notice = Some(Notice::Done(message));
         }
         Msg::Answered(Err(error)) if model.layer == Layer::Prompt => {
             model.prompt.trouble = Some(error);
         }
-        Msg::Answered(Err(error)) => model.notice = Some(Notice::Failed(error)),
+        Msg::Answered(Err(error)) => model.footer.notice = Some(Notice::Failed(error)),
         Msg::Completed(completion) => model.prompt.complete(&completion),
         Msg::Explained(chains) => model.open(Sheet::Why(chains)),
         Msg::Restarted(message) => restart(model, message),
         Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
-        Msg::Decided => {
-            model.rehearsing = Rehearsing::Decided;
-            pause(model);
-            model.open(Sheet::Debrief);
-        }
         Msg::Refused(error) => {
             model.prompt.clear();
             if model.layer == Layer::Prompt {
                 model.layer = Layer::None;
             }
-            model.notice = Some(Notice::Failed(error));
+            model.footer.notice = Some(Notice::Failed(error));
         }
         Msg::Hinted(text) => model.open(Sheet::Hint(text)),
         Msg::Cued(caption) => {
             pause(model);
-            let key = model.settings.keymap.label_of(Msg::TogglePause);
-            model.notice = Some(Notice::Done(format!(
+            let key = model.settings.keymap.label_of(&Msg::TogglePause);
+            model.footer.notice = Some(Notice::Done(format!(
                 "{key} resumes from this mark: {caption}"
             )));
         }
@@ -334,20 +358,22 @@ fn handle_response(model: &mut Model, msg: Msg) {
 /// Resets the model for a restarted run, keeping the focus, zoom and speed.
 fn restart(model: &mut Model, message: String) {
     // A run that was over starts moving again; one that was paused stays so.
-    let motion = match model.life {
+    let motion = match model.playback.life {
         Life::Over => Motion::Running,
-        Life::Going if model.seek.is_some() => Motion::Paused,
-        Life::Going => model.pace.motion,
+        Life::Going if model.playback.seek.is_some() => Motion::Paused,
+        Life::Going => model.playback.pace.motion,
     };
-    model.seek = None;
+    model.playback.seek = None;
     model.fork = None;
-    model.pace = Pace::new(motion, model.pace.speed);
-    model.life = Life::Going;
+    model.playback.pace = Pace::new(motion, model.playback.pace.speed);
+    model.playback.life = Life::Going;
     model.layer = Layer::None;
     model.prompt.clear();
-    if model.rehearsing == Rehearsing::Decided {
-        model.rehearsing = Rehearsing::UnderWay;
+    if model.rehearsal.stage == Rehearsing::Decided {
+        model.rehearsal.stage = Rehearsing::UnderWay;
     }
-    model.scroll = [0; crate::tui::state::pane::PANES];
-    model.notice = Some(Notice::Done(message));
+    for pane in Pane::ALL {
+        model.panes[pane].scroll = 0;
+    }
+    model.footer.notice = Some(Notice::Done(message));
 }

@@ -1,7 +1,7 @@
 //! Updates the dashboard's two dialogs: the producer controls, which try or deploy settings, and
 //! the action menu of faults and repairs.
 
-use super::{Message, Task, forward};
+use super::{Task, dashboard};
 use crate::command::screen::Moment;
 use crate::session::Session;
 use crate::sim::Simulation;
@@ -10,64 +10,26 @@ use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::dialog::controls::{self, Control};
 use crate::tui::state::dialog::menu::{Choice, Menu, Target};
 use crate::tui::state::dialog::{Controls, Dialog, Edited, Kind, Mode};
-use crate::tui::state::model::{Layer, Model, Rehearsing};
-use crate::tui::state::msg::{Effect, Msg, Scroll, Trouble};
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::Msg;
+use crate::tui::state::msg::parts::{DialogMsg, RowMsg};
+use crate::tui::state::panes::RowKey;
+use crate::tui::state::rehearsal::Rehearsing;
+use crate::tui::state::scroll::Scroll;
 use crate::tui::state::seek;
-use crate::tui::state::view::action::Action;
-use crate::tui::state::view::selection::RowKey;
-
-pub(crate) enum DialogMsg {
-    /// Open the controls of the followed producer, with this search text.
-    OpenControls(String),
-    /// Open the menu of the selected row.
-    OpenMenu,
-    Close,
-    Select(Scroll),
-    BeginSearch,
-    /// Stop typing the search text, and keep it.
-    EndSearch,
-    ClearSearch,
-    Edit(Edit),
-    Paste(String),
-    Row(RowMsg),
-    /// The result of [`Task::TryEdits`].
-    Tried {
-        has_replayed: bool,
-        error: Option<String>,
-    },
-    /// The edits have been deployed by the session's last change.
-    Applied,
-}
-
-/// A key whose meaning depends on the kind of dialog and on its selected row.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RowMsg {
-    Accept,
-    Next,
-    Previous,
-    /// Change between trying and deploying the edits.
-    SwitchMode,
-    /// Leave the command at the prompt, to be changed there.
-    EditCommand,
-    /// Take back all edits.
-    Revert,
-}
 
 /// The open dialog's meaning of an input, if it has one.
-pub(super) fn claim(model: &Model, message: &Message) -> Option<DialogMsg> {
+pub(super) fn claim(model: &Model, msg: &Msg) -> Option<DialogMsg> {
     let dialog = model.dialog()?;
-    let msg = match (message, &dialog.kind) {
-        (Message::Dashboard(msg), _) => msg,
-        (Message::Action(Action::Menu), Kind::Menu(_))
-        | (Message::Action(Action::Controls), Kind::Controls(_)) => return Some(DialogMsg::Close),
-        (Message::Action(Action::Undo), Kind::Controls(controls)) if !controls.edits.is_empty() => {
-            return Some(DialogMsg::Row(RowMsg::Revert));
-        }
-        _ => return None,
-    };
     let is_searching = dialog.is_searching;
     let has_text = !dialog.search.is_empty();
     Some(match msg {
+        Msg::Menu if matches!(dialog.kind, Kind::Menu(_)) => DialogMsg::Close,
+        Msg::Controls if model.is_tuning() => DialogMsg::Close,
+        Msg::Undo if matches!(&dialog.kind, Kind::Controls(it) if !it.edits.is_empty()) => {
+            DialogMsg::Row(RowMsg::Revert)
+        }
         Msg::Scroll(by) => DialogMsg::Select(*by),
         Msg::OpenFilter => DialogMsg::BeginSearch,
         Msg::Edit(Edit::Backspace) if !has_text => DialogMsg::EndSearch,
@@ -90,16 +52,16 @@ pub(super) fn claim(model: &Model, message: &Message) -> Option<DialogMsg> {
 
 /// Closes the menu before an input that does more than set the pace: after a rewind or in another
 /// branch, the menu's targets may not exist.
-pub(super) fn dismiss_menu(model: &mut Model, message: &Message) {
+pub(super) fn dismiss_menu(model: &mut Model, msg: &Msg) {
     use Msg::{Faster, Frame, Redraw, Resized, Slower, TogglePause};
     let keeps_menu = matches!(
-        message,
-        Message::Dashboard(Frame(_) | TogglePause | Slower | Faster | Resized | Redraw)
+        msg,
+        Frame(_) | TogglePause | Slower | Faster | Resized | Redraw
     );
     if keeps_menu || model.dialog().is_none() {
         return;
     }
-    let dialog = &mut model.view_mut().dialog;
+    let dialog = &mut model.dialog;
     match dialog.as_mut().map(|it| &mut it.kind) {
         // An undo or a rewind can take back what the controls have deployed.
         Some(Kind::Controls(controls)) => controls.applied.clear(),
@@ -111,12 +73,12 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
     let outcome = match message {
         DialogMsg::OpenControls(search) => open_controls(model, None, &search, session),
         DialogMsg::OpenMenu => {
-            let target = target_of(model.view().selected, session.simulation());
+            let target = target_of(model.panes.selected, session.simulation());
             open_menu(model, target, session)
         }
         DialogMsg::Close => Ok(close(model, None)),
         DialogMsg::Row(key) => {
-            let dialog = model.view().dialog.clone()?;
+            let dialog = model.dialog.clone()?;
             match &dialog.kind {
                 Kind::Menu(menu) => {
                     let entry = menu.matching(&dialog.search).nth(dialog.selected);
@@ -132,16 +94,16 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
             error,
         } => {
             // The controls show the result, instead of the replay's notice.
-            model.notice = None;
-            if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
+            model.footer.notice = None;
+            if let Kind::Controls(controls) = &mut model.dialog.as_mut()?.kind {
                 controls.has_replayed = has_replayed;
                 controls.error = error;
             }
             Ok(None)
         }
         DialogMsg::Applied => {
-            model.notice = None;
-            if let Kind::Controls(controls) = &mut model.view_mut().dialog.as_mut()?.kind {
+            model.footer.notice = None;
+            if let Kind::Controls(controls) = &mut model.dialog.as_mut()?.kind {
                 for edit in std::mem::take(&mut controls.edits) {
                     controls
                         .applied
@@ -154,11 +116,11 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
             Ok(None)
         }
         _ => {
-            search_or_select(model.view_mut().dialog.as_mut()?, message, session);
+            search_or_select(model.dialog.as_mut()?, message, session);
             Ok(None)
         }
     };
-    outcome.unwrap_or_else(|error| forward(model, Msg::Refused(error)))
+    outcome.unwrap_or_else(|error| dashboard::update(model, Msg::Refused(error)))
 }
 
 fn search_or_select(dialog: &mut Dialog, message: DialogMsg, session: &Session) {
@@ -212,13 +174,13 @@ fn open_controls(
         has_replayed: false,
     }));
     dialog.search.set(search);
-    model.view_mut().dialog = Some(dialog);
+    model.dialog = Some(dialog);
     Ok(None)
 }
 
 /// How edits are deployed. In a rehearsal every deploy is graded, so it takes Enter.
 fn deploying(model: &Model) -> Mode {
-    if model.has_direct_controls() && model.rehearsing == Rehearsing::Not {
+    if model.has_direct_controls() && model.rehearsal.stage == Rehearsing::Not {
         Mode::Live
     } else {
         Mode::Apply
@@ -236,7 +198,7 @@ fn open_menu(model: &mut Model, target: Target, session: &Session) -> Outcome {
     if target == Target::All && model.has_direct_controls() && !is_blind {
         menu.lead_with_repairs(session.simulation());
     }
-    model.view_mut().dialog = Some(Dialog::new(Kind::Menu(menu)));
+    model.dialog = Some(Dialog::new(Kind::Menu(menu)));
     Ok(None)
 }
 
@@ -253,14 +215,14 @@ fn followed_producer(model: &Model, session: &Session) -> Option<ProducerIndex> 
         .producers
         .len()
         .checked_sub(1)?;
-    Some(ProducerIndex(model.producer.min(last) as u16))
+    Some(ProducerIndex(model.panes.producer.min(last) as u16))
 }
 
 fn run_over_text(model: &Model) -> String {
     let start = Msg::Seek(seek::Target::Moment(Moment::START));
     format!(
         "the run is over; {} rewinds it",
-        model.settings.keymap.label_of(start)
+        model.settings.keymap.label_of(&start)
     )
 }
 
@@ -274,8 +236,8 @@ fn check_off_call(model: &Model) -> Result<(), Trouble> {
 
 /// Closes the dialog, and runs a command as if it were typed.
 fn close(model: &mut Model, command: Option<String>) -> Option<Task> {
-    model.view_mut().dialog = None;
-    command.map(|line| Task::Effect(Effect::Command(line)))
+    model.dialog = None;
+    command.map(Task::Command)
 }
 
 /// Closes the dialog, and leaves its command at the prompt to be changed.
@@ -291,7 +253,7 @@ fn in_menu(model: &mut Model, choice: Option<&Choice>, key: RowMsg, session: &Se
         (RowMsg::Accept, Some(Choice::Command(line))) => Ok(close(model, Some(line.clone()))),
         (RowMsg::EditCommand, Some(Choice::Command(line))) => Ok(edit_command(model, line)),
         (RowMsg::EditCommand, _) => {
-            Ok(close(model, None).or_else(|| forward(model, Msg::OpenPrompt)))
+            Ok(close(model, None).or_else(|| dashboard::update(model, Msg::OpenPrompt)))
         }
         (RowMsg::Accept | RowMsg::Next, Some(Choice::Open(target))) => {
             open_menu(model, *target, session)
@@ -343,13 +305,13 @@ fn in_controls(
             changes.push((row.key.clone(), controls.value(row, session)));
             return Ok(edit_command(model, &controls.command(name, &changes)));
         }
-        (RowMsg::EditCommand, None) => return Ok(forward(model, Msg::OpenPrompt)),
+        (RowMsg::EditCommand, None) => return Ok(dashboard::update(model, Msg::OpenPrompt)),
         (RowMsg::Revert, _) => {
             controls.edits.clear();
             true
         }
     };
-    if let Some(dialog) = &mut model.view_mut().dialog {
+    if let Some(dialog) = &mut model.dialog {
         dialog.kind = Kind::Controls(controls);
         dialog.is_searching = false;
     }

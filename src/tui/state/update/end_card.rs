@@ -1,91 +1,71 @@
 //! Updates the dashboard's end card: opening it, choosing a suggestion, and leaving it.
 
-use super::{Message, Task, dashboard, forward};
+use super::{Task, dashboard};
 use crate::command::screen::Moment;
 use crate::session::Session;
-use crate::tui::state::end_card::{CardState, Comparison, EndCard, Step};
-use crate::tui::state::model::{Layer, Model, Origin};
-use crate::tui::state::msg::{Effect, Life, Msg, Scroll, Trouble};
+use crate::tui::state::end_card::{CardState, EndCard, Step};
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::parts::CardMsg;
+use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::Motion;
+use crate::tui::state::playback::Life;
+use crate::tui::state::scroll::Scroll;
 use crate::tui::state::seek::Target;
-use crate::tui::state::view::action::Action;
-
-pub(crate) enum CardMsg {
-    /// Open the card by itself whenever the run plays to its end.
-    OpenAtEnd,
-    /// The run has just played to its end.
-    Ended,
-    /// The user asks for the card.
-    Request,
-    Show(Box<EndCard>),
-    /// Move the selection by this many choices.
-    Select(isize),
-    Choose,
-    /// The selected suggestion is replaying.
-    Trying,
-    Compared(Option<Comparison>),
-    /// Play the shown run again from its start.
-    Replay,
-    Close,
-    /// Return to the picker.
-    Leave,
-}
 
 /// The card's meaning of an input, while it is open.
-pub(super) fn claim(model: &Model, message: &Message) -> Option<CardMsg> {
+pub(super) fn claim(model: &Model, msg: &Msg) -> Option<CardMsg> {
     if !model.is_at_end_card() {
         return None;
     }
-    Some(match message {
-        Message::Dashboard(Msg::Scroll(Scroll::Up)) => CardMsg::Select(-1),
-        Message::Dashboard(Msg::Scroll(Scroll::Down)) => CardMsg::Select(1),
-        Message::Dashboard(Msg::Close) | Message::Action(Action::EndCard) => CardMsg::Close,
-        Message::Action(Action::Open) => CardMsg::Choose,
-        Message::Action(Action::Runbook) => CardMsg::Replay,
+    Some(match msg {
+        Msg::Scroll(Scroll::Up) => CardMsg::Select(-1),
+        Msg::Scroll(Scroll::Down) => CardMsg::Select(1),
+        Msg::Close | Msg::EndCard => CardMsg::Close,
+        Msg::Open => CardMsg::Choose,
+        Msg::Runbook => CardMsg::Replay,
         _ => return None,
     })
 }
 
 /// Closes the card before an input that moves or changes the run, or needs the card's keys.
-pub(super) fn dismiss(model: &mut Model, message: &Message) {
-    let dismisses = match message {
-        Message::Dashboard(msg) => matches!(
-            msg,
-            Msg::Seek(_)
-                | Msg::StopSeek
-                | Msg::TogglePause
-                | Msg::Step
-                | Msg::StepBack
-                | Msg::Jump(_)
-                | Msg::Restart
-                | Msg::Fork
-                | Msg::OpenPrompt
-                | Msg::Tour
-        ),
-        Message::Action(action) => {
-            use Action::{Controls, Menu, NextCaption, Undo};
-            matches!(action, Controls | Menu | NextCaption | Undo) || action.offer().is_some()
-        }
-        _ => false,
-    };
+pub(super) fn dismiss(model: &mut Model, msg: &Msg) {
+    let dismisses = matches!(
+        msg,
+        Msg::Seek(_)
+            | Msg::StopSeek
+            | Msg::TogglePause
+            | Msg::Step
+            | Msg::StepBack
+            | Msg::NextCaption
+            | Msg::Jump(_)
+            | Msg::Offer(_)
+            | Msg::Restart
+            | Msg::Fork
+            | Msg::OpenPrompt
+            | Msg::Tour
+            | Msg::Controls
+            | Msg::Menu
+            | Msg::Undo
+    );
     if dismisses {
-        model.view_mut().end_card = CardState::Closed;
+        model.end_card = CardState::Closed;
     }
 }
 
 pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> Option<Task> {
     match message {
-        CardMsg::OpenAtEnd => model.view_mut().opens_end_card = true,
+        CardMsg::OpenAtEnd => model.front_end.opens_end_card = true,
         CardMsg::Ended => {
             let is_undisturbed =
-                model.layer == Layer::None && model.view().dialog.is_none() && model.tour.is_none();
-            let opens = model.view().opens_end_card && obstacle(model).is_none();
+                model.layer == Layer::None && model.dialog.is_none() && model.tour.is_none();
+            let opens = model.front_end.opens_end_card && obstacle(model).is_none();
             return (opens && is_undisturbed).then_some(Task::OpenEndCard);
         }
-        CardMsg::Request => return request(model),
         CardMsg::Show(card) => {
             clear_notice(model);
-            model.view_mut().end_card = CardState::Open(card);
+            model.end_card = CardState::Open(card);
         }
         CardMsg::Select(steps) => {
             let card = open(model)?;
@@ -98,10 +78,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             let card = model.end_card()?;
             return match card.choices[card.selected].step.clone() {
                 Step::Try(_) => Some(Task::TrySuggestion),
-                Step::Open(name) => {
-                    model.view_mut().next_scenario = Some(name);
-                    Some(Task::Effect(Effect::ToPicker))
-                }
+                Step::Open(name) => Some(Task::Effect(Effect::Open(name))),
                 Step::Picker => leave(model, session),
             };
         }
@@ -125,17 +102,16 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             card.comparison = comparison;
         }
         CardMsg::Replay => {
-            model.view_mut().end_card = CardState::Closed;
+            model.end_card = CardState::Closed;
             return Some(Task::ReplayFromStart);
         }
-        CardMsg::Close => model.view_mut().end_card = CardState::Closed,
-        CardMsg::Leave => return leave(model, session),
+        CardMsg::Close => model.end_card = CardState::Closed,
     }
     None
 }
 
 fn open(model: &mut Model) -> Option<&mut EndCard> {
-    match &mut model.view_mut().end_card {
+    match &mut model.end_card {
         CardState::Open(card) => Some(card),
         CardState::Closed | CardState::Wanted => None,
     }
@@ -151,26 +127,26 @@ fn obstacle(model: &Model) -> Option<&'static str> {
         .map(|_| "a forked run has no result dialog; `drop a` or `drop b` first")
 }
 
-fn request(model: &mut Model) -> Option<Task> {
+pub(super) fn request(model: &mut Model) -> Option<Task> {
     if let Some(reason) = obstacle(model) {
-        return forward(model, Msg::Refused(Trouble::new(reason)));
+        return dashboard::update(model, Msg::Refused(Trouble::new(reason)));
     }
-    if model.is_replaying() && matches!(model.pace.motion, Motion::Seeking(_)) {
+    if model.is_replaying() && matches!(model.playback.pace.motion, Motion::Seeking(_)) {
         return None;
     }
-    model.view_mut().dialog = None;
-    if model.life == Life::Over {
+    model.dialog = None;
+    if model.playback.life == Life::Over {
         return Some(Task::OpenEndCard);
     }
-    model.view_mut().end_card = CardState::Wanted;
-    forward(model, Msg::Seek(Target::Moment(Moment::End)))
+    model.end_card = CardState::Wanted;
+    dashboard::update(model, Msg::Seek(Target::Moment(Moment::End)))
 }
 
 /// Asks first if the user would lose commands or a rehearsal.
-fn leave(model: &mut Model, session: &Session) -> Option<Task> {
-    if !model.is_plain_run() && model.origin != Origin::Picker {
+pub(super) fn leave(model: &mut Model, session: &Session) -> Option<Task> {
+    if !model.is_plain_run() && model.front_end.origin != Origin::Picker {
         let text = "this run was not started from the picker";
-        return forward(model, Msg::Refused(Trouble::new(text)));
+        return dashboard::update(model, Msg::Refused(Trouble::new(text)));
     }
     if model.is_plain_run() && session.journal().is_empty() {
         return Some(Task::Effect(Effect::ToPicker));
@@ -182,7 +158,7 @@ fn leave(model: &mut Model, session: &Session) -> Option<Task> {
 
 /// Makes room for the card's keys. The result of a save stays until the next key.
 fn clear_notice(model: &mut Model) {
-    if !model.view().is_save_unread {
-        model.notice = None;
+    if !model.footer.is_save_unread {
+        model.footer.notice = None;
     }
 }

@@ -5,14 +5,15 @@ use crate::command::logs::LogsCommand;
 use crate::logs;
 use crate::session::Session;
 use crate::sim::config::Peer;
-use crate::tui::state::model::{Detail, Model};
+use crate::tui::state::model::Model;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::{Detail, LogsView};
 use crate::tui::state::settings::cycle;
-use crate::tui::state::view::{LogsView, View};
+use crate::tui::state::view::View;
 
 pub(super) fn follow(model: &mut Model, command: LogsCommand) {
     open(model);
-    model.view_mut().logs = LogsView {
+    model.panes.logs = LogsView {
         source: command.source,
         greps: command.greps,
         held_at: None,
@@ -21,7 +22,7 @@ pub(super) fn follow(model: &mut Model, command: LogsCommand) {
 
 fn open(model: &mut Model) {
     model.show(Pane::Events, View::Logs);
-    model.detail = Detail::Expanded;
+    model.panes.detail = Detail::Expanded;
 }
 
 /// Opens the pane or, if it has the focus, advances its source by `steps`. The filter stays.
@@ -38,21 +39,19 @@ pub(super) fn cycle_source(model: &mut Model, session: &Session, steps: isize) {
         }
         sources.push(peer);
     }
-    let view = &mut model.view_mut().logs;
+    let view = &mut model.panes.logs;
     view.source = cycle(&sources, &view.source(), steps).copied();
-    model.scroll[Pane::Events.index()] = 0;
+    model.panes[Pane::Events].scroll = 0;
 }
 
 /// Freezes the pane while it is scrolled up. Rewinding to before the freeze releases it.
 pub(super) fn hold(model: &mut Model, session: &Session) {
     let now = session.now();
-    let index = Pane::Events.index();
-    let view = model.view();
-    let held_at = view.logs.held_at;
+    let held_at = model.panes.logs.held_at;
     let is_shown = model.shows_logs();
     if is_shown && held_at.is_some_and(|at| now < at) {
-        model.scroll[index] = 0;
+        model.panes[Pane::Events].scroll = 0;
     }
-    let is_held = is_shown && model.scroll[index] > 0;
-    model.view_mut().logs.held_at = is_held.then(|| held_at.unwrap_or(now));
+    let is_held = is_shown && model.panes[Pane::Events].scroll > 0;
+    model.panes.logs.held_at = is_held.then(|| held_at.unwrap_or(now));
 }

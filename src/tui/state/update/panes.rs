@@ -2,84 +2,56 @@
 //! the run and prompt commands.
 
 use super::logs;
-use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::Table;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
-use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::overview::board;
 use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::session::key_moment::KeyMoment;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
-use crate::tui::state::model::{Detail, Layer, Model, Sheet};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::parts::PanesMsg;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::settings::{Settings, meant};
+use crate::tui::state::panes::Detail;
+use crate::tui::state::settings::meant;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::state::view::{View, named};
-
-pub(crate) enum PanesMsg {
-    /// Apply the scenario's `[view]`.
-    Open,
-    /// The scenario has been loaded again.
-    Reloaded {
-        has_changed: bool,
-    },
-    /// The session may have moved or been replaced.
-    Follow,
-    Show(Pane, View),
-    /// Show the victim of a problem, in the pane that makes it plain.
-    Problem(KeyMoment),
-    /// Give a pane the whole screen, in this view or in its current one.
-    Maximize(Pane, Option<View>),
-    /// Open a table with this row filter.
-    Table(Table, String),
-    /// Chart these metrics; none closes the chart.
-    Chart(Vec<Metric>),
-    FollowLogs(LogsCommand),
-    /// Open a sheet with this title.
-    Sheet(String, Sheet),
-    /// The open sheet shows a repeated command. `output` replaces its text.
-    Watch {
-        title: String,
-        output: Option<String>,
-    },
-}
 
 pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
     match message {
         PanesMsg::Open => open(model, session),
         PanesMsg::Reloaded { has_changed } => {
-            model.view_mut().what_if = None;
-            model.view_mut().dialog = None;
+            model.what_if = None;
+            model.dialog = None;
             copy_size(model, session);
             // Indices into the previous scenario may now name something else.
             if has_changed {
-                model.change(Settings::reset_view);
-                model.producer = 0;
+                model.forget_scenario();
             }
         }
         PanesMsg::Follow => follow(model, session),
         PanesMsg::Show(pane, view) => model.show(pane, view),
         PanesMsg::Problem(key) => show_problem(model, key, session),
         PanesMsg::Maximize(pane, view) => {
-            model.view_mut().charted.clear();
+            model.panes.charted.clear();
             if let Some(view) = view {
                 model.show(pane, view);
             }
-            model.focus = pane;
-            model.detail = Detail::Expanded;
+            model.panes.focus = pane;
+            model.panes.detail = Detail::Expanded;
         }
         PanesMsg::Table(table, filter) => open_table(model, table, &filter),
-        PanesMsg::Chart(metrics) if is_laid_out_chart(model) => model.view_mut().charted = metrics,
+        PanesMsg::Chart(metrics) if is_laid_out_chart(model) => model.panes.charted = metrics,
         PanesMsg::Chart(metrics) => {
-            model.detail = Detail::Dashboard;
+            model.panes.detail = Detail::Dashboard;
             if !metrics.is_empty() {
                 model.show(Pane::Wait, View::Chart);
-                model.detail = Detail::Expanded;
+                model.panes.detail = Detail::Expanded;
             }
-            model.view_mut().charted = metrics;
+            model.panes.charted = metrics;
         }
         PanesMsg::FollowLogs(command) => logs::follow(model, command),
         PanesMsg::Sheet(title, sheet) => model.open_titled(title, sheet),
@@ -93,19 +65,22 @@ fn open(model: &mut Model, session: &Session) {
     }
     let view = session.view();
     let config = &session.scenario().config;
-    if let Some(preset) = view.preset.as_deref().and_then(meant) {
-        model.change(|settings| settings.suggest_preset(preset));
+    if let Some(preset) = view.preset.as_deref().and_then(meant)
+        && !model.settings.has_chosen_preset()
+    {
+        model.panes.layout.preset = Some(preset);
+        model.change(|settings| settings.preset = preset);
     }
     if !model.settings.has_chosen_preset() {
         lay_out(model, &view.panes);
     }
     let mut producers = config.producers.iter();
     if let Some(index) = producers.position(|it| Some(&it.name) == view.producer.as_ref()) {
-        model.pin(index);
+        model.panes.pin(index);
     }
     let mut topics = config.topics.iter();
     let topic = topics.position(|it| Some(&it.name) == view.topic.as_ref());
-    model.view_mut().topic = topic.map(|index| TopicIndex(index as u16));
+    model.panes.topic = topic.map(|index| TopicIndex(index as u16));
     focus_named(model, session, view.focus.as_deref());
 }
 
@@ -115,15 +90,17 @@ fn show_problem(model: &mut Model, key: KeyMoment, session: &Session) {
     };
     let config = session.simulation().config();
     let topic = match key.victim {
-        Subject::Producer(producer) if model.producers > 1 => {
-            model.pin(producer.index().min(model.producers - 1));
+        Subject::Producer(producer) if model.panes.producers > 1 => {
+            model
+                .panes
+                .pin(producer.index().min(model.panes.producers - 1));
             session.first_topic(producer)
         }
         Subject::Topic(topic) => Some(topic),
         _ => None,
     };
     if config.topics.len() > 1 && session.view().topic.is_none() {
-        model.view_mut().topic = topic;
+        model.panes.topic = topic;
     }
     let (pane, view) = match (symptom, key.victim) {
         _ if symptom.class() == Class::Keys => (Pane::Partitions, View::Keys),
@@ -140,56 +117,52 @@ fn show_problem(model: &mut Model, key: KeyMoment, session: &Session) {
         (Symptom::Expectations, Subject::Run) => (Pane::Expectations, View::Standard),
         (_, Subject::Run) => (Pane::Warnings, View::Activity),
     };
-    if model.detail == Detail::Dashboard && !model.settings.has_chosen_preset() {
+    if model.panes.detail == Detail::Dashboard && !model.settings.has_chosen_preset() {
         model.show(pane, view);
     }
 }
 
 /// Whether the scenario's own panes have a chart that is still empty.
 fn is_laid_out_chart(model: &Model) -> bool {
-    let view = model.view();
-    view.charted.is_empty()
-        && view.chosen[Pane::Wait.index()] == Some(View::Chart)
-        && model
-            .settings
-            .scenario_rows()
-            .is_some_and(|_| model.settings.panes().contains(&Pane::Wait))
+    model.panes.charted.is_empty()
+        && model.panes[Pane::Wait].view == Some(View::Chart)
+        && model.scenario_rows().is_some()
+        && model.laid_out_panes().contains(&Pane::Wait)
 }
 
 /// Takes the rows of `[view] panes`, and focuses the first.
 fn lay_out(model: &mut Model, names: &[Vec<String>]) {
-    let view = model.view_mut();
+    let panes = &mut model.panes;
     let mut choose = |name: &String| {
         let (pane, chosen) = named::resolve(name)?;
-        view.chosen[pane.index()] = chosen.or(view.chosen[pane.index()]);
+        panes[pane].view = chosen.or(panes[pane].view);
         Some(pane)
     };
     let rows = names
         .iter()
         .map(|row| row.iter().filter_map(&mut choose).collect());
-    view.scenario_rows = rows.collect();
-    if let Some(&first) = view.scenario_rows.iter().flatten().next() {
+    panes.layout.rows = rows.collect();
+    if let Some(&first) = panes.layout.rows.iter().flatten().next() {
         model.focus_on(first);
     }
 }
 
 /// Focuses the pane that a scenario names, unless the user's own preset leaves it out.
 fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
-    let settings = &model.settings;
-    let is_scenarios = settings.view.scenario_preset == Some(settings.preset)
-        || settings.scenario_rows().is_some();
+    let is_scenarios =
+        model.panes.layout.preset == Some(model.settings.preset) || model.scenario_rows().is_some();
     let Some((pane, view)) = name
         .and_then(named::resolve)
-        .filter(|(pane, _)| is_scenarios || settings.panes().contains(pane))
+        .filter(|(pane, _)| is_scenarios || model.laid_out_panes().contains(pane))
     else {
         return;
     };
     // The activity returns when a caption moves on from a pane in its slot.
-    if model.shared == model.focus && session.rehearsal().is_none() {
-        model.shared = Pane::Warnings;
+    if model.panes.shared == model.panes.focus && session.rehearsal().is_none() {
+        model.panes.shared = Pane::Warnings;
     }
     model.focus_on(pane);
-    let chosen = &mut model.view_mut().chosen[pane.index()];
+    let chosen = &mut model.panes[pane].view;
     // The plain name of a pane leaves a view that only a name chooses.
     let is_named_view = matches!(chosen, Some(View::Consumers | View::Log | View::Keys));
     if view.is_some() || is_named_view {
@@ -199,8 +172,8 @@ fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
 
 /// Copies the length of the run and the number of producers that the user can select.
 fn copy_size(model: &mut Model, session: &Session) {
-    model.run = session.end().since(SimTime::ZERO);
-    model.producers = match (session.board(), session.mode()) {
+    model.playback.length = session.end().since(SimTime::ZERO);
+    model.panes.producers = match (session.board(), session.mode()) {
         (Some(board), _) => board.len(board::Table::Fill),
         (None, Mode::Operator) => session.scenario().config.producers.len(),
         (None, _) => session.simulation().config().producers.len(),
@@ -210,22 +183,22 @@ fn copy_size(model: &mut Model, session: &Session) {
 /// Shows the producer under most pressure and the pane that the latest caption is about.
 fn follow(model: &mut Model, session: &Session) {
     copy_size(model, session);
-    model.view_mut().shift.is_on_call = session.is_on_call();
-    if model.hides(model.focus) {
+    model.rehearsal.is_on_call = session.is_on_call();
+    if model.hides(model.panes.focus) {
         model.focus_on(Pane::Fill);
     }
     logs::hold(model, session);
-    if !model.is_pinned() {
-        model.producer = session.producer_under_pressure();
-        model.view_mut().followed = Some(model.producer);
+    if !model.panes.is_pinned() {
+        model.panes.producer = session.producer_under_pressure();
+        model.panes.followed = Some(model.panes.producer);
     }
     let fired = session.captions().count();
-    let is_new = std::mem::replace(&mut model.view_mut().captions_seen, fired) != fired;
-    let is_user_busy = model.detail == Detail::Expanded
+    let is_new = std::mem::replace(&mut model.captions.seen, fired) != fired;
+    let is_user_busy = model.panes.detail == Detail::Expanded
         || !matches!(model.layer, Layer::None | Layer::Prompt)
-        || model.view().dialog.is_some()
-        || model.view().selected.is_some();
-    let are_shown = !model.view().hides_captions && !session.are_captions_outdated();
+        || model.dialog.is_some()
+        || model.panes.selected.is_some();
+    let are_shown = !model.hides_captions() && !session.are_captions_outdated();
     if is_new && !is_user_busy && are_shown {
         let mut names = session
             .captions()
@@ -242,20 +215,20 @@ fn open_table(model: &mut Model, table: Table, filter: &str) {
         Table::HeatMap => (Pane::Partitions, View::HeatMap),
     };
     model.show(pane, view);
-    model.detail = Detail::Expanded;
+    model.panes.detail = Detail::Expanded;
     match pane {
-        Pane::Partitions => model.view_mut().topic = None,
-        _ => model.view_mut().service = None,
+        Pane::Partitions => model.panes.topic = None,
+        _ => model.panes.service = None,
     }
-    model.filtered = pane;
-    model.filter.set(filter);
+    model.panes.filtered = pane;
+    model.panes.filter.set(filter);
 }
 
 /// A followed log stays at its end, unless the user has scrolled up.
 fn watch(model: &mut Model, title: String, output: Option<String>, session: &Session) {
-    let is_at_end = output.is_none() || model.layer_extent.scroll_max() <= model.sheet_scroll;
+    let is_at_end = output.is_none() || model.sheet.extent.scroll_max() <= model.sheet.scroll;
     if is_at_end && session.watch().is_some_and(|it| it.follows_from.is_some()) {
-        model.sheet_scroll = u16::MAX;
+        model.sheet.scroll = u16::MAX;
     }
     if let Layer::Sheet(Sheet::Output(shown)) | Layer::Search(Sheet::Output(shown)) =
         &mut model.layer
@@ -263,6 +236,6 @@ fn watch(model: &mut Model, title: String, output: Option<String>, session: &Ses
     {
         *shown = output;
     }
-    model.view_mut().is_watching = true;
-    model.view_mut().sheet_title = Some(title);
+    model.sheet.is_watching = true;
+    model.sheet.title = Some(title);
 }

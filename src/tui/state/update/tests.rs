@@ -1,33 +1,52 @@
-//! Tests of the dashboard's `update` function: the model changes and effects of each message.
+//! Tests of the dashboard's `update` function: the model changes and tasks of each message.
 
 use std::time::Duration;
 
-use crate::sim::time::{SimSpan, SimTime};
+use super::{Task, dashboard};
+use crate::scenario::{self, Overrides, Source};
+use crate::session::{Memory, Session};
+use crate::sim::time::SimTime;
 use crate::tui::keys::line_edit::Edit;
-use crate::tui::state::model::{Detail, Extent, Layer, Model, Notice, Origin, RunFacts, Sheet};
-use crate::tui::state::msg::{Advanced, Completion, Effect, Life, Msg, Scroll, Trouble};
-use crate::tui::state::pace::Motion;
+use crate::tui::state::footer::{Notice, Trouble};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::{Advanced, Effect, Msg};
+use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::Detail;
+use crate::tui::state::playback::Life;
+use crate::tui::state::prompt::Completion;
+use crate::tui::state::scroll::{Extent, Scroll};
 use crate::tui::state::settings::Settings;
-use crate::tui::style::theme::{Charset, Colors};
+use crate::tui::state::sheet::Sheet;
 
-fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    Vec::from_iter(super::dashboard::update(model, msg))
-}
-
+/// A model of a run of 190 s with three producers.
 fn model() -> Model {
-    let facts = RunFacts {
-        length: SimSpan::from_seconds(190),
-        producers: 3,
-    };
-    let settings = Settings::new(Colors::None, Charset::Unicode);
-    Model::new(settings, facts, Origin::CommandLine)
+    Model::new(
+        &session(),
+        Settings::default(),
+        Speed::REAL,
+        Origin::CommandLine,
+    )
 }
 
-fn send(model: &mut Model, messages: impl IntoIterator<Item = Msg>) -> Vec<Effect> {
+fn session() -> Session {
+    let source = Source::Text {
+        name: "three".to_owned(),
+        text: "scenario.duration = '190s'
+            cluster.brokers = 1
+            topic = [{ name = 't' }]
+            producer = [{ name = 'p', count = 3, load = [{ topic = 't', rate = 1 }] }]"
+            .to_owned(),
+    };
+    let scenario = scenario::open(source, &Overrides::default()).unwrap();
+    Session::open(scenario, Memory::ForwardsOnly)
+}
+
+fn send(model: &mut Model, messages: impl IntoIterator<Item = Msg>) -> Vec<Task> {
     messages
         .into_iter()
-        .flat_map(|msg| update(model, msg))
+        .filter_map(|msg| dashboard::update(model, msg))
         .collect()
 }
 
@@ -50,7 +69,7 @@ fn a_paused_run_does_not_advance_until_it_is_resumed() {
     let frame = Msg::Frame(Duration::from_millis(50));
     assert_eq!(send(&mut model, [Msg::TogglePause, frame.clone()]), []);
     let moved = send(&mut model, [Msg::TogglePause, frame]);
-    assert_eq!(moved, [Effect::Advance(Duration::from_millis(50))]);
+    assert_eq!(moved, [Task::Advance(Duration::from_millis(50))]);
 }
 
 #[test]
@@ -63,15 +82,15 @@ fn ctrl_c_discards_an_input_and_quits_only_outside_one() {
 
     model.layer = Layer::Filter;
     assert_eq!(send(&mut model, typed("orders").chain([Msg::Quit])), []);
-    assert!(model.filter.is_empty());
-    assert_eq!(send(&mut model, [Msg::Quit]), [Effect::Quit]);
+    assert!(model.panes.filter.is_empty());
+    assert_eq!(send(&mut model, [Msg::Quit]), [Task::Effect(Effect::Quit)]);
 }
 
 #[test]
 fn stepping_pauses_a_running_simulation() {
     let mut model = model();
-    assert_eq!(send(&mut model, [Msg::Step]), [Effect::Step]);
-    assert_eq!(model.pace.motion, Motion::Paused);
+    assert_eq!(send(&mut model, [Msg::Step]), [Task::Step]);
+    assert_eq!(model.playback.pace.motion, Motion::Paused);
 }
 
 #[test]
@@ -84,7 +103,7 @@ fn a_finished_run_stops_advancing_and_its_panes_stay_usable() {
     );
     send(&mut model, [Msg::Focus(Pane::Ledger), Msg::Expand]);
     assert_eq!(
-        (model.focus, model.detail),
+        (model.panes.focus, model.panes.detail),
         (Pane::Ledger, Detail::Expanded)
     );
 }
@@ -96,8 +115,8 @@ fn stepping_back_from_the_end_leaves_the_run_paused_and_resumable() {
         &mut model,
         [frame_to(190, Life::Over), frame_to(189, Life::Going)],
     );
-    assert_eq!(model.life, Life::Going);
-    assert_eq!(model.pace.motion, Motion::Paused);
+    assert_eq!(model.playback.life, Life::Going);
+    assert_eq!(model.playback.pace.motion, Motion::Paused);
 }
 
 #[test]
@@ -109,10 +128,10 @@ fn escape_closes_one_layer_at_a_time_and_never_quits() {
     assert_eq!(send(&mut model, [Msg::Close]), []);
     assert_eq!(model.layer, Layer::None);
     send(&mut model, [Msg::Close]);
-    assert_eq!(model.detail, Detail::Dashboard);
-    assert_eq!(model.filter.text(), "leader");
+    assert_eq!(model.panes.detail, Detail::Dashboard);
+    assert_eq!(model.panes.filter.text(), "leader");
     send(&mut model, [Msg::Close]);
-    assert!(model.filter.is_empty());
+    assert!(model.panes.filter.is_empty());
     assert_eq!(send(&mut model, [Msg::Close, Msg::Close]), []);
     assert_eq!(model.layer, Layer::None);
 }
@@ -120,13 +139,13 @@ fn escape_closes_one_layer_at_a_time_and_never_quits() {
 #[test]
 fn returning_to_the_picker_requires_confirmation() {
     let mut model = model();
-    model.origin = Origin::Picker;
+    model.front_end.origin = Origin::Picker;
     send(&mut model, [Msg::Close]);
     assert_eq!(model.layer, Layer::Leave);
     assert_eq!(send(&mut model, [Msg::Close]), []);
     assert_eq!(
         send(&mut model, [Msg::Close, Msg::Accept]),
-        [Effect::ToPicker]
+        [Task::Effect(Effect::ToPicker)]
     );
 }
 
@@ -135,8 +154,8 @@ fn a_failed_command_stays_in_the_prompt_and_a_successful_one_is_confirmed() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("brokr kill 2"));
-    let effects = send(&mut model, [Msg::Accept]);
-    assert_eq!(effects, [Effect::Command("brokr kill 2".to_owned())]);
+    let tasks = send(&mut model, [Msg::Accept]);
+    assert_eq!(tasks, [Task::Command("brokr kill 2".to_owned())]);
     let error = Trouble {
         text: "unknown command `brokr`".to_owned(),
         hint: Some("did you mean `broker`?".to_owned()),
@@ -152,11 +171,11 @@ fn a_failed_command_stays_in_the_prompt_and_a_successful_one_is_confirmed() {
     );
     assert_eq!(model.layer, Layer::None);
     assert_eq!(
-        model.notice,
+        model.footer.notice,
         Some(Notice::Done("broker 2 killed".to_owned()))
     );
     send(&mut model, [Msg::FocusNext]);
-    assert_eq!(model.notice, None);
+    assert_eq!(model.footer.notice, None);
     let printed = "Topic: events\n\tPartition: 0\n".to_owned();
     send(&mut model, [Msg::Answered(Ok(printed.clone()))]);
     assert_eq!(model.layer, Layer::Sheet(Sheet::Output(printed)));
@@ -167,8 +186,8 @@ fn tab_requests_completions_once_and_then_cycles_through_them() {
     let mut model = model();
     send(&mut model, [Msg::OpenPrompt]);
     send(&mut model, typed("broker st"));
-    let effects = send(&mut model, [Msg::Complete]);
-    assert_eq!(effects, [Effect::Complete("broker st".to_owned())]);
+    let tasks = send(&mut model, [Msg::Complete]);
+    assert_eq!(tasks, [Task::Complete("broker st".to_owned())]);
     let completion = Completion {
         start: 7,
         words: vec!["start".to_owned(), "stop".to_owned()],
@@ -181,22 +200,22 @@ fn tab_requests_completions_once_and_then_cycles_through_them() {
 #[test]
 fn scrolling_stops_at_both_ends() {
     let mut model = model();
-    model.focus = Pane::Partitions;
-    model.extents[Pane::Partitions.index()] = Extent {
+    model.panes.focus = Pane::Partitions;
+    model.panes[Pane::Partitions].extent = Extent {
         lines: 12,
         visible: 8,
     };
     send(&mut model, (0..20).map(|_| Msg::Scroll(Scroll::Down)));
-    assert_eq!(model.scroll[Pane::Partitions.index()], 4);
+    assert_eq!(model.panes[Pane::Partitions].scroll, 4);
     send(&mut model, [Msg::Scroll(Scroll::PageUp)]);
-    assert_eq!(model.scroll[Pane::Partitions.index()], 0);
+    assert_eq!(model.panes[Pane::Partitions].scroll, 0);
 }
 
 #[test]
 fn scrolling_up_in_the_events_pane_moves_away_from_the_newest_event() {
     let mut model = model();
-    model.focus = Pane::Events;
-    model.extents[Pane::Events.index()] = Extent {
+    model.panes.focus = Pane::Events;
+    model.panes[Pane::Events].extent = Extent {
         lines: 100,
         visible: 10,
     };
@@ -204,16 +223,16 @@ fn scrolling_up_in_the_events_pane_moves_away_from_the_newest_event() {
         &mut model,
         [Msg::Scroll(Scroll::Up), Msg::Scroll(Scroll::Up)],
     );
-    assert_eq!(model.scroll[Pane::Events.index()], 2);
+    assert_eq!(model.panes[Pane::Events].scroll, 2);
 }
 
 #[test]
 fn next_and_previous_producer_wrap_around() {
     let mut model = model();
     send(&mut model, [Msg::ProducerPrevious]);
-    assert_eq!(model.producer, 2);
+    assert_eq!(model.panes.producer, 2);
     send(&mut model, [Msg::ProducerNext, Msg::ProducerNext]);
-    assert_eq!(model.producer, 1);
+    assert_eq!(model.panes.producer, 1);
 }
 
 #[test]
@@ -223,10 +242,10 @@ fn a_restart_keeps_focus_zoom_and_speed() {
         &mut model,
         [Msg::Focus(Pane::Wait), Msg::ZoomIn, Msg::Faster],
     );
-    let zoom = model.zoom;
+    let zoom = model.panes.zoom;
     send(&mut model, [frame_to(190, Life::Over)]);
     send(&mut model, [Msg::Restarted("started over".to_owned())]);
-    assert_eq!((model.focus, model.zoom), (Pane::Wait, zoom));
-    assert_eq!(model.life, Life::Going);
-    assert_eq!(model.pace.speed.name(), "2");
+    assert_eq!((model.panes.focus, model.panes.zoom), (Pane::Wait, zoom));
+    assert_eq!(model.playback.life, Life::Going);
+    assert_eq!(model.playback.pace.speed.name(), "2");
 }

@@ -2,7 +2,7 @@
 
 use super::View;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::settings::meant;
+use crate::tui::state::setting::meant;
 
 /// The pane that a name stands for, and the view if the name implies one.
 pub(crate) fn resolve(name: &str) -> Option<(Pane, Option<View>)> {

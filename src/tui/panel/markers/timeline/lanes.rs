@@ -29,6 +29,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let rows = row::arrange(scene, groups, space.rows.into());
     let first = scene
         .model
+        .panes
         .scroll_of(Pane::Markers, list(rows.len(), space.rows));
     let shown = rows.iter().skip(first.into()).take(space.rows.into());
 

@@ -5,32 +5,34 @@ use crate::tui::keys::line_edit::{Edit, LineEdit};
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::tour;
+use crate::tui::state::update::Task;
 
-pub(super) fn type_in(model: &mut Model, msg: Msg) -> Option<Effect> {
+pub(super) fn type_in(model: &mut Model, msg: Msg) -> Option<Task> {
     match &model.layer {
         Layer::Prompt => return type_command(model, msg),
         Layer::Filter => {
-            model.scroll[model.filtered.index()] = 0;
-            if ends_line(&mut model.filter, msg) {
+            let pane = model.panes.filtered;
+            model.panes[pane].scroll = 0;
+            if ends_line(&mut model.panes.filter, msg) {
                 model.layer = Layer::None;
             }
         }
         Layer::Search(sheet) => {
-            model.sheet_scroll = 0;
-            if ends_line(&mut model.search, msg) {
+            model.sheet.scroll = 0;
+            if ends_line(&mut model.sheet.search, msg) {
                 model.layer = Layer::Sheet(sheet.clone());
             }
         }
         _ if msg != Msg::Accept => {}
-        Layer::Leave => return Some(Effect::ToPicker),
-        Layer::Settings(setting) => return Some(Effect::Keep(*setting)),
+        Layer::Leave => return Some(Task::Effect(Effect::ToPicker)),
+        Layer::Settings(setting) => return Some(Task::Effect(Effect::Keep(*setting))),
         Layer::None => tour::show_next(model),
         Layer::Sheet(_) => {}
     }
     None
 }
 
-fn type_command(model: &mut Model, msg: Msg) -> Option<Effect> {
+fn type_command(model: &mut Model, msg: Msg) -> Option<Task> {
     let prompt = &mut model.prompt;
     match msg {
         Msg::Edit(Edit::Backspace) if prompt.line.is_empty() && prompt.reopen_line() => {}
@@ -41,7 +43,7 @@ fn type_command(model: &mut Model, msg: Msg) -> Option<Effect> {
         Msg::HistoryOlder => prompt.older(),
         Msg::HistoryNewer => prompt.newer(),
         Msg::Complete if !prompt.next_offer() => {
-            return Some(Effect::Complete(prompt.line.before_cursor()));
+            return Some(Task::Complete(prompt.line.before_cursor()));
         }
         // A trailing backslash continues the command, as in a shell.
         Msg::Accept if prompt.line.text().ends_with('\\') => {
@@ -50,7 +52,7 @@ fn type_command(model: &mut Model, msg: Msg) -> Option<Effect> {
         }
         Msg::Accept if prompt.open_line() => {}
         Msg::Accept => match prompt.accept() {
-            Some(line) => return Some(Effect::Command(line)),
+            Some(line) => return Some(Task::Command(line)),
             None => model.layer = Layer::None,
         },
         _ => {}

@@ -3,58 +3,61 @@
 
 use clap::ValueEnum;
 
-use crate::command::prompt::Mode;
+use crate::tui::state::footer::Notice;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::model::{Detail, Layer, Model, Notice, Rehearsing, Sheet};
-use crate::tui::state::msg::{Msg, Scroll};
+use crate::tui::state::model::{Layer, Model};
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pane::Pane;
+use crate::tui::state::panes::{Detail, LogMove};
 use crate::tui::state::preset::Preset;
-use crate::tui::state::settings::{Setting, cycle, word};
+use crate::tui::state::rehearsal::Rehearsing;
+use crate::tui::state::scroll::Scroll;
+use crate::tui::state::settings::{Setting, Switch, cycle, word};
+use crate::tui::state::sheet::{Help, Sheet};
 use crate::tui::state::tour;
-use crate::tui::state::view::{Help, LogMove};
 use crate::tui::state::zoom::Zoom;
+use crate::tui::style::output::SIDEWAYS_CELLS;
 
 pub(super) fn update(model: &mut Model, msg: &Msg) {
     if let Some(step) = log_move(model, msg) {
-        return model.view_mut().move_log(step);
+        return model.panes.move_log(step);
     }
-    let whole = model.view().axis_span.unwrap_or(model.run);
+    let whole = model.panes.axis_span.unwrap_or(model.playback.length);
     match *msg {
         Msg::Help => model.open(Sheet::Help),
         Msg::HelpOn(ref text) => {
             model.open(Sheet::Help);
-            model.search.set(text);
+            model.sheet.search.set(text);
         }
         Msg::FocusNext => move_focus(model, 1),
         Msg::FocusPrevious => move_focus(model, -1),
         Msg::Focus(pane) => model.focus_on(pane),
         Msg::Expand => {
-            model.detail = match model.detail {
+            model.panes.detail = match model.panes.detail {
                 Detail::Dashboard => Detail::Expanded,
                 Detail::Expanded => Detail::Dashboard,
             };
         }
-        Msg::ZoomIn => zoom_to(model, model.zoom.closer(whole)),
-        Msg::ZoomOut => zoom_to(model, model.zoom.wider(whole)),
+        Msg::ZoomIn => zoom_to(model, model.panes.zoom.closer(whole)),
+        Msg::ZoomOut => zoom_to(model, model.panes.zoom.wider(whole)),
         Msg::Scroll(by) => scroll(model, by),
-        Msg::ProducerNext => model.pin((model.producer + 1) % model.producers.max(1)),
-        Msg::ProducerPrevious => {
-            let producers = model.producers.max(1);
-            model.pin((model.producer + producers - 1) % producers);
+        Msg::ScrollLeft => model.sheet.left = model.sheet.left.saturating_sub(SIDEWAYS_CELLS),
+        Msg::ScrollRight => {
+            let left = model.sheet.left.saturating_add(SIDEWAYS_CELLS);
+            model.sheet.left = left.min(model.sheet.left_max);
         }
-
+        Msg::ProducerNext | Msg::PinNext => model.panes.pin_next(),
+        Msg::ProducerPrevious | Msg::PinPrevious => model.panes.pin_previous(),
+        Msg::Pin => toggle_pin(model),
+        Msg::Captions if model.hides_captions() => model.settings.captions = Switch::On,
+        Msg::Captions => model.settings.captions = Switch::Off,
         Msg::OpenFilter => open_filter(model),
-        Msg::Sort => {
-            let pane = model.focus.index();
-            model.orders[pane] = model.orders[pane].next(model.listing.columns().len());
-            model.scroll[pane] = 0;
-            model.view_mut().selected = None;
-        }
+        Msg::Sort => model.panes.sort(),
         Msg::Reverse => {
-            let order = &mut model.orders[model.focus.index()];
+            let order = &mut model.panes.focused_mut().order;
             *order = order.reversed();
         }
-        Msg::Preset(Preset::Overview) if !model.view().scenario_rows.is_empty() => {
+        Msg::Preset(Preset::Overview) if !model.panes.layout.rows.is_empty() => {
             toggle_overview(model);
         }
         Msg::Preset(preset) => model.change(|settings| {
@@ -71,11 +74,11 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
             model.change(|settings| settings.turn(setting, 1));
             let name = word(&setting);
             let value = model.settings.get(setting);
-            model.notice = Some(Notice::Done(format!("{name} {value}")));
+            model.footer.notice = Some(Notice::Done(format!("{name} {value}")));
         }
         Msg::Tour => tour::begin(model),
         Msg::OpenCard => model.open(Sheet::Card),
-        Msg::OpenBriefing => match model.rehearsing {
+        Msg::OpenBriefing => match model.rehearsal.stage {
             Rehearsing::Not => {}
             Rehearsing::Briefing | Rehearsing::UnderWay => model.open(Sheet::Briefing),
             Rehearsing::Decided => model.open(Sheet::Debrief),
@@ -86,29 +89,38 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
 
 /// What a key does to the log view, while that has the focus.
 fn log_move(model: &Model, msg: &Msg) -> Option<LogMove> {
-    let view = model.view();
     match msg {
-        _ if !view.is_reading_log(model.focus) || view.front_end == Some(Mode::Plain) => None,
+        _ if !model.panes.is_reading_log() || model.is_plain_mode() => None,
         Msg::ZoomIn => Some(LogMove::ZoomIn),
         Msg::ZoomOut => Some(LogMove::ZoomOut),
-        Msg::ProducerPrevious => Some(LogMove::Left),
-        Msg::ProducerNext => Some(LogMove::Right),
+        Msg::ProducerPrevious | Msg::PinPrevious => Some(LogMove::Left),
+        Msg::ProducerNext | Msg::PinNext => Some(LogMove::Right),
         _ => None,
+    }
+}
+
+fn toggle_pin(model: &mut Model) {
+    let panes = &mut model.panes;
+    if panes.is_pinned() {
+        panes.followed = Some(panes.producer);
+        let notice = "following the producer under most pressure";
+        model.footer.notice = Some(Notice::Done(notice.to_owned()));
+    } else {
+        panes.pin(panes.producer);
     }
 }
 
 /// Switches between the overview and the scenario's own panes.
 fn toggle_overview(model: &mut Model) {
-    let is_overview =
-        model.settings.preset == Preset::Overview && model.settings.scenario_rows().is_none();
-    model.view_mut().hides_scenario_rows = !is_overview;
+    let is_overview = model.settings.preset == Preset::Overview && model.scenario_rows().is_none();
+    model.panes.layout.is_hidden = !is_overview;
     model.change(|settings| settings.preset = Preset::Overview);
     if !is_overview {
         let key = model
             .settings
             .keymap
-            .label_of(Msg::Preset(Preset::Overview));
-        model.notice = Some(Notice::Done(format!(
+            .label_of(&Msg::Preset(Preset::Overview));
+        model.footer.notice = Some(Notice::Done(format!(
             "{key} returns to the scenario's panes"
         )));
     }
@@ -117,8 +129,8 @@ fn toggle_overview(model: &mut Model) {
 fn move_focus(model: &mut Model, steps: isize) {
     let panes = model
         .on_call_panes()
-        .unwrap_or_else(|| model.settings.panes());
-    if let Some(pane) = cycle(&panes, &model.focus, steps) {
+        .unwrap_or_else(|| model.laid_out_panes());
+    if let Some(pane) = cycle(&panes, &model.panes.focus, steps) {
         model.focus_on(*pane);
     }
 }
@@ -130,12 +142,12 @@ fn open_filter(model: &mut Model) {
         model.layer = Layer::Search(sheet.clone());
         return;
     }
-    if model.listing == Listing::None {
+    if model.panes.listing == Listing::None {
         model.focus_on(Pane::Events);
     }
-    if model.filtered != model.focus {
-        model.filter.take();
-        model.filtered = model.focus;
+    if model.panes.filtered != model.panes.focus {
+        model.panes.filter.take();
+        model.panes.filtered = model.panes.focus;
     }
     model.layer = Layer::Filter;
 }
@@ -147,15 +159,15 @@ fn cycle_selected(model: &mut Model, steps: isize) {
 }
 
 fn zoom_to(model: &mut Model, zoom: Zoom) {
-    model.zoom = zoom;
-    model.notice = Some(Notice::Done(format!("time axis: {}", zoom.name())));
+    model.panes.zoom = zoom;
+    model.footer.notice = Some(Notice::Done(format!("time axis: {}", zoom.name())));
 }
 
 fn scroll(model: &mut Model, by: Scroll) {
-    let pane = model.focus;
-    if model.layer == Layer::None && !model.view().rows.is_empty() {
-        model.view_mut().log_moves.clear();
-        model.select(if pane == Pane::Events {
+    let pane = model.panes.focus;
+    if model.layer == Layer::None && !model.panes.rows.is_empty() {
+        model.panes.log_moves.clear();
+        model.panes.select(if pane == Pane::Events {
             reversed(by)
         } else {
             by
@@ -163,23 +175,23 @@ fn scroll(model: &mut Model, by: Scroll) {
         return;
     }
     let is_down = matches!(by, Scroll::Down | Scroll::PageDown);
-    let is_first_page = model.view().help == Help::MainKeys && model.search.is_empty();
+    let is_first_page = model.sheet.help == Help::MainKeys && model.sheet.search.is_empty();
     if model.layer == Layer::Sheet(Sheet::Help) && is_first_page && is_down {
-        model.view_mut().help = Help::All;
+        model.sheet.help = Help::All;
         return;
     }
-    let extent = model.extents[pane.index()];
-    let layer_extent = model.layer_extent;
+    let extent = model.panes[pane].extent;
+    let layer_extent = model.sheet.extent;
     let (offset, extent, by) = match &mut model.layer {
         Layer::Settings(setting) => {
             let steps = if by == Scroll::Up { -1 } else { 1 };
             *setting = *cycle(Setting::value_variants(), setting, steps).unwrap_or(setting);
             return;
         }
-        Layer::Sheet(_) | Layer::Search(_) => (&mut model.sheet_scroll, layer_extent, by),
+        Layer::Sheet(_) | Layer::Search(_) => (&mut model.sheet.scroll, layer_extent, by),
         // Events are counted up from the newest.
-        _ if pane == Pane::Events => (&mut model.scroll[pane.index()], extent, reversed(by)),
-        _ => (&mut model.scroll[pane.index()], extent, by),
+        _ if pane == Pane::Events => (&mut model.panes[pane].scroll, extent, reversed(by)),
+        _ => (&mut model.panes[pane].scroll, extent, by),
     };
     let page = extent.visible.saturating_sub(1).max(1);
     let from = (*offset).min(extent.scroll_max());
