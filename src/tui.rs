@@ -2,8 +2,8 @@
 //!
 //! It follows ratatui's model-update-draw pattern. `keys` turns input into messages,
 //! `state::update` applies them to the [`model::Model`], [`run`] does the work that needs the
-//! session, and `render` draws the [`panel`]s. `frontend` has the event loops, which await input at
-//! one point and handle it synchronously on one thread.
+//! session, and `render` draws the [`panel`]s, which read a [`scene`]. `frontend` has the event
+//! loops, which await input at one point and handle it synchronously on one thread.
 //!
 //! Invariants:
 //! - The UI does not decide what happens in a run. Keys become commands or change the pace, and the
@@ -12,11 +12,14 @@
 //! - Colour alone never carries meaning, and untrusted text never reaches the terminal unescaped.
 //! - The terminal is restored however the program ends.
 
+pub(crate) mod cue;
 pub mod frontend;
 pub mod keys;
+pub(crate) mod layout;
 pub mod panel;
 pub mod render;
 pub mod run;
+pub mod scene;
 pub mod state;
 pub mod style;
 pub mod widget;

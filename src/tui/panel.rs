@@ -50,7 +50,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use crate::tui::render::scene::{Content, Scene};
+use crate::tui::scene::{Content, Scene};
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

@@ -8,7 +8,7 @@ fn the_modules_of_the_dashboard_have_no_cycle() {
     let mut graph = graph("tui", 2);
     // These folders are one module each, whose files share their parent's types.
     let whole = |name: &str| match name.split_once("::") {
-        Some((folder @ ("panel" | "run" | "widget"), _)) => folder.to_owned(),
+        Some((folder @ ("layout" | "panel" | "run" | "scene" | "widget"), _)) => folder.to_owned(),
         _ => name.to_owned(),
     };
     graph.retain(|module, _| module != PARENT);
@@ -22,19 +22,29 @@ fn the_modules_of_the_dashboard_have_no_cycle() {
 }
 
 #[test]
-fn the_state_knows_nothing_of_drawing_or_of_the_terminal() {
-    let above = ["frontend", "panel", "render", "run"];
+fn each_layer_imports_only_those_below_it() {
+    let layers = [
+        "state", "layout", "scene", "panel", "render", "run", "frontend",
+    ];
     let mut problems = Vec::new();
     for (module, used) in graph("tui", 1) {
-        let upward = used.iter().filter(|name| above.contains(&name.as_str()));
-        if module == "state" || module == "style" {
-            problems.extend(upward.map(|name| format!("{module} imports {name}")));
-        }
+        let name = if module == "style" {
+            "state"
+        } else {
+            module.as_str()
+        };
+        let above: Vec<_> = layers
+            .into_iter()
+            .skip_while(|it| *it != name)
+            .skip(1)
+            .collect();
+        let upward = used.iter().filter(|it| above.contains(&it.as_str()));
+        problems.extend(upward.map(|it| format!("{module} imports {it}")));
     }
     report(&problems);
 }
 
-/// The compiler cannot check this for the released fields of `Model`, which are public.
+/// The compiler cannot check this, because drawing reads the fields of `Model` directly.
 #[test]
 fn only_update_changes_the_model() {
     let change = regex::Regex::new(

@@ -6,10 +6,10 @@ use ratatui::layout::{Position, Rect};
 
 use crate::command::screen::Moment;
 use crate::sim::time::SimTime;
+use crate::tui::layout::lanes;
 use crate::tui::panel::header::Labels;
-use crate::tui::render::layout::lanes;
 use crate::tui::render::plan::Plan;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::model::Layer;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::scroll::Scroll;

@@ -16,7 +16,7 @@ use crate::insight::observation::events::kind::{FactKind, Severity, severity};
 use crate::insight::observation::events::message::sentence;
 use crate::sim::fact::Fact;
 use crate::sim::time::SimSpan;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;

@@ -6,7 +6,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 
 use crate::tui::panel::fidelity::{FIDELITY, Level, PaneName, Row, Table};
-use crate::tui::render::scene::Content;
+use crate::tui::scene::Content;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

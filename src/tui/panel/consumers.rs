@@ -19,7 +19,7 @@ use crate::sim::time::SimSpan;
 use crate::sim::view::{ConsumerView, GroupState, GroupView, LoopState, MemberStage, ProcessState};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;

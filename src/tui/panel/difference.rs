@@ -17,7 +17,7 @@ use crate::sim::time::SimSpan;
 use crate::sim::view::ProducerTotals;
 use crate::text::number;
 use crate::tui::panel::before_after::ROWS_MAX;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

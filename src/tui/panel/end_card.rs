@@ -10,7 +10,7 @@ use ratatui::widgets::Widget;
 use super::before_after::{self, ROWS_MAX};
 use super::highlight;
 use crate::session::effects;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::Msg;

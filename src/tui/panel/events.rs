@@ -20,7 +20,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;

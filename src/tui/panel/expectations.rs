@@ -11,7 +11,7 @@ use crate::compact::Sort;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;

@@ -11,7 +11,7 @@ use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::{BINDINGS, Binding};
 use crate::tui::keys::keymap::{self, Context};
 use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::render::layout::right_of;
+use crate::tui::layout::right_of;
 use crate::tui::state::footer::{Notice, Trouble};
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;

@@ -23,9 +23,9 @@ use super::{Panel, Selectable, board, list, markers, overview, partitions, trend
 use crate::insight::measurement::history::{Impact, Track};
 use crate::insight::observation::metrics::series::Bucket;
 use crate::sim::time::SimTime;
-use crate::tui::render::layout::lanes::split;
-use crate::tui::render::layout::{below, right_of};
-use crate::tui::render::scene::Scene;
+use crate::tui::layout::lanes::split;
+use crate::tui::layout::{below, right_of};
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

@@ -11,7 +11,7 @@ use crate::scenario::challenge::{Challenge, TimedLine};
 use crate::session::challenge::Check;
 use crate::sim::time::SimTime;
 use crate::text::strings::listed;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::lesson::{Lesson, Page, Phase};
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;

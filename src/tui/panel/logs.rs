@@ -10,7 +10,7 @@ use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::{clock, text};

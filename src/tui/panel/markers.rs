@@ -8,7 +8,7 @@ use crate::compact::Sort;
 use crate::kafka::transaction::{TransactionState, TransactionVersion};
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::view::TransactionView;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::theme::Theme;
 
 /// The text shown if no producer is transactional.

@@ -26,7 +26,7 @@ use ratatui::text::Line;
 use super::{Panel, Selectable};
 use crate::compact::{Sort, SortedSet};
 use crate::sim::ids::PartitionIndex;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{LogMove, RowKey};

@@ -25,7 +25,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;

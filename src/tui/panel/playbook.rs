@@ -9,7 +9,7 @@ use crate::compact::Sort;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;

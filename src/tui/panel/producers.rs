@@ -12,7 +12,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProcessState;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

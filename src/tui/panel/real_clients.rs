@@ -7,7 +7,7 @@ use super::lanes::{Lane, Lanes, Plot, Space};
 use super::wait;
 use crate::insight::observation::real_clients::{Gauge, RealClients};
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Scale};

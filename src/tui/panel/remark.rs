@@ -7,7 +7,7 @@ use ratatui::text::Line;
 
 use super::{Extent, Listing, Panel, real_clients, whole};
 use crate::sim::config::Peer;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 use crate::tui::style::text;

@@ -10,12 +10,12 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};
 use crate::text::number::{self, plural};
+use crate::tui::layout::below;
 use crate::tui::panel::Panel;
 use crate::tui::panel::wait::{
     LABEL_CELLS, TRUTH_SPAN, accepted, axis_label, ratio, restart, threads,
 };
-use crate::tui::render::layout::below;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;

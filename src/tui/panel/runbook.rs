@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::rehearsal::Verdict;
 use crate::runbook::{Entry, Kind};
 use crate::tui::panel::playbook::Playbook;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::checklist::{Checklist, PANE};
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;

@@ -7,7 +7,7 @@ use crate::rehearsal::Rehearsal;
 use crate::rehearsal::debrief::page::{Page, Role};
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;

@@ -15,7 +15,7 @@ use crate::insight::observation::metrics::{
     BrokerMetric, GroupMetric, Metric, OwnMetric, TopicMetric,
 };
 use crate::insight::observation::names;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::nice_top;
 

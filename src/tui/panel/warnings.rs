@@ -9,7 +9,7 @@ use ratatui::widgets::Widget;
 use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
 use crate::tui::panel::{Panel, events, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;

@@ -9,7 +9,7 @@ use crate::insight::verdict::caveat::Caveat;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::Session;
 use crate::session::effects::{self, Aim, MeasuredChange};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;

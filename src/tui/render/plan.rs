@@ -9,10 +9,10 @@ mod wants;
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
+use crate::tui::layout::overview::{self, Usage};
+use crate::tui::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
-use crate::tui::render::layout::overview::{self, Usage};
-use crate::tui::render::layout::{self, Dashboard, Slot, Wants};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;

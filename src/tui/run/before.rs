@@ -4,7 +4,7 @@
 use super::{Run, fork};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
-use crate::tui::render::scene::ask_for_series;
+use crate::tui::scene::ask_for_series;
 use crate::tui::state::demo::Demo;
 
 impl Run {

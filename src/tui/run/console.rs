@@ -4,9 +4,9 @@
 use super::{Loader, Run, prompt, rehearsing};
 use crate::compact::Sort;
 use crate::sim::time::SimTime;
+use crate::tui::cue::{self, What};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::panel::help;
-use crate::tui::render::cue::{self, What};
 use crate::tui::state::console::{Console, Kind};
 use crate::tui::state::msg::Msg;
 use crate::tui::state::msg::parts::ConsoleMsg;

@@ -14,7 +14,7 @@ use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;
-use crate::tui::render::scene::ask_for_series;
+use crate::tui::scene::ask_for_series;
 use crate::tui::state::footer::{Notice, Trouble};
 use crate::tui::state::front_end::Files;
 use crate::tui::state::msg::Msg;

@@ -6,7 +6,7 @@ use kdrill::kafka::hash::murmur2_partition;
 use kdrill::scenario::library;
 use kdrill::session::Session;
 use kdrill::tui::panel::partitions::Partitions;
-use kdrill::tui::render::scene::Scene;
+use kdrill::tui::scene::Scene;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;

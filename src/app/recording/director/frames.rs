@@ -6,9 +6,9 @@ use super::{Director, Style};
 use crate::app::recording::screen::Shown;
 use crate::os::interrupt::{self, Interrupted, Status};
 use crate::sim::time::SimTime;
+use crate::tui::cue::What;
 use crate::tui::keys::key::Key;
 use crate::tui::panel::caption;
-use crate::tui::render::cue::What;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

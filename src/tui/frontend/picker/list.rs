@@ -11,8 +11,8 @@ use crate::scenario::library::{Reason, heading};
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::keys::keymap::Context;
+use crate::tui::layout::{self, centered};
 use crate::tui::panel::footer::keys_line;
-use crate::tui::render::layout::{self, centered};
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Grid, Title, inside};
 

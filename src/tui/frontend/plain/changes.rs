@@ -5,8 +5,8 @@ use crate::insight::diagnosis::warning::Standing;
 use crate::insight::observation::events::kind::{Severity, severity};
 use crate::insight::observation::events::message::sentence;
 use crate::sim::time::SimTime;
-use crate::tui::render::cue::{News, What};
-use crate::tui::render::scene::Scene;
+use crate::tui::cue::{News, What};
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 
 /// The maximum events printed per poll, so that a retry storm does not flood the output.

@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 use super::BoardPane;
 use super::columns::axis;
 use crate::insight::observation::overview::board::BoardMetric;
-use crate::tui::render::layout::below;
+use crate::tui::layout::below;
 use crate::tui::style::text;
 use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::sparkline::Sparkline;

@@ -13,7 +13,7 @@ use crate::text::number;
 use crate::tui::panel::Panel;
 use crate::tui::panel::lanes::metric::Plotted;
 use crate::tui::panel::lanes::{LABEL_CELLS, Lane, Lanes, Plot, Space, equalize, share_scale};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;

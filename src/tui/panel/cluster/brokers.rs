@@ -17,7 +17,7 @@ use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;

@@ -10,7 +10,7 @@ use super::Cluster;
 use crate::insight::observation::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
 use crate::insight::observation::names;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::table::{Column, Table};
 

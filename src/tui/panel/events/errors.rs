@@ -11,7 +11,7 @@ use crate::insight::observation::events::log::{Burst, exception_of, producer_of}
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

@@ -13,7 +13,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::panel::metrics::Metrics;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::{Sample, keep_peaks, plot_columns};
 

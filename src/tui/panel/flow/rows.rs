@@ -11,7 +11,7 @@ use crate::insight::measurement::skew::FLAG_FACTOR;
 use crate::insight::observation::names;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::queues::PartitionQueue;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 
 /// One partition, or the sum of several.

@@ -18,7 +18,7 @@ use crate::sim::view::queues::PartitionQueue;
 use crate::text::number;
 use crate::tui::panel::events;
 use crate::tui::panel::wait::TRUTH_SPAN;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 

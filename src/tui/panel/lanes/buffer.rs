@@ -20,7 +20,7 @@ use crate::sim::view::ProducerView;
 use crate::text::number;
 use crate::tui::panel::wait::{TRUTH_SPAN, top_for};
 use crate::tui::panel::{fill, flow, real_clients};
-use crate::tui::render::scene::{FLEET_MIN, Scene};
+use crate::tui::scene::{FLEET_MIN, Scene};
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

@@ -10,7 +10,7 @@ use ratatui::text::{Line, Span};
 use super::{LABEL_CELLS, Lane, Plot, Space, moment, push_right};
 use crate::session::faults::changes::Change;
 use crate::sim::time::SimSpan;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::lane::Columns;
 use crate::tui::widget::timeline::MarkKind;

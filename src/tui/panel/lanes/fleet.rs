@@ -11,7 +11,7 @@ use crate::compact::Sort;
 use crate::insight::measurement::history::{History, Impact, Periods, ProducerHistory};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::{list, producers};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 use super::{Lane, Lanes, Plot, Space};
 use crate::insight::observation::metrics::latency::by_record::Distribution;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::lane::{Bars, Scale};
 

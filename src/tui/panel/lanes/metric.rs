@@ -3,7 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use super::{Lane, Lanes, Plot, RUN_NAME_CELLS, Space, equal_height, equalize, push_right};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::lane::{Bars, Scale};

@@ -9,7 +9,7 @@ use ratatui::text::Span;
 use super::{Lane, Plot, Read, Space, of_pane, push_right, share_rows, summary};
 use crate::command::screen::Branch;
 use crate::compact::{Sort, SortedMap};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::widget::lane::Columns;

@@ -14,7 +14,7 @@ use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::tui::panel::flow::{self, status};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;

@@ -12,7 +12,7 @@ use crate::insight::observation::ledger::Account;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::table::{Column, Table};
 

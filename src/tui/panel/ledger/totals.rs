@@ -12,7 +12,7 @@ use ratatui::widgets::Widget;
 
 use super::Ledger;
 use crate::compact::Sort;
-use crate::tui::render::layout::{LEDGER_LINES, below, right_of};
+use crate::tui::layout::{LEDGER_LINES, below, right_of};
 use crate::tui::style::text;
 use crate::tui::widget::bar::{Part, StackedBar};
 

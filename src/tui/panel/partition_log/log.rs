@@ -14,7 +14,7 @@ use crate::sim::simulation::blocker::Blocker;
 use crate::sim::time::SimTime;
 use crate::sim::view::log::{LogView, ReplicaView};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// A log of at most this many offsets is shown record by record.
 pub(super) const SHORT_LOG: u64 = 24;

@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::notes::{Note, Tone};
-use crate::tui::render::layout::{below, right_of};
+use crate::tui::layout::{below, right_of};
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
 use crate::tui::widget::table::{Column, Table, total_cells};

@@ -19,7 +19,7 @@ use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
 use crate::tui::panel::{Panel, list};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

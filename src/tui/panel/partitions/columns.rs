@@ -3,7 +3,7 @@
 
 use super::compares_bytes;
 use crate::compact::Sort;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;
 use crate::tui::widget::table::Column;

@@ -19,9 +19,9 @@ use crate::insight::observation::placing::key_map::{
 use crate::insight::observation::placing::{Placer, Placing};
 use crate::sim::ids::TopicIndex;
 use crate::tui::keys::line_edit::LineEdit;
+use crate::tui::layout::below;
 use crate::tui::panel::{Panel, Selectable, list, without_rows};
-use crate::tui::render::layout::below;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;

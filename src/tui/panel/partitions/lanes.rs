@@ -25,7 +25,7 @@ use crate::tui::panel::lanes::{
     Lane, Lanes, Plot, Space, equal_height, equalize, mean, share_scale,
 };
 use crate::tui::panel::list;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

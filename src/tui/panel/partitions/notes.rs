@@ -17,7 +17,7 @@ use crate::kafka::config::shown;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::panel::flow::status::obstacle_text;
-use crate::tui::render::scene::{COMPARED_TOPICS_MAX, Scene};
+use crate::tui::scene::{COMPARED_TOPICS_MAX, Scene};
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

@@ -19,7 +19,7 @@ use crate::insight::observation::names;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::panel::list;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

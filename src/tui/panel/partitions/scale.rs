@@ -4,7 +4,7 @@ use super::table::record_size;
 use crate::insight::measurement::history::History;
 use crate::insight::observation::load_scale::{LoadScale, Peak};
 use crate::sim::view::PartitionView;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::widget::chart::nice_top;
 
 /// A full bar is this many times the expected peak.

@@ -17,7 +17,7 @@ use crate::sim::config::KeyChoice;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::legend;
 

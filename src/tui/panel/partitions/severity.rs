@@ -7,7 +7,7 @@ use super::notes::has_lost_records;
 use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::steady::Part;
 
 /// Consumer lag below this many records affects the order only if it is an outlier.

@@ -13,7 +13,7 @@ use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
-use crate::tui::render::scene::{COMPARED_TOPICS_MAX, Scene};
+use crate::tui::scene::{COMPARED_TOPICS_MAX, Scene};
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;

@@ -11,7 +11,7 @@ use crate::kafka::metric_name::MetricKind;
 use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::panel::lanes::{Lanes, Space, metric};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// If not all metrics fit, those with the highest peaks are shown.
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {

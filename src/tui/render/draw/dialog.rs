@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 
 use super::{menu, tuner};
 use crate::tui::render::plan::Plan;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::dialog::Kind;
 
 pub(super) fn draw(scene: &Scene<'_>, plan: &Plan, buffer: &mut Buffer) {

@@ -5,9 +5,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::tui::layout::below;
 use crate::tui::panel::highlight;
-use crate::tui::render::layout::below;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::dialog::Dialog;
 use crate::tui::state::dialog::menu::{Choice, Menu};
 use crate::tui::style::text;

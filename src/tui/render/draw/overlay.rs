@@ -6,9 +6,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::tui::layout::centered;
 use crate::tui::panel::{self, board, card, help, lesson, settings, sheet, why};
-use crate::tui::render::layout::centered;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::model::Layer;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::sheet::Sheet;

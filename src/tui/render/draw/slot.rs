@@ -8,10 +8,10 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::observation::names;
+use crate::tui::layout::{Slot, below, right_of};
 use crate::tui::panel::lanes::summary;
 use crate::tui::panel::{self, Panel, difference, trend};
-use crate::tui::render::layout::{Slot, below, right_of};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Direction;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;

@@ -5,8 +5,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::tui::render::layout::right_of;
-use crate::tui::render::scene::Scene;
+use crate::tui::layout::right_of;
+use crate::tui::scene::Scene;
 use crate::tui::state::dialog::controls::{self, Control};
 use crate::tui::state::dialog::{Controls, Dialog, Mode};
 use crate::tui::state::msg::Msg;

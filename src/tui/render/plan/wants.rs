@@ -4,11 +4,11 @@
 use crate::compact::SortedSet;
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::observation::overview::board::Table;
+use crate::tui::layout::Wants;
+use crate::tui::layout::lanes::Content;
+use crate::tui::layout::overview::{LaneRows, Usage};
 use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
-use crate::tui::render::layout::Wants;
-use crate::tui::render::layout::lanes::Content;
-use crate::tui::render::layout::overview::{LaneRows, Usage};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::view::View;

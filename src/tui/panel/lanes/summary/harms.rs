@@ -7,7 +7,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::measurement::accounts::ProducerAccount;
 use crate::insight::measurement::history::{History, Impact};
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {

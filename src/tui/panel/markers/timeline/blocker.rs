@@ -7,7 +7,7 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProducerView;
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// Describes the oldest stall of a last stable offset that still lasts, or else the longest one.
 pub(super) fn note(scene: &Scene<'_>) -> Option<String> {

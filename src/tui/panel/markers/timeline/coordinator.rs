@@ -6,7 +6,7 @@ use crate::insight::observation::names;
 use crate::kafka::hash::{coordinator_partition, java_string_hash};
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::TransactionView;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 
 /// The most ids that get a note.

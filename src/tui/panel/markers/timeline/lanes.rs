@@ -10,7 +10,7 @@ use crate::compact::SortedSet;
 use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space};
 use crate::tui::panel::list;
 use crate::tui::panel::markers::{counts, title, transactions};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;

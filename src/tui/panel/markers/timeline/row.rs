@@ -14,7 +14,7 @@ use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{EndedBy, ProcessState, TransactionView};
 use crate::text::number;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::Part;
 use crate::tui::style::text;

@@ -10,7 +10,7 @@ use crate::insight::observation::placing::key_map::{
 use crate::kafka::serializer::KeySerializer;
 use crate::sim::ids::TopicIndex;
 use crate::text::number::{self, plural};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

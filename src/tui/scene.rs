@@ -25,7 +25,7 @@ use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::render::layout::{Slot, overview};
+use crate::tui::layout::{Slot, overview};
 use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::Model;

@@ -120,7 +120,7 @@ impl Scene<'_> {
     }
 
     /// Notes whether the layout has a pane that lists errors.
-    pub(in crate::tui::render) fn set_shows_events(&self, shows: bool) {
+    pub(in crate::tui) fn set_shows_events(&self, shows: bool) {
         self.shared.shows_events.get_or_init(|| shows);
     }
 
@@ -128,7 +128,7 @@ impl Scene<'_> {
         self.shared.shows_events.get() == Some(&true)
     }
 
-    pub(in crate::tui::render) fn set_summary(&self, outline: Rect) {
+    pub(in crate::tui) fn set_summary(&self, outline: Rect) {
         self.shared.summary.get_or_init(|| outline);
     }
 

@@ -8,7 +8,7 @@ use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::{Alert, PlaybookStep};
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// Cues this close together share one pause, since a dead broker causes many leader changes.
 const BURST: SimSpan = SimSpan::from_seconds(1);
