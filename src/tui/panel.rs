@@ -39,6 +39,7 @@ mod runbook;
 pub mod settings;
 pub mod sheet;
 pub mod trend;
+mod views;
 pub mod wait;
 pub mod warnings;
 pub(crate) mod what_if;
@@ -50,12 +51,11 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use crate::tui::scene::{Content, Scene};
+use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::theme::Theme;
 
 /// A pane's content, read from the session and ready to draw.
@@ -90,50 +90,10 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 
 /// Like [`read`], but also returns the keys of the selectable rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
-    if !scene.shows_lanes(pane)
-        && let Some(panel) = board::read(scene, pane, area)
-    {
-        return without_rows(panel);
-    }
     if let Some(panel) = remark::Remark::read(scene, pane) {
         return without_rows(panel);
     }
-    if let Some(panel) = lanes::read(scene, pane, area) {
-        return panel;
-    }
-    match (scene.pane_view(pane), scene.content(pane)) {
-        (View::Flow, content) => {
-            without_rows(flow::FlowPane::read(scene, area, |area| match content {
-                Content::Queue(queue) => Box::new(queue::Queue::read(scene, queue, area)),
-                _ => Box::new(fill::Fill::read(scene, area)),
-            }))
-        }
-        (View::Activity, _) => with_rows(activity::Activity::read(scene, area)),
-        (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
-        (View::Runbook, _) => with_rows(runbook::read(scene, area)),
-        (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
-        (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
-        (View::Log, _) => partition_log::read(scene, area),
-        (View::Keys, _) => partitions::key_map::read(scene, area),
-        (View::Producers, _) => with_rows(producers::read(scene, area)),
-        (View::Consumers, _) | (_, Content::Consumers) => {
-            with_rows(consumers::Consumers::read(scene, area))
-        }
-        (_, Content::Queue(queue)) => without_rows(queue::Queue::read(scene, queue, area)),
-        (_, Content::Room(queue)) => without_rows(room::Room::read(scene, queue, area)),
-        (_, Content::Playbook) => without_rows(playbook::Playbook::read(scene, area)),
-        (_, Content::Usual(pane)) => match pane {
-            Pane::Fill => without_rows(fill::Fill::read(scene, area)),
-            Pane::Wait => without_rows(wait::Wait::read(scene, area)),
-            Pane::Partitions => with_rows(partitions::Partitions::read_rows(scene, area)),
-            Pane::Markers => without_rows(markers::timeline::Timeline::read(scene, area)),
-            Pane::Cluster => with_rows(cluster::Cluster::read_rows(scene, area.height)),
-            Pane::Warnings => with_rows(warnings::Warnings::read_rows(scene, area)),
-            Pane::Events => with_rows(events::Events::read_rows(scene, area)),
-            Pane::Expectations => without_rows(expectations::Expectations::read(scene)),
-            Pane::Ledger => without_rows(ledger::Ledger::for_height(scene, area.height)),
-        },
-    }
+    scene.read_view(pane, area)
 }
 
 fn with_rows<'a>((panel, rows): (impl Panel + 'a, Vec<RowKey>)) -> Selectable<'a> {

@@ -4,9 +4,9 @@
 mod on_call;
 mod planned;
 mod steady;
-mod views;
+mod subjects;
 
-pub(crate) use views::{COMPARED_TOPICS_MAX, FLEET_MIN};
+pub(crate) use subjects::{COMPARED_TOPICS_MAX, FLEET_MIN};
 
 use std::borrow::Cow;
 use std::fmt;
@@ -32,7 +32,6 @@ use crate::tui::state::model::Model;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::Detail;
 use crate::tui::state::seek::{self, Told};
-use crate::tui::state::view::View;
 use crate::tui::state::what_if::Relation;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
@@ -104,34 +103,6 @@ pub fn ask_for_series(session: &mut Session) {
         let metric = Metric::partition(name, PartitionMetric::BytesInRate);
         if session.track(metric).is_err() {
             return;
-        }
-    }
-}
-
-/// The content of a pane, which depends on the client and the scenario.
-#[derive(Clone, Debug)]
-pub enum Content {
-    /// The pane's default content.
-    Usual(Pane),
-    /// librdkafka's queue, in place of the Java producer's accumulator.
-    Queue(QueueView),
-    /// librdkafka's `QUEUE_FULL` errors and time blocked, in place of `bufferpool-wait-ratio`.
-    Room(QueueView),
-    /// Consumer groups, in place of transaction markers if no producer is transactional.
-    Consumers,
-    /// A rehearsal's alerts, steps and goals, in place of the expectations.
-    Playbook,
-}
-
-impl Content {
-    /// The title of the pane.
-    pub const fn name(&self) -> &'static str {
-        match self {
-            Self::Usual(pane) => pane.name(),
-            Self::Queue(_) => "Queue: messages, bytes",
-            Self::Room(_) => "QUEUE_FULL, time blocked",
-            Self::Consumers => "Consumers",
-            Self::Playbook => "Playbook",
         }
     }
 }
@@ -216,16 +187,6 @@ impl<'a> Scene<'a> {
         own.before().filter(|_| !is_replaced)
     }
 
-    /// The pane that a lesson shows twice, with the state before its change on top. Single lanes
-    /// are paired instead.
-    pub(crate) fn doubled_pane(&self) -> Option<Pane> {
-        self.before()?;
-        let lead = *self.model.scenario_rows()?.first()?.first()?;
-        let is_whole = lead == Pane::Partitions || !self.shows_lanes(lead);
-        (is_whole && !self.is_expanded() && !self.demo().is_some_and(Demo::has_change))
-            .then_some(lead)
-    }
-
     /// `before` or `after`, or the name of the branch.
     pub(crate) fn run_name(&self) -> &'static str {
         match self.branch {
@@ -279,41 +240,8 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// The content of a pane in this run.
-    pub fn content(&self, pane: Pane) -> Content {
-        // The panes of librdkafka stay while its process is down.
-        let is_rdkafka = |it| self.settings(it).is_none();
-        let has_queue = pane.is_of_one_producer() && self.producer().is_some_and(is_rdkafka);
-        let queue = has_queue.then(|| self.queue().unwrap_or_default());
-        match (pane, queue) {
-            (Pane::Fill, Some(queue)) => Content::Queue(queue),
-            (Pane::Wait, Some(queue)) => Content::Room(queue),
-            (Pane::Markers, _) if self.shows_consumers() => Content::Consumers,
-            (Pane::Expectations, _) if self.session.rehearsal().is_some() => Content::Playbook,
-            _ => Content::Usual(pane),
-        }
-    }
-
-    /// The short name of a pane's content, for tabs.
-    pub fn short_name(&self, pane: Pane) -> &'static str {
-        match self.content(pane) {
-            _ if self.pane_view(pane) == View::Producers => "Producers",
-            _ if self.pane_view(pane) == View::Log => "Replicas",
-            _ if self.pane_view(pane) == View::Keys => "Keys",
-            _ if self.pane_view(pane) == View::Latency => "Latency",
-            _ if self.pane_view(pane) == View::Logs => "Logs",
-            _ if self.pane_view(pane) == View::Activity => "Activity",
-            _ if self.pane_view(pane) == View::Runbook => "Runbook",
-            _ if self.pane_view(pane) == View::Metrics => "Metrics",
-            Content::Consumers => "Consumers",
-            Content::Playbook if self.model.is_on_call() => "Playbook",
-            Content::Playbook => "Play",
-            _ => pane.short_name(),
-        }
-    }
-
     /// Whether consumer groups replace the transaction markers.
-    fn shows_consumers(&self) -> bool {
+    pub(crate) fn shows_consumers(&self) -> bool {
         let config = self.config();
         !config.groups.is_empty() && !config.is_transactional()
     }
@@ -472,6 +400,12 @@ impl<'a> Scene<'a> {
             .producers
             .get(producer.index())
             .and_then(|producer| producer.client.java())
+    }
+
+    /// Whether the shown producer uses librdkafka, even while its process is down.
+    pub(crate) fn is_rdkafka(&self) -> bool {
+        self.producer()
+            .is_some_and(|it| self.settings(it).is_none())
     }
 
     /// The queue of the producer that the scene shows, if librdkafka is its client.

@@ -6,10 +6,9 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 
 use crate::tui::panel::fidelity::{FIDELITY, Level, PaneName, Row, Table};
-use crate::tui::scene::Content;
+use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
 
 /// The simplifications of the log view, which pane 4 offers beside either of its other contents.
 const LOG_VIEW: &str = "The partition log is the simulator's own state: no real tool shows a \
@@ -20,28 +19,29 @@ const LOG_VIEW: &str = "The partition log is the simulator's own state: no real 
     a cell shows its first 4 transactions. All replicas share one log start offset and are \
     compacted together.";
 
-const fn pane_name(content: &Content) -> PaneName {
-    match content {
-        Content::Usual(Pane::Fill) => PaneName::Fill,
-        Content::Usual(Pane::Wait) => PaneName::Wait,
-        Content::Usual(Pane::Partitions) => PaneName::Load,
-        Content::Usual(Pane::Markers) => PaneName::Markers,
-        Content::Usual(Pane::Cluster) => PaneName::Cluster,
-        Content::Usual(Pane::Warnings) => PaneName::Warnings,
-        Content::Usual(Pane::Events) => PaneName::Events,
-        Content::Usual(Pane::Expectations) => PaneName::Expectations,
-        Content::Usual(Pane::Ledger) => PaneName::Ledger,
-        Content::Queue(_) => PaneName::Queue,
-        Content::Room(_) => PaneName::Room,
-        Content::Playbook => PaneName::Playbook,
-        Content::Consumers => PaneName::Consumers,
+/// The card of a pane. It describes the standard view, whichever is shown.
+fn pane_name(scene: &Scene<'_>, pane: Pane) -> PaneName {
+    match pane {
+        Pane::Fill if scene.is_rdkafka() => PaneName::Queue,
+        Pane::Fill => PaneName::Fill,
+        Pane::Wait if scene.is_rdkafka() => PaneName::Room,
+        Pane::Wait => PaneName::Wait,
+        Pane::Partitions => PaneName::Load,
+        Pane::Markers if scene.shows_consumers() => PaneName::Consumers,
+        Pane::Markers => PaneName::Markers,
+        Pane::Cluster => PaneName::Cluster,
+        Pane::Warnings => PaneName::Warnings,
+        Pane::Events => PaneName::Events,
+        Pane::Expectations if scene.session.rehearsal().is_some() => PaneName::Playbook,
+        Pane::Expectations => PaneName::Expectations,
+        Pane::Ledger => PaneName::Ledger,
     }
 }
 
-/// The card for a pane's content, wrapped to `width` cells.
-pub fn lines(theme: &Theme, content: &Content, width: u16) -> Vec<Line<'static>> {
-    let pane = pane_name(content);
-    let styles = theme.styles;
+/// The card for the focused pane, wrapped to `width` cells.
+pub fn lines(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
+    let pane = pane_name(scene, scene.model.panes.focus);
+    let styles = scene.theme().styles;
     let paragraph = |text: &str| text::styled(text::wrap(text, width), styles.text.plain);
     let card = FIDELITY.cards.iter().find(|it| it.pane == pane);
     let mut lines = paragraph(card.map_or("", |it| &it.figures));

@@ -7,8 +7,8 @@
 
 pub(crate) mod buffer;
 mod faults;
-mod fleet;
-mod latency;
+pub(super) mod fleet;
+pub(super) mod latency;
 pub(super) mod metric;
 mod pairs;
 mod queues;
@@ -19,7 +19,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::{Panel, Selectable, board, list, markers, overview, partitions, trend, whole};
+use super::views::ReadLanes;
+use super::{Panel, Selectable, list, whole};
 use crate::insight::measurement::history::{Impact, Track};
 use crate::insight::observation::metrics::series::Bucket;
 use crate::sim::time::SimTime;
@@ -30,7 +31,6 @@ use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::TimeAxis;
@@ -209,32 +209,19 @@ impl<'a> LanePane<'a> {
 /// Reads the lanes of one pane or of the summary.
 type Read<'a> = dyn Fn(&Scene<'_>, Space) -> Lanes + 'a;
 
-fn of_pane(scene: &Scene<'_>, pane: Pane, space: Space) -> Lanes {
-    match (pane, scene.pane_view(pane)) {
-        (Pane::Cluster, _) => overview::read(scene, space),
-        (_, View::Chart) => trend::metric_chart::read(scene, space),
-        (_, View::Latency) => latency::read(scene, space),
-        (_, View::Metrics) => board::lanes::read(scene, pane, space),
-        (_, View::Producers) => fleet::read(scene, space),
-        (Pane::Fill, _) => buffer::fill(scene, space),
-        (Pane::Wait, _) => buffer::wait(scene, space),
-        (Pane::Partitions, _) => partitions::lanes::read(scene, space),
-        _ => markers::timeline::lanes::read(scene, space),
-    }
-}
-
-/// A pane's lanes, if it shows them.
-pub(super) fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Option<Selectable<'a>> {
-    if !scene.shows_lanes(pane) {
-        return None;
-    }
-    let read = |scene: &Scene<'_>, space| of_pane(scene, pane, space);
+/// A pane's lanes.
+pub(super) fn read<'a>(
+    scene: &'a Scene<'a>,
+    pane: Pane,
+    area: Rect,
+    read: ReadLanes,
+) -> Selectable<'a> {
     let mut panel = LanePane::read(scene, area, &read, scene.doubled_pane() == Some(pane));
     if scene.model.panes.is_focused(pane) {
         panel.selected = scene.model.panes.selected;
     }
     let keys = panel.content.keys.clone();
-    Some((Box::new(panel), keys))
+    (Box::new(panel), keys)
 }
 
 /// Draws lanes in the spare lines of a pane, and returns their number.

@@ -179,7 +179,7 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     });
     let measured = LayoutMsg::Content {
         axis_span: scene.axis_end().since(SimTime::ZERO),
-        views: scene.views(model.panes.focus).len(),
+        views: scene.views(model.panes.focus).count(),
         console: (!plan.console.is_empty()).then(|| inside(plan.console).as_size()),
         overlay_left_max: overlay.as_ref().map_or(0, Overlay::left_max),
         overlay: overlay.map_or_else(Extent::default, |overlay| overlay.extent()),

@@ -49,7 +49,8 @@ impl Run {
     pub(super) fn next_view(&self) -> Option<PanesMsg> {
         let scene = self.scene();
         let pane = self.model.panes.focus;
-        let next = cycle(scene.views(pane), &scene.pane_view(pane), 1)?;
+        let views: Vec<_> = scene.views(pane).collect();
+        let next = cycle(&views, &scene.pane_view(pane), 1)?;
         Some(PanesMsg::Show(pane, *next))
     }
 

@@ -2,26 +2,11 @@
 //! the producer selected on it.
 
 use super::Scene;
-use crate::insight::observation::overview::board::{Board, Table};
+use crate::insight::observation::overview::board::Table;
 use crate::sim::time::SimSpan;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
 use crate::tui::state::zoom::TimeWindow;
 
 impl<'a> Scene<'a> {
-    /// The table of the board that a pane shows now.
-    pub(crate) fn table(&self, pane: Pane) -> Option<(&'a Board, Table)> {
-        let table = match pane {
-            _ if self.pane_view(pane) != View::Metrics => return None,
-            Pane::Fill => Table::Fill,
-            Pane::Wait => Table::Wait,
-            Pane::Partitions => Table::Partitions,
-            Pane::Markers => Table::Transactions,
-            _ => return None,
-        };
-        Some((self.session.board()?, table))
-    }
-
     /// The board's row of the selected producer.
     pub(crate) fn producer_row(&self) -> Option<usize> {
         let last = self.session.board()?.len(Table::Fill).checked_sub(1)?;

@@ -72,21 +72,6 @@ impl Pane {
         }
     }
 
-    /// The pane's short title, for tabs.
-    pub const fn short_name(self) -> &'static str {
-        match self {
-            Self::Fill => "Fill",
-            Self::Wait => "Wait",
-            Self::Partitions => "Load",
-            Self::Markers => "Markers",
-            Self::Cluster => "Cluster",
-            Self::Warnings => "Warn",
-            Self::Events => "Events",
-            Self::Expectations => "Expect",
-            Self::Ledger => "Ledger",
-        }
-    }
-
     /// Whether the pane shows a single, selectable producer.
     pub const fn is_of_one_producer(self) -> bool {
         matches!(self, Self::Fill | Self::Wait)

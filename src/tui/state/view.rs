@@ -5,7 +5,7 @@ pub(crate) mod named;
 /// One of the things that a pane can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum View {
-    /// The content that `Scene::content` selects.
+    /// The pane's own table or chart.
     Standard,
     Flow,
     Activity,

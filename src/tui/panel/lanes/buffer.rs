@@ -62,7 +62,7 @@ fn followed<'a>(scene: &Scene<'a>) -> Option<(ProducerIndex, &'a History, &'a Tr
 }
 
 /// Pane 1: the gauge and the queues beside the history of the fill.
-pub(super) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
+pub(in crate::tui::panel) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
     if let Some(lanes) = real_clients::lanes(scene, Pane::Fill, space) {
         return lanes;
@@ -240,7 +240,7 @@ fn ratio_line(
 }
 
 /// Pane 2: the actual wait ratio, and the reported one or librdkafka's refusals.
-pub(super) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
+pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
     if let Some(lanes) = real_clients::lanes(scene, Pane::Wait, space) {
         return lanes;

@@ -30,7 +30,7 @@ struct Unit<'a> {
     members: Vec<&'a ProducerHistory>,
 }
 
-pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let Some(history) = scene.history() else {
         return Lanes::default();
     };

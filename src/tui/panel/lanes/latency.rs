@@ -18,7 +18,7 @@ pub(super) fn top(seconds: f64) -> f64 {
     libm::pow(10.0, libm::log10(seconds).ceil()).max(TOP_MIN)
 }
 
-pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
+pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
     let insight = scene.session.insight();
     let producer = scene.producer();

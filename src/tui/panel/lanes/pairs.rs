@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
-use super::{Lane, Plot, Read, Space, of_pane, push_right, share_rows, summary};
+use super::{Lane, Plot, Read, Space, push_right, share_rows, summary};
 use crate::command::screen::Branch;
 use crate::compact::{Sort, SortedMap};
 use crate::tui::scene::Scene;
@@ -151,8 +151,8 @@ pub(crate) fn differences(scene: &Scene<'_>) -> SortedMap<String, usize> {
     };
 
     compare(&summary::read);
-    for pane in Pane::MAIN.into_iter().filter(|it| scene.shows_lanes(*it)) {
-        compare(&|scene, space| of_pane(scene, pane, space));
+    for read in Pane::MAIN.into_iter().filter_map(|it| scene.lanes_of(it)) {
+        compare(&read);
     }
     differences
 }

@@ -127,7 +127,6 @@ fn matching_lines(
 fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec<Line<'static>>) {
     let theme = scene.theme();
     let width = width_max.min(LINE_CELLS);
-    let content = scene.content(scene.model.panes.focus);
     if *sheet == Sheet::Card
         && let Some(pane) = board::read(scene, scene.model.panes.focus, Rect::ZERO)
     {
@@ -141,7 +140,7 @@ fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec
         ),
         Sheet::Card => (
             format!("Fidelity: {}", scene.pane_name(scene.model.panes.focus)),
-            card::lines(theme, &content, width),
+            card::lines(scene, width),
         ),
         Sheet::Why(chains) => (
             format!("Why: {}", scene.pane_name(scene.model.panes.focus)),
